@@ -1,6 +1,7 @@
 /**
  * What a table notices of another one's burst, on real processes: the 99th of a hundred of its puts, while the
- * other writes at its provisioned rate and at five times that, in turns.
+ * other writes at its provisioned rate and at five times that. Turns are short and many, so that both meet the
+ * same moods of the machine, and the puts of all turns count together: one turn has too few for its 99th.
  *
  * Usage: npm run build && npm run bench -- neighbour [--seconds N] [--rounds N] [--rate UNITS]
  */
@@ -12,17 +13,19 @@ import { Connections } from './endpoint/connections.ts';
 import { table } from './endpoint/operations.ts';
 import { signed } from './endpoint/signed.ts';
 import { startTriad } from './endpoint/targets.ts';
-import { openLoad, randomOf } from './store/loads.ts';
+import { openLoad, quantile, randomOf } from './store/loads.ts';
+import type { Loaded } from './store/loads.ts';
 
 const { values } = parseArgs({
   options: {
-    seconds: { type: 'string', default: '10' },
-    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '1' },
+    rounds: { type: 'string', default: '120' },
     rate: { type: 'string', default: '50' },
   },
 });
 const [seconds, rate] = [Number(values.seconds), Number(values.rate)];
 const burstTimes = 5;
+const warmSeconds = 10;
 const random = randomOf(1);
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
@@ -46,16 +49,40 @@ function load(TableName: string, perSecond: number): ReturnType<typeof openLoad>
   return openLoad({ connections: 1, seconds, perSecond, random, run });
 }
 
-async function p99Beside(perSecond: number): Promise<number> {
-  const [own] = await Promise.all([load('steady', rate), load('bursting', perSecond)]);
+interface Turn {
+  readonly own: Loaded;
+  readonly other: Loaded;
+}
+type Round = Readonly<Record<'calm' | 'burst', Turn>>;
+
+async function beside(perSecond: number): Promise<Turn> {
+  const [own, other] = await Promise.all([load('steady', rate), load('bursting', perSecond)]);
   if (own.failed > 0) throw new Error(`${own.failed} puts of the steady table have failed`);
-  return own.p99Ms;
+  return { own, other };
 }
 
-function median(name: string, all: number[]): number {
-  all.sort((a, b) => a - b);
-  console.log(`p99 ${name}: ${all.map((ms) => ms.toFixed(1)).join(', ')} ms`);
-  return all[Math.floor(all.length / 2)]!;
+const pooled = (rounds: readonly Round[], kind: keyof Round): Float64Array =>
+  Float64Array.from(rounds.flatMap((round) => [...round[kind].own.latenciesMs])).sort();
+
+const ratioOf = (rounds: readonly Round[]): number =>
+  quantile(pooled(rounds, 'burst'), 0.99) / quantile(pooled(rounds, 'calm'), 0.99);
+
+function report(rounds: readonly Round[]): void {
+  for (const kind of ['calm', 'burst'] as const) {
+    const all = pooled(rounds, kind);
+    const [p50, p90, p99] = [0.5, 0.9, 0.99].map((share) => quantile(all, share).toFixed(1));
+    const sum = (of: 'done' | 'failed'): number =>
+      rounds.reduce((count, round) => count + round[kind].other[of], 0);
+    const other = `the other table: ${sum('done')} done, ${sum('failed')} throttled`;
+    console.log(`${kind}: ${all.length} puts, p50 ${p50}, p90 ${p90}, p99 ${p99} ms; ${other}`);
+  }
+  // Whole rounds are drawn again, since slow puts come together.
+  const drawn = (): Round[] => rounds.map(() => rounds[Math.floor(random() * rounds.length)]!);
+  const ratios = Float64Array.from({ length: 500 }, () => ratioOf(drawn())).sort();
+  const [low, high] = [0.05, 0.95].map((share) => quantile(ratios, share).toFixed(2));
+  console.log(
+    `ratio of the p99: ${ratioOf(rounds).toFixed(2)}; 9 of 10 resamplings ${low} to ${high}`,
+  );
 }
 
 try {
@@ -67,15 +94,11 @@ try {
       BillingMode: 'PROVISIONED',
       ProvisionedThroughput,
     });
-  await p99Beside(burstTimes * rate);
-  const [calm, burst]: [number[], number[]] = [[], []];
-  for (let round = 0; round < Number(values.rounds); round += 1) {
-    calm.push(await p99Beside(rate));
-    burst.push(await p99Beside(burstTimes * rate));
-  }
-  console.log(
-    `ratio of the medians: ${(median('beside a burst', burst) / median('otherwise', calm)).toFixed(2)}`,
-  );
+  for (let warm = 0; warm < warmSeconds; warm += seconds) await beside(burstTimes * rate);
+  const rounds: Round[] = [];
+  while (rounds.length < Number(values.rounds))
+    rounds.push({ calm: await beside(rate), burst: await beside(burstTimes * rate) });
+  report(rounds);
 } finally {
   connections.close();
   await target.close();

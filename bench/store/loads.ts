@@ -9,6 +9,8 @@ export interface Loaded {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;
+  /** Of all that were done, in rising order. */
+  readonly latenciesMs: Float64Array;
 }
 
 export type Run = (client: number) => Promise<unknown>;
@@ -21,6 +23,9 @@ export function randomOf(seed: number): () => number {
     return state / 2 ** 32;
   };
 }
+
+export const quantile = (sorted: Float64Array, share: number): number =>
+  sorted[Math.floor(share * (sorted.length - 1))] ?? NaN;
 
 class Measured {
   readonly #latencies: number[] = [];
@@ -39,14 +44,14 @@ class Measured {
   /** The rate is that of the time in which operations began; late answers belong to it. */
   result(): Loaded {
     const sorted = Float64Array.from(this.#latencies).sort();
-    const at = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))] ?? NaN;
     return {
       done: sorted.length,
       failed: this.#failed,
       seconds: (performance.now() - this.#began) / 1_000,
-      p50Ms: at(0.5),
-      p99Ms: at(0.99),
-      maxMs: at(1),
+      p50Ms: quantile(sorted, 0.5),
+      p99Ms: quantile(sorted, 0.99),
+      maxMs: quantile(sorted, 1),
+      latenciesMs: sorted,
     };
   }
 }
