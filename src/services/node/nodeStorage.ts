@@ -177,7 +177,8 @@ export class NodeStorage {
     const replica = this.replicaOf(group) ?? '';
     if (replica === '' || !this.#log.isTorn(group)) return '';
     try {
-      if (this.imageOf(group)?.promised.epoch === 0) return '';
+      // Also one that was in no epoch yet: its group may have made it a member meanwhile.
+      this.imageOf(group);
     } catch {
       // Slots are missing that others have dropped.
       return '';
