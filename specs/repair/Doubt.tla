@@ -15,6 +15,11 @@
 (* which ballots are that new it has every other member say what that one  *)
 (* has promised by now.                                                    *)
 (*                                                                         *)
+(* A member that is lost for good would be waited for for ever.  Once an   *)
+(* operator says so, "every member" means those that are left.  That keeps *)
+(* what was acknowledged unless a disk in doubt has lost what was durable, *)
+(* too; nobody can know whether one has, so no program decides it.         *)
+(*                                                                         *)
 (* Left out, and why that is safe:                                         *)
 (*  - Logs: they are inherited and joined whole (Replication), so a ballot *)
 (*    has one value here.                                                  *)
@@ -28,6 +33,7 @@ CONSTANTS
   Odd, Even,  \* those that lead the ballots with odd and with even numbers
   Torn,       \* those whose power may fail during a sync
   Frail,      \* those of them whose disks may lose what was durable
+  Mortal,     \* those that may be lost for good
   BallotMax,  \* how many ballots there are
   HoleMax     \* how often a crash leaves a hole in a log
 
@@ -36,7 +42,8 @@ Ballots == 1..BallotMax
 Owner(b) == IF b % 2 = 1 THEN Odd ELSE Even
 
 ASSUME MembersAssumption ==
-  {Odd, Even} \subseteq Replicas /\ Torn \subseteq Replicas /\ Frail \subseteq Torn
+  /\ {Odd, Even} \cup Torn \cup Mortal \subseteq Replicas
+  /\ Frail \subseteq Torn
 
 VARIABLES
   doubt,     \* the members in doubt
@@ -48,11 +55,14 @@ VARIABLES
   promises,  \* every promise ever sent; `sure` unless it came in doubt
   value,     \* of a ballot: the one that brought its value first; 0: none yet
   joined,    \* of a ballot: who told its leader that it holds the value
+  lost,      \* the members that are lost for good, by an operator's word
   holes      \* auxiliary: crashes so far that left a hole
 
 own == <<doubt, promised, accepted, told, joining>>
 ballots == <<asking, promises, value, joined>>
-vars == <<own, ballots, holes>>
+vars == <<own, ballots, lost, holes>>
+
+Left == Replicas \ lost
 
 TypeOK ==
   /\ doubt \subseteq Replicas
@@ -65,6 +75,7 @@ TypeOK ==
                          accepted: 0..BallotMax, sure: BOOLEAN]
   /\ value \in [Ballots -> 0..BallotMax]
   /\ joined \in [Ballots -> SUBSET Replicas]
+  /\ lost \subseteq Mortal
   /\ holes \in 0..HoleMax
 
 Init ==
@@ -77,6 +88,7 @@ Init ==
   /\ promises = {}
   /\ value = [b \in Ballots |-> 0]
   /\ joined = [b \in Ballots |-> {}]
+  /\ lost = {}
   /\ holes = 0
 
 -----------------------------------------------------------------------------
@@ -89,14 +101,14 @@ IsNew(r, b, by) ==
 (* it, and says that it is in doubt.                                       *)
 (***************************************************************************)
 Vow(r, b) ==
-  /\ promised[r] < b
+  /\ r \in Left /\ promised[r] < b
   /\ promised' = [promised EXCEPT ![r] = b]
   /\ promises' = {p \in promises : p.ballot # b \/ p.from # r}
        \cup {[ballot |-> b, from |-> r, accepted |-> accepted[r],
               sure |-> r \notin doubt]}
   /\ joining' = IF r \in doubt
                 THEN [joining EXCEPT ![r] = @ \cup {b}] ELSE joining
-  /\ UNCHANGED <<doubt, accepted, told, value, joined, holes>>
+  /\ UNCHANGED <<doubt, accepted, told, value, joined, lost, holes>>
 
 (***************************************************************************)
 (* A member stands for election.  One in doubt does not know which ballots *)
@@ -104,7 +116,7 @@ Vow(r, b) ==
 (***************************************************************************)
 Stand(r, b) ==
   /\ r = Owner(b) /\ b \notin asking
-  /\ r \in doubt => \A q \in Replicas \ {r} : IsNew(r, b, q)
+  /\ r \in doubt => \A q \in Left \ {r} : IsNew(r, b, q)
   /\ Vow(r, b)
   /\ asking' = asking \cup {b}
 
@@ -117,7 +129,7 @@ Answer(r, b) ==
 
 (* Of a ballot: every member has promised it. *)
 IsPromisedByAll(b) ==
-  \A r \in Replicas : \E p \in promises : p.ballot = b /\ p.from = r
+  \A r \in Left : \E p \in promises : p.ballot = b /\ p.from = r
 
 (* The value of the greatest ballot that any of these had accepted. *)
 Best(some, b) ==
@@ -132,13 +144,13 @@ Lead(b, some) ==
   LET heard == {p \in promises : p.ballot = b /\ p.from \in some}
   IN /\ b \in asking /\ promised[Owner(b)] = b
      /\ {p.from : p \in heard} = some
-     /\ \/ some = Replicas
+     /\ \/ Left \subseteq some
         \/ /\ \A p \in heard : p.sure
            /\ Owner(b) \in some
            /\ IsQuorum(some, Replicas)
      /\ value' = [value EXCEPT ![b] = Best(heard, b)]
      /\ asking' = asking \ {b}
-     /\ UNCHANGED <<own, promises, joined, holes>>
+     /\ UNCHANGED <<own, promises, joined, lost, holes>>
 
 (***************************************************************************)
 (* A member takes over the value of the ballot that it promised.  One in   *)
@@ -146,21 +158,21 @@ Lead(b, some) ==
 (***************************************************************************)
 Join(r, b) ==
   /\ value[b] # 0
-  /\ promised[r] = b /\ accepted[r] < b
+  /\ r \in Left /\ promised[r] = b /\ accepted[r] < b
   /\ r \in doubt => b \in joining[r] /\ IsPromisedByAll(b)
   /\ accepted' = [accepted EXCEPT ![r] = b]
   /\ joined' = [joined EXCEPT ![b] = @ \cup {r}]
   /\ doubt' = doubt \ {r}
   /\ told' = {t \in told : t.of # r}
   /\ joining' = [joining EXCEPT ![r] = {}]
-  /\ UNCHANGED <<promised, asking, promises, value, holes>>
+  /\ UNCHANGED <<promised, asking, promises, value, lost, holes>>
 
 (* A member tells one in doubt what it has promised by now: once is enough. *)
 Tell(q, r) ==
-  /\ r \in doubt /\ q # r
+  /\ r \in doubt /\ q # r /\ {q, r} \subseteq Left
   /\ \A t \in told : t.of # r \/ t.by # q
   /\ told' = told \cup {[of |-> r, by |-> q, promised |-> promised[q]]}
-  /\ UNCHANGED <<doubt, promised, accepted, joining, ballots, holes>>
+  /\ UNCHANGED <<doubt, promised, accepted, joining, ballots, lost, holes>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -168,7 +180,7 @@ Tell(q, r) ==
 (* never durable, and nobody was told of it; but a disk may lose more.     *)
 (***************************************************************************)
 Tear(r) ==
-  /\ r \in Torn
+  /\ r \in Torn \ lost
   /\ holes < HoleMax
   /\ holes' = holes + 1
   /\ \/ UNCHANGED <<promised, accepted>>
@@ -181,7 +193,17 @@ Tear(r) ==
   /\ told' = {t \in told : t.of # r}
   /\ joining' = [joining EXCEPT ![r] = {}]
   /\ asking' = {b \in asking : Owner(b) # r}
-  /\ UNCHANGED <<promises, value, joined>>
+  /\ UNCHANGED <<promises, value, joined, lost>>
+
+MayGiveUp(some) == IsQuorum(Replicas \ some, Replicas)
+
+(* An operator gives a member up, as long as most are left. *)
+GiveUp(r) ==
+  /\ r \in Mortal \ lost
+  /\ MayGiveUp(lost \cup {r})
+  /\ lost' = lost \cup {r}
+  /\ asking' = {b \in asking : Owner(b) # r}
+  /\ UNCHANGED <<own, promises, value, joined, holes>>
 
 -----------------------------------------------------------------------------
 Next ==
@@ -191,6 +213,7 @@ Next ==
   \/ \E r \in Replicas, b \in Ballots : Join(r, b)
   \/ \E q, r \in Replicas : Tell(q, r)
   \/ \E r \in Replicas : Tear(r)
+  \/ \E r \in Replicas : GiveUp(r)
 
 Spec == Init /\ [][Next]_vars
 

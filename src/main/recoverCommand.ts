@@ -1,10 +1,14 @@
-/** `triad recover`: groups that have lost most of their members for good. */
+/** `triad recover`: groups that have lost members for good, and cannot go on by themselves. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { recover } from '../services/control/recover.ts';
+import { lostMembers } from '../services/control/lostMembers.ts';
+import type { LostMembers } from '../services/control/lostMembers.ts';
+import { goOnWithout, recover } from '../services/control/recover.ts';
+import type { Recovered } from '../services/control/recover.ts';
 import { recoveries } from '../services/control/recovery.ts';
 import type { Recovery, Stuck } from '../services/control/recovery.ts';
 import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
+import type { NodeStatus } from '../services/node/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { text, until, whole } from './command.ts';
@@ -25,42 +29,81 @@ function listed<T>(all: readonly T[], line: (one: T) => string): string[] {
 
 const stuckText = ({ group, why }: Stuck): string => `group ${group}: ${why}`;
 
-/** What the command would do, and what is lost by it. */
-function planText(plans: readonly Recovery[], lost: readonly string[]): string {
+/** Of each group that cannot go on by itself, one of the three. */
+interface Found {
+  readonly plans: readonly Recovery[];
+  readonly waiting: readonly LostMembers[];
+  readonly stuck: readonly Stuck[];
+}
+
+function find(
+  region: RegionConfig,
+  seen: readonly (NodeStatus | undefined)[],
+  only: number | undefined,
+): Found {
+  const groups = region.groups.filter(({ number }) => only === undefined || number === only);
+  if (groups.length === 0) throw new BadConfig(`the region has no group ${only}`);
+  const waiting = lostMembers({ ...region, groups }, seen);
+  const others = groups.filter(({ number }) => waiting.every(({ group }) => group !== number));
+  const { possible: plans, stuck } = recoveries({ ...region, groups: others }, seen);
+  return { plans, waiting, stuck };
+}
+
+const lostIn = (plans: readonly { readonly lost: readonly string[] }[]): string[] =>
+  [...new Set(plans.flatMap((plan) => plan.lost))].sort();
+
+function plansText(plans: readonly Recovery[]): string[] {
+  if (plans.length === 0) return [];
   return [
     'These groups have lost most of their members, and go on from the copy that is left:',
     ...listed(plans, ({ group, from, slot, to }) => {
       return `group ${group}: ${from} has it up to slot ${slot}; ${to.id} copies that`;
     }),
-    `What only ${lost.join(' and ')} had is lost: writes that were acknowledged and reached neither the`,
+    `What only ${lostIn(plans).join(' and ')} had is lost: writes that were acknowledged and reached neither the`,
     'copy that is left nor the archive. A write that nobody acknowledged may be there.',
+  ];
+}
+
+function waitingText(waiting: readonly LostMembers[]): string[] {
+  if (waiting.length === 0) return [];
+  return [
+    'These groups need all their members, since a power failure has left a log without its end:',
+    ...listed(waiting, ({ group, left, lost }) => {
+      return `group ${group}: ${left.join(' and ')} go on without ${lost.join(' and ')}`;
+    }),
+    'Nothing is lost by that, unless a disk that is left has lost what it had synced.',
+  ];
+}
+
+/** What the command would do, and what is lost by it. */
+function foundText({ plans, waiting }: Found, lost: readonly string[]): string {
+  return [
+    ...plansText(plans),
+    ...waitingText(waiting),
     `Make sure that ${lost.join(' and ')} will never start again with the data they had. Then:`,
     `  triad recover --lost ${lost.join(',')}`,
-    '',
   ].join('\n');
+}
+
+function doneText(done: readonly Recovered[], failed: readonly Stuck[]): string {
+  if (done.length + failed.length === 0) return 'Every group has most of its members.';
+  const count = done.filter(({ why }) => why === undefined).length;
+  return [`${count} groups recovered.`, ...listed(failed, stuckText)].join('\n');
 }
 
 async function recoverRegion(flags: RecoverFlags): Promise<void> {
   const { address, keys, region: known } = await whereOf(flags);
   const config: RegionConfig =
     known ?? regionSchema.parse(await controlPage(address, '/region', keys));
-  const { group, json } = flags;
   const seen = await nodeStatuses(config, keys);
   if (seen.every((each) => each === undefined)) throw new Error('no node of the region answers');
   const region = withPlaced(config, seen);
-  if (group !== undefined && !region.groups.some(({ number }) => number === group)) {
-    throw new BadConfig(`the region has no group ${group}`);
-  }
-  const isMeant = (one: { readonly group: number }): boolean =>
-    group === undefined || group === one.group;
-  const { possible, stuck } = recoveries(region, seen);
-  const [plans, left] = [possible.filter(isMeant), stuck.filter(isMeant)];
-  const lost = [...new Set(plans.flatMap((plan) => plan.lost))].sort();
+  const found = find(region, seen, flags.group);
+  const { plans, waiting, stuck } = found;
+  const lost = lostIn([...plans, ...waiting]);
   const told = flags.lost?.split(',').filter((node) => node !== '');
-  if (plans.length > 0 && told === undefined) {
-    process.stdout.write(
-      json ? `${JSON.stringify({ plans, stuck: left })}\n` : planText(plans, lost),
-    );
+  if (lost.length > 0 && told === undefined) {
+    process.stdout.write(`${flags.json ? JSON.stringify(found) : foundText(found, lost)}\n`);
     process.exitCode = 1;
     return;
   }
@@ -68,24 +111,19 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   if (unnamed.length > 0) {
     throw new BadConfig(`--lost does not name ${unnamed.join(', ')}, whose data are needed, too`);
   }
-  const done = await recover(region, plans, keys);
-  const failed = [
-    ...left,
-    ...done.flatMap(({ group: one, why }) => (why ? [{ group: one, why }] : [])),
+  const recovered = [
+    ...(await recover(region, plans, keys)),
+    ...(await goOnWithout(region, waiting, keys)),
   ];
-  if (json) process.stdout.write(`${JSON.stringify({ recovered: done, stuck: left })}\n`);
-  else {
-    const count = done.filter(({ why }) => why === undefined).length;
-    const lines = [`${count} groups recovered.`, ...listed(failed, stuckText)];
-    if (plans.length + left.length === 0) lines[0] = 'Every group has most of its members.';
-    process.stdout.write(`${lines.join('\n')}\n`);
-  }
+  const failed = [...stuck, ...recovered.flatMap(({ group, why }) => (why ? { group, why } : []))];
+  const said = flags.json ? JSON.stringify({ recovered, stuck }) : doneText(recovered, failed);
+  process.stdout.write(`${said}\n`);
   process.exitCode = failed.length > 0 ? 1 : 0;
 }
 
 export const recoverCommand = buildCommand<RecoverFlags, [], CommandContext>({
   docs: {
-    brief: 'Has groups go on that lost most of their members for good',
+    brief: 'Has groups go on that lost members for good, and cannot by themselves',
     fullDescription:
       'Without --lost it changes nothing: it says which groups can go on, from what, and what is lost. ' +
       'Start the nodes that are to take the place of the lost ones first, with empty folders and ' +

@@ -57,17 +57,19 @@ export function answer(
 
 /**
  * Whether a candidate that heard these members may lead: a majority that is not in doubt, itself
- * included, or all.
+ * included, or all that are not lost for good.
  */
 export function lead(
   state: State,
   o: {
     readonly members: readonly string[];
+    readonly lost: readonly string[];
     readonly heard: readonly { readonly from: string; readonly sure: boolean }[];
   },
 ): Step | undefined {
-  const { members, heard } = o;
-  if (members.every((member) => heard.some(({ from }) => from === member))) return step(state);
+  const { members, lost, heard } = o;
+  const left = members.filter((member) => !lost.includes(member));
+  if (left.every((member) => heard.some(({ from }) => from === member))) return step(state);
   if (state.doubt || heard.some(({ sure }) => !sure)) return undefined;
   return isQuorum(heard.length, members.length) ? step(state) : undefined;
 }
@@ -85,6 +87,11 @@ export function tell(
 ): Step | undefined {
   if (!state.doubt || state.told[by] !== undefined) return undefined;
   return step({ ...state, told: { ...state.told, [by]: promised } });
+}
+
+/** An operator says that these members are lost for good: they are waited for no more, if most are left. */
+export function mayGiveUp(members: readonly string[], lost: readonly string[]): boolean {
+  return isQuorum(members.filter((member) => !lost.includes(member)).length, members.length);
 }
 
 export const invariants = {

@@ -29,13 +29,17 @@ const boundsOf = (constants: Constants): World['bounds'] => ({
   even: constants.Even as string,
   torn: sorted(constants.Torn),
   frail: sorted(constants.Frail),
+  mortal: sorted(constants.Mortal),
   holeMax: constants.HoleMax as number,
 });
+
+const leftOf = ({ members, lost }: World): string[] =>
+  Object.keys(members).filter((r) => !lost.includes(r));
 
 function stand(world: World, { r, b }: OfBallot): World | undefined {
   const { own } = world.members[r]!;
   if (r !== ownerOf(world, b) || world.asking.includes(b)) return undefined;
-  const fellows = Object.keys(world.members).filter((other) => other !== r);
+  const fellows = leftOf(world).filter((other) => other !== r);
   const step = doubt.stand(own, { ballot: ballotOf(b), fellows });
   const stood = step && promise(world, r, b, step.state);
   return stood && { ...stood, asking: [...world.asking, b] };
@@ -56,7 +60,7 @@ function lead(world: World, b: number, some: readonly string[]): World | undefin
   const hears = heard.length === some.length && some.includes(ownerOf(world, b));
   if (!world.asking.includes(b) || owner.promised !== b || !hears) return undefined;
   const members = Object.keys(world.members);
-  if (doubt.lead(owner.own, { members, heard }) === undefined) return undefined;
+  if (doubt.lead(owner.own, { members, lost: world.lost, heard }) === undefined) return undefined;
   const value = world.value.map((one, i) => (i === b - 1 ? bestOf(world, heard, b) : one));
   return { ...world, value, asking: world.asking.filter((ballot) => ballot !== b) };
 }
@@ -65,8 +69,10 @@ function lead(world: World, b: number, some: readonly string[]): World | undefin
 function join(world: World, { r, b }: OfBallot): World | undefined {
   const { own, promised, accepted } = world.members[r]!;
   if (world.value[b - 1] === 0 || promised !== b || accepted >= b) return undefined;
-  const promises = world.promises.filter(({ ballot }) => ballot === b);
-  const isAsked = !own.doubt || promises.length === Object.keys(world.members).length;
+  if (world.lost.includes(r)) return undefined;
+  const hasPromised = (member: string): boolean =>
+    world.promises.some(({ ballot, from }) => ballot === b && from === member);
+  const isAsked = !own.doubt || leftOf(world).every(hasPromised);
   const step = isAsked ? doubt.join(own, { ballot: ballotOf(b) }) : undefined;
   if (step === undefined) return undefined;
   const joined = world.joined.map((all, i) => (i === b - 1 ? [...all, r] : all));
@@ -76,8 +82,16 @@ function join(world: World, { r, b }: OfBallot): World | undefined {
 function tell(world: World, q: string, r: string): World | undefined {
   const member = world.members[r]!;
   const promised = ballotOf(world.members[q]!.promised);
-  const step = q === r ? undefined : doubt.tell(member.own, { by: q, promised });
+  if (q === r || world.lost.includes(q) || world.lost.includes(r)) return undefined;
+  const step = doubt.tell(member.own, { by: q, promised });
   return step && withMember(world, r, { ...member, own: step.state });
+}
+
+function giveUp(world: World, r: string): World | undefined {
+  if (!world.bounds.mortal.includes(r) || world.lost.includes(r)) return undefined;
+  const lost = [...world.lost, r];
+  if (!doubt.mayGiveUp(Object.keys(world.members), lost)) return undefined;
+  return { ...world, lost, asking: world.asking.filter((b) => ownerOf(world, b) !== r) };
 }
 
 export const doubts = defineBinding<World>({
@@ -88,7 +102,7 @@ export const doubts = defineBinding<World>({
     const ballots = Array.from({ length: constants.BallotMax as number });
     return {
       members: Object.fromEntries(sorted(constants.Replicas).map((r) => [r, member])),
-      ...{ asking: [], promises: [], holes: 0, bounds: boundsOf(constants) },
+      ...{ asking: [], promises: [], lost: [], holes: 0, bounds: boundsOf(constants) },
       ...{ value: ballots.map(() => 0), joined: ballots.map(() => []) },
     };
   },
@@ -113,11 +127,12 @@ export const doubts = defineBinding<World>({
       promises: listOf<Promise>(values.promises),
       value: values.value as unknown as readonly number[],
       joined: (values.joined as unknown as readonly ReadonlySet<string>[]).map((all) => [...all]),
+      lost: sorted(values.lost),
       holes: values.holes as number,
       bounds: boundsOf(constants),
     };
   },
-  view: ({ members, asking, promises, value, joined, holes }) => {
+  view: ({ members, asking, promises, value, joined, lost, holes }) => {
     const all = Object.entries(members);
     const of = <T>(pick: (member: Member) => T): Record<string, T> =>
       Object.fromEntries(all.map(([r, member]) => [r, pick(member)]));
@@ -134,6 +149,7 @@ export const doubts = defineBinding<World>({
       promises: new Set(promises.map((one) => ({ ...one }))),
       value: [...value],
       joined: joined.map((some) => new Set(some)),
+      lost: new Set(lost),
       holes,
     };
   },
@@ -145,5 +161,6 @@ export const doubts = defineBinding<World>({
     Join: join,
     Tell: (world, { q, r }: { readonly q: string; readonly r: string }) => tell(world, q, r),
     Tear: (world, { r }: { readonly r: string }) => tear(world, r),
+    GiveUp: (world, { r }: { readonly r: string }) => giveUp(world, r),
   },
 });

@@ -7,6 +7,7 @@ import {
   isNew,
   join,
   lead,
+  mayGiveUp,
   stand,
   tell,
 } from '../../src/protocol/doubt.ts';
@@ -51,6 +52,7 @@ describe('Lead', () => {
   const members = ['a', 'b', 'c'];
   const heard = (...all: readonly (readonly [string, boolean])[]) => ({
     members,
+    lost: [],
     heard: all.map(([from, isSure]) => ({ from, sure: isSure })),
   });
 
@@ -64,6 +66,12 @@ describe('Lead', () => {
   it('takes all where the candidate itself is in doubt', () => {
     expect(lead(told, heard(['a', false], ['b', true]))).toBeUndefined();
     expect(lead(told, heard(['a', false], ['b', true], ['c', true]))).toBeDefined();
+  });
+
+  it('takes all that are left where one is given up', () => {
+    expect(lead(told, { ...heard(['a', false], ['b', true]), lost: ['c'] })).toBeDefined();
+    expect(lead(told, { ...heard(['a', false], ['c', true]), lost: ['c'] })).toBeUndefined();
+    expect([mayGiveUp(members, ['c']), mayGiveUp(members, ['b', 'c'])]).toEqual([true, false]);
   });
 });
 

@@ -18,6 +18,7 @@ import { SeededRandom } from './seededRandom.ts';
 import { drawTimes } from './drawTimes.ts';
 import { SimulatedRegion, storageNodes } from './simulatedRegion.ts';
 import type { Machine } from './machine.ts';
+import { goOnWithout } from './operator.ts';
 import { keysTable, PlacedKeys } from './placedKeys.ts';
 import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
@@ -273,6 +274,10 @@ class Storm {
     };
     for (const key of this.#keys) void serve(key);
     await this.#until(withinUs, () => open.size === 0);
+    // With one disk lost and another one's log in doubt, no program can know that all is there.
+    const isLost = (node: string): boolean => this.#region.machine(node).harmed;
+    if (open.size > 0 && goOnWithout(this.#region, isLost))
+      await this.#until(withinUs, () => open.size === 0);
     return open.size === 0 ? undefined : `${what} in ${withinUs / 1e6} s: ${[...open].join(', ')}`;
   }
 

@@ -1,15 +1,19 @@
 /**
- * Forced recovery of the groups that have lost most of their members: another node copies what is left,
- * and then the two of them go on as if that had been chosen. What must hold: nothing is forced before the
- * copy is there, since a group needs two members to lead and write.
+ * What an operator has done for groups that have lost members for good. Where most are lost another node
+ * copies what is left, and then the two of them go on as if that had been chosen; where most are left they
+ * are told to wait no more. What must hold: nothing is forced before the copy is there, since a group needs
+ * two members to lead and write.
  */
 import { realClock } from '../../world/clock.ts';
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
+import { nodeStatuses } from '../node/nodeStatus.ts';
 import type { NodeStatus } from '../node/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { Change } from '../requests/requestCodec.ts';
+import { deedsOf } from './lostMembers.ts';
+import type { LostMembers } from './lostMembers.ts';
 import { NodeAsks } from './nodeAsks.ts';
 import type { Recovery } from './recovery.ts';
 
@@ -27,13 +31,58 @@ const lookMs = 200;
 const stillMs = 60_000;
 const groupsMax = 8;
 
-export async function recover(
+type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
+
+export function recover(
   region: RegionConfig,
   plans: readonly Recovery[],
   keys?: KeyRing,
 ): Promise<readonly Recovered[]> {
+  const { leaseMs } = region;
+  return each(region, keys, plans, (plan, ask) => recoverOne(plan, ask, { keys, leaseMs }));
+}
+
+/** A group is recovered once it serves. */
+export async function goOnWithout(
+  region: RegionConfig,
+  plans: readonly LostMembers[],
+  keys?: KeyRing,
+): Promise<readonly Recovered[]> {
+  const told = await each(region, keys, plans, async (plan, ask) => {
+    for (const { node, group, op } of deedsOf(plan)) await ask(node, group, op);
+  });
+  const groups = told.flatMap(({ group, why }) => (why === undefined ? group : []));
+  const open = await leaderless(region, groups, keys);
+  const why = 'its members elect no leader: look at triad status, and try again';
+  return told.map((one) => (open.has(one.group) ? { ...one, why } : one));
+}
+
+/** Waits for these groups as long as more of them come to serve; gives the others. */
+async function leaderless(
+  region: RegionConfig,
+  groups: readonly number[],
+  keys: KeyRing | undefined,
+): Promise<ReadonlySet<number>> {
+  const open = new Set(groups);
+  let atMs = realClock.nowMs();
+  while (open.size > 0 && realClock.nowMs() - atMs < stillMs) {
+    await pause();
+    const all = (await nodeStatuses(region, keys)).flatMap((status) => status?.groups ?? []);
+    for (const { group, serving } of all)
+      if (serving && open.delete(group)) atMs = realClock.nowMs();
+  }
+  return open;
+}
+
+/** Carries out the plans, a few at a time. */
+async function each<Plan extends { readonly group: number }>(
+  region: RegionConfig,
+  keys: KeyRing | undefined,
+  plans: readonly Plan[],
+  carryOut: (plan: Plan, ask: Ask) => Promise<void>,
+): Promise<readonly Recovered[]> {
   const nodes = new NodeAsks({ region, wire: securedWire(keys), clock: realClock });
-  const ask = async (node: string, group: number, op: Change): Promise<string | undefined> => {
+  const ask: Ask = async (node, group, op) => {
     const answer = await nodes.ask(node, group, op, askMs);
     if (typeof answer === 'string') throw new Error(`${node} does not answer`);
     if (answer.status !== 'ok') throw new Error(`${node} refuses: ${answer.value ?? 'try again'}`);
@@ -44,7 +93,7 @@ export async function recover(
   const work = async (): Promise<void> => {
     for (let plan = left.shift(); plan !== undefined; plan = left.shift()) {
       const { group } = plan;
-      const why = await recoverOne(plan, ask, { keys, leaseMs: region.leaseMs }).then(
+      const why = await carryOut(plan, ask).then(
         () => undefined,
         (error: Error) => error.message,
       );
@@ -61,7 +110,7 @@ export async function recover(
 
 async function recoverOne(
   plan: Recovery,
-  ask: (node: string, group: number, op: Change) => Promise<string | undefined>,
+  ask: Ask,
   { keys, leaseMs }: { readonly keys: KeyRing | undefined; readonly leaseMs: number },
 ): Promise<void> {
   const { group, from, to, out, epoch, silent } = plan;

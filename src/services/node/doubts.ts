@@ -2,9 +2,10 @@
  * The replicas of a node whose logs may lack what they promised and accepted last, and what others have
  * to do with such ones; the rules are those of src/protocol/doubt.ts. What must hold: a replica in doubt
  * takes part in elections alone, and serves nobody; its promise is counted only with those of all other
- * members; it is one like any other once it has joined a ballot that all of them promised.
+ * members; it is one like any other once it has joined a ballot that all of them promised. An operator
+ * alone says that one of them is waited for no more.
  */
-import { answer, init, join, lead, stand, tell } from '../../protocol/doubt.ts';
+import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../protocol/doubt.ts';
 import type { State as Doubt, Step } from '../../protocol/doubt.ts';
 import { compareBallots, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
@@ -80,6 +81,8 @@ export class Doubts {
   #nowMs = 0;
   /** Of each group the promises that wait for those of all others, by their senders. */
   readonly #held = new Map<number, Map<string, Held>>();
+  /** Of each group the members that are lost for good; after a restart the operator has to say it again. */
+  readonly #lost = new Map<number, readonly string[]>();
 
   constructor(o: DoubtsOptions) {
     this.#o = o;
@@ -96,6 +99,11 @@ export class Doubts {
     return [...this.#members.values()].flatMap((one) => (this.#isWaiting(one) ? one.replica : []));
   }
 
+  /** Those that have waited in vain: where their group has a leader they are built anew. */
+  get overdue(): readonly Replica[] {
+    return [...this.#members.values()].flatMap((one) => (this.#isWaiting(one) ? [] : one.replica));
+  }
+
   isWaiting(group: number): boolean {
     const member = this.#members.get(group);
     return member !== undefined && this.#isWaiting(member);
@@ -110,10 +118,31 @@ export class Doubts {
     return this.#members.get(group)?.replica;
   }
 
+  /** These members of a group are lost for good. False: it is not here, or too few would be left. */
+  goOnWithout(group: number, lost: readonly string[]): boolean {
+    const member = this.#members.get(group);
+    const replica = member?.replica ?? this.#o.replicas.get(group);
+    if (replica === undefined || !mayGiveUp(replica.state.group.members, lost)) return false;
+    this.#lost.set(group, lost);
+    if (member !== undefined) {
+      member.askedMs = -Infinity;
+      member.beganMs = undefined;
+    }
+    return true;
+  }
+
+  /** The other members that are waited for. One that could not begin has never promised or kept anything. */
+  #fellowsOf({ group, state }: Replica): readonly string[] {
+    const { id, members } = state.group;
+    const lost = this.#lost.get(group) ?? [];
+    return members.filter((member) => member !== id && canBegin(member) && !lost.includes(member));
+  }
+
   /** It is given up, or the node ends. */
   async end(group: number): Promise<void> {
     const member = this.#members.get(group);
     this.#members.delete(group);
+    this.#lost.delete(group);
     await member?.replica.close();
   }
 
@@ -136,7 +165,8 @@ export class Doubts {
       return epoch === next.epoch ? round + 1 : 0;
     });
     const ballot = { ...next, round: Math.max(next.round, ...rounds) };
-    const isTaken = this.#take(member, stand(doubt, { ballot, fellows: fellowsOf(replica) }));
+    const fellows = this.#fellowsOf(replica);
+    const isTaken = this.#take(member, stand(doubt, { ballot, fellows }));
     return isTaken ? ballot : undefined;
   }
 
@@ -159,7 +189,7 @@ export class Doubts {
   /** What the others have promised; and once it knows that, who leads for a ballot that is newer. */
   #ask(group: number, member: Member, nowMs: number): void {
     const { replica, doubt, askedMs } = member;
-    const fellows = fellowsOf(replica);
+    const fellows = this.#fellowsOf(replica);
     const unheard = fellows.filter((other) => doubt.told[other] === undefined);
     const isTold = unheard.length === 0;
     if (nowMs - askedMs < (isTold ? ballotMs : askMs)) return;
@@ -197,7 +227,7 @@ export class Doubts {
     if (replica === undefined) return;
     const { promised: ballot, group: own } = replica.state;
     if (message.type === 'question' && message.number === asks.ballot) {
-      if (member === undefined) letIn(replica, message.from);
+      if (member === undefined) letIn(replica, message.from, this.#fellowsOf(replica));
     } else if (message.type === 'question') {
       this.#o.send(node, group + channel, { type: 'accepted', ballot, from: own.id, length: 0 });
     } else if (message.type === 'accepted') {
@@ -277,16 +307,15 @@ export class Doubts {
     return none;
   }
 
-  #mayLead({ state }: Replica, doubt: Doubt, held: ReadonlyMap<string, Held>): boolean {
-    const { group, votes, acked } = state;
+  #mayLead(replica: Replica, doubt: Doubt, held: ReadonlyMap<string, Held>): boolean {
+    const { group, votes, acked } = replica.state;
     const heard = new Set([group.id, ...votes.map(({ from }) => from)]);
     for (const [member, length] of Object.entries(acked)) if (length > 0) heard.add(member);
     const sure = [...heard].flatMap((from) => (held.has(from) ? [] : { from, sure: true }));
     const unsure = [...held.keys()].map((from) => ({ from, sure: false }));
-    return (
-      lead(doubt, { members: group.members.filter(canBegin), heard: [...sure, ...unsure] }) !==
-      undefined
-    );
+    const members = group.members.filter(canBegin);
+    const lost = this.#lost.get(replica.group) ?? [];
+    return lead(doubt, { members, lost, heard: [...sure, ...unsure] }) !== undefined;
   }
 
   /** It has the log of a ballot that all have promised: its own, or one that it was asked to join. */
@@ -303,17 +332,11 @@ const counts = ({ state: { phase, votes } }: Replica, from: string): boolean =>
   phase === 'leader' || votes.some((vote) => vote.from === from);
 
 /** A leader that all others have joined hands over, so that this one can join the next ballot with them. */
-function letIn(replica: Replica, from: string): void {
+function letIn(replica: Replica, from: string, fellows: readonly string[]): void {
   const { phase, acked, group } = replica.state;
-  const rest = fellowsOf(replica).filter((other) => other !== from);
+  const rest = fellows.filter((other) => other !== from);
   if (phase !== 'leader' || (acked[from] ?? 0) > 0 || !group.members.includes(from)) return;
   if (rest.every((other) => (acked[other] ?? 0) > 0)) replica.relinquish();
-}
-
-/** One that stands for a node that was away as the group was made has never promised or kept anything. */
-function fellowsOf({ state }: Replica): readonly string[] {
-  const { id, members } = state.group;
-  return members.filter((member) => member !== id && canBegin(member));
 }
 
 /** It tells a replica of an epoch that it is not in yet, and does nothing else there. */

@@ -1,5 +1,5 @@
 /**
- * What a node does where an operator says that the majority of a group is lost; see replica/force.ts.
+ * What a node does where an operator says that members of a group are lost; see replica/force.ts and doubts.ts.
  * What must hold: the nodes that are lost are not heard with their old data any more, which is durable
  * before anything else is done; nothing is done while the archive cannot be asked what it has.
  */
@@ -9,12 +9,14 @@ import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { CallResult } from '../replica/calls.ts';
 import type { Replica } from '../replica/replica.ts';
-import type { Force } from '../requests/requestCodec.ts';
+import type { Force, Without } from '../requests/requestCodec.ts';
 import { commandOf } from './archiving/archivedCommand.ts';
+import type { Doubts } from './doubts.ts';
 import type { OtherLogs } from './otherLogs.ts';
 
 export interface ForcingNode {
   readonly replica: Replica | undefined;
+  readonly doubts: Pick<Doubts, 'goOnWithout'> | undefined;
   readonly clock: Clock;
   readonly archive: Archive | undefined;
   /** Of this region. */
@@ -24,21 +26,28 @@ export interface ForcingNode {
 
 const refused = (value: string): CallResult => ({ status: 'failed', value });
 
-export async function forced(group: number, op: Force, node: ForcingNode): Promise<CallResult> {
+export function forced(group: number, op: Force | Without, node: ForcingNode): Promise<CallResult> {
+  const done = op.kind === 'force' ? fromCopy(group, op, node) : without(group, op, node);
+  return done.catch((error: unknown) => refused((error as Error).message));
+}
+
+async function without(group: number, op: Without, node: ForcingNode): Promise<CallResult> {
+  await node.others?.giveUp(op.lost);
+  if (node.doubts?.goOnWithout(group, op.members) === true) return { status: 'ok', value: null };
+  return refused('its members have changed: try again');
+}
+
+async function fromCopy(group: number, op: Force, node: ForcingNode): Promise<CallResult> {
   const { replica, clock, others } = node;
   if (replica === undefined) return refused('it has no replica of the group');
   if (replica.serving) return refused('the group has a leader that serves: nothing is lost');
   const after = replica.state.commit;
-  try {
-    const commands = await archivedAfter(group, after, node);
-    await others?.giveUp(op.lost);
-    const { epoch, members, storage } = op;
-    const args = { epoch, members, storage, archived: { after, commands } };
-    if (replica.force({ ...args, nowMs: clock.nowMs() })) return { status: 'ok', value: null };
-    return refused('its members have changed, or a lease may still hold: try again');
-  } catch (error) {
-    return refused((error as Error).message);
-  }
+  const commands = await archivedAfter(group, after, node);
+  await others?.giveUp(op.lost);
+  const { epoch, members, storage } = op;
+  const args = { epoch, members, storage, archived: { after, commands } };
+  if (replica.force({ ...args, nowMs: clock.nowMs() })) return { status: 'ok', value: null };
+  return refused('its members have changed, or a lease may still hold: try again');
 }
 
 async function archivedAfter(

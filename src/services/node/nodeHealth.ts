@@ -19,6 +19,7 @@ export interface Looked {
         readonly stoppedGroups: readonly number[];
         /** They have a log replica in the place of a copy. */
         readonly shortGroups: readonly number[];
+        readonly doubts?: { readonly overdue: readonly { readonly group: number }[] };
       }
     | undefined;
   readonly connectedPeers: readonly string[];
@@ -56,6 +57,24 @@ function lackingOf(lacking: ReadonlyMap<number, Lack>): string[] {
   return [...groups].map(([lack, all]) => `${lacks[lack]} ${numbersOf(all)}`);
 }
 
+/** A log in doubt may be what its group needs: whoever reads that it is damaged would wipe it. */
+function endedText(ended: readonly number[], { hosting }: Looked): string[] {
+  const overdue = new Set(hosting?.doubts?.overdue.map(({ group }) => group));
+  const doubtful = ended.filter((group) => overdue.has(group));
+  const damaged = ended.filter((group) => !overdue.has(group));
+  const said: string[] = [];
+  if (damaged.length > 0) {
+    said.push(`what it kept of ${numbersOf(damaged)} is damaged, and not built anew yet`);
+  }
+  if (doubtful.length > 0) {
+    said.push(
+      `its log of ${numbersOf(doubtful)} lacks its end, and it waits for all other members. Do not ` +
+        'wipe it: start those, or run triad recover where one is lost for good',
+    );
+  }
+  return said;
+}
+
 export interface Around {
   /** How many other nodes the region has. */
   readonly others: number;
@@ -80,9 +99,7 @@ export function nodeHealth(
   const ended = damagedGroups.filter((group) => {
     return !stoppedGroups.includes(group) && lacking.has(group);
   });
-  if (ended.length > 0) {
-    unready.push(`what it kept of ${numbersOf(ended)} is damaged, and not built anew yet`);
-  }
+  unready.push(...endedText(ended, node));
   if (stoppedGroups.length > 0) {
     unready.push(
       `what it keeps of ${numbersOf(stoppedGroups)} was found damaged: it is built anew once most ` +

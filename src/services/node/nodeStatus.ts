@@ -53,6 +53,8 @@ export interface NodeStatus {
   readonly damaged?: readonly number[];
   /** Groups whose replicas here may have forgotten the end of their logs: others cannot count on them. */
   readonly doubtful?: readonly number[];
+  /** Such replicas that have waited for their fellows in vain: they are told as damaged, and not in `groups`. */
+  readonly overdue?: readonly GroupStatus[];
   /** The name of its disk, by which groups get members there; earlier versions bear none. */
   readonly disk?: string;
 }
@@ -99,7 +101,9 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const about = { node: entry.id, zone: entry.zone, region, mode, peers };
   const disk = node.hosting?.disk ?? '';
   const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
-  return { ...about, disk, groups, reasons, damaged, ...inDoubt, terms };
+  const overdue = (node.hosting?.doubts.overdue ?? []).map(groupStatus);
+  const inVain = overdue.length > 0 && { overdue };
+  return { ...about, disk, groups, reasons, damaged, ...inDoubt, ...inVain, terms };
 }
 
 /** Of all nodes, as far as they answer. */

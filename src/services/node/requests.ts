@@ -28,6 +28,7 @@ import type {
   Response,
   ScrubAsk,
   Split,
+  Without,
 } from '../requests/requestCodec.ts';
 import { hasKey, hasKeys } from './owned.ts';
 import { Ranges } from './ranges.ts';
@@ -66,7 +67,7 @@ export interface RequestsOptions {
   /** To be called before anything that a lease allows. */
   readonly trustClock: () => void;
   /** See forcing.ts. */
-  readonly force: (group: number, op: Force) => Promise<CallResult>;
+  readonly force: (group: number, op: Force | Without) => Promise<CallResult>;
   /** HOST:PORT of a node. */
   readonly addressOf: (node: string) => string | undefined;
   /** See links/formatGate.ts. */
@@ -90,6 +91,7 @@ const changes: readonly string[] = [
   'retire',
   'reconfigure',
   'force',
+  'without',
   'bear',
   'drop',
   'split',
@@ -256,7 +258,7 @@ export class Requests {
   /** A change of the members, or of what is to be one; none answers where the log has stopped. */
   async #change(group: number, op: Change): Promise<CallResult> {
     const { hosting, archiver } = this.#o.parts();
-    if (op.kind === 'force') return this.#o.force(group, op);
+    if (op.kind === 'force' || op.kind === 'without') return this.#o.force(group, op);
     if (op.kind === 'build') {
       const value = await hosting.build(group, op.source);
       return value === undefined ? { status: 'failed', value: null } : { status: 'ok', value };
@@ -270,7 +272,7 @@ export class Requests {
   #changed(
     hosting: Hosting,
     group: number,
-    op: Exclude<Change, { readonly kind: 'force' | 'build' | 'split' }>,
+    op: Exclude<Change, { readonly kind: 'force' | 'without' | 'build' | 'split' }>,
   ): Promise<boolean> | boolean {
     switch (op.kind) {
       case 'retire':

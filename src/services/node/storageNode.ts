@@ -95,6 +95,7 @@ export class StorageNode {
       force: (group, op) =>
         forced(group, op, {
           replica: this.#replicas.get(group),
+          doubts: this.#hosting?.doubts,
           clock: this.#o.clock,
           archive: this.#o.archive?.to,
           owner: this.introductions.terms,

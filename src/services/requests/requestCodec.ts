@@ -24,7 +24,8 @@ export type Change =
   | { readonly kind: 'bear'; readonly members: readonly string[] }
   | { readonly kind: 'drop' }
   | Split
-  | Force;
+  | Force
+  | Without;
 
 /** See node/splitting.ts. */
 export interface Split {
@@ -43,6 +44,15 @@ export interface Force {
   readonly epoch: number;
   readonly members: readonly string[];
   readonly storage: readonly string[];
+  /** Nodes that are not to come back with the data they had. */
+  readonly lost: readonly string[];
+}
+
+/** The same, where most members are left and wait for the others: see node/doubts.ts. */
+export interface Without {
+  readonly kind: 'without';
+  /** Those that are waited for no more. */
+  readonly members: readonly string[];
   /** Nodes that are not to come back with the data they had. */
   readonly lost: readonly string[];
 }
@@ -162,6 +172,7 @@ const kinds = [
   // Any of these, after its toll.
   'toll',
   'load',
+  'without',
 ] as const;
 const withValidity = { put: 'validPut', cas: 'validCas' } as const;
 
@@ -195,6 +206,8 @@ export function writeRequest(to: ByteWriter, request: Request): void {
     to.count(op.epoch);
     for (const names of [op.members, op.storage, op.lost])
       to.list(names, (each, name) => each.text(name));
+  } else if (op.kind === 'without') {
+    for (const names of [op.members, op.lost]) to.list(names, (each, name) => each.text(name));
   }
 }
 
@@ -264,19 +277,21 @@ function requestOf(
         op: { kind, generation: from.count(), at: from.text(), child: from.count() },
       };
     case 'bear':
-      return { id, group, key, op: { kind, members: from.list((each) => each.text()) } };
+      return { id, group, key, op: { kind, members: readNames(from) } };
+    case 'without':
+      return { id, group, key, op: { kind, members: readNames(from), lost: readNames(from) } };
     case 'reconfigure':
     case 'force': {
-      const epoch = from.count();
-      const names = (): string[] => from.list((each) => each.text());
-      const next = { epoch, members: names(), storage: names() };
-      const op = kind === 'force' ? { kind, ...next, lost: names() } : { kind, ...next };
+      const next = { epoch: from.count(), members: readNames(from), storage: readNames(from) };
+      const op = kind === 'force' ? { kind, ...next, lost: readNames(from) } : { kind, ...next };
       return { id, group, key, op };
     }
     default:
       throw new Malformed('no request');
   }
 }
+
+const readNames = (from: ByteReader): string[] => from.list((each) => each.text());
 
 function readPut(from: ByteReader): Request['op'] {
   return { kind: 'put', token: from.exactText(), value: exactOrNull(from) };

@@ -26,12 +26,14 @@ export interface World {
   /** By ballot, from 1 on; 0: none yet. */
   readonly value: readonly number[];
   readonly joined: readonly (readonly string[])[];
+  readonly lost: readonly string[];
   readonly holes: number;
   readonly bounds: {
     readonly odd: string;
     readonly even: string;
     readonly torn: readonly string[];
     readonly frail: readonly string[];
+    readonly mortal: readonly string[];
     readonly holeMax: number;
   };
 }
@@ -47,7 +49,7 @@ export const withMember = (world: World, r: string, member: Member): World => ({
 /** A member whose rules allow it promises a ballot. */
 export function promise(world: World, r: string, ballot: number, own: State): World | undefined {
   const { promised, accepted } = world.members[r]!;
-  if (promised >= ballot) return undefined;
+  if (promised >= ballot || world.lost.includes(r)) return undefined;
   const before = world.promises.filter((one) => one.ballot !== ballot || one.from !== r);
   const promises = [...before, { ballot, from: r, accepted, sure: !own.doubt }];
   return { ...withMember(world, r, { own, promised: ballot, accepted }), promises };
@@ -63,7 +65,8 @@ export function bestOf({ value }: World, heard: readonly Promise[], ballot: numb
 export function tear(world: World, r: string): readonly World[] | undefined {
   const { bounds, holes, members, joined } = world;
   const { promised, accepted } = members[r]!;
-  if (holes >= bounds.holeMax || !bounds.torn.includes(r)) return undefined;
+  if (holes >= bounds.holeMax || !bounds.torn.includes(r) || world.lost.includes(r))
+    return undefined;
   const left = [{ promised, accepted }];
   if (bounds.frail.includes(r)) {
     const held = [0, ...joined.flatMap((all, i) => (all.includes(r) ? i + 1 : []))];

@@ -1,8 +1,9 @@
 /**
  * Two of three nodes lose their disks: an operator has the groups go on from the copy that is left, and
- * nobody hears the old data again.
+ * nobody hears the old data again. Or one does, while the others' logs are in doubt.
  */
 import { execa } from 'execa';
+import type { Result } from 'execa';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,6 +19,8 @@ import type { NodeProcess } from '../../../src/services/node/nodeProcess.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { connect } from '../../../src/services/requests/client.ts';
 import { scrub } from '../../../src/services/scrub/scrub.ts';
+import { realDisk } from '../../../src/world/disk.ts';
+import { tear } from '../node/tear.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const limitMs = 120_000;
@@ -32,6 +35,10 @@ interface Begun {
   readonly running: Map<string, NodeProcess>;
   readonly start: (node: string, fresh?: boolean) => Promise<void>;
   readonly end: (node: string) => Promise<void>;
+  /** `triad recover`. */
+  readonly command: (
+    ...args: string[]
+  ) => Promise<Pick<Result<{ encoding: 'utf8' }>, 'exitCode' | 'stdout' | 'stderr'>>;
 }
 
 /** Three nodes, and a host of log replicas. */
@@ -53,14 +60,17 @@ async function begin(): Promise<Begun> {
     running.delete(node);
   };
   for (const id of ids) await start(id, true);
-  return { folder, region, running, start, end };
+  await writeFile(join(folder, 'region.json'), JSON.stringify(region));
+  const command: Begun['command'] = (...args) =>
+    execa(process.execPath, [main, 'recover', '--data', folder, ...args], { reject: false });
+  return { folder, region, running, start, end, command };
 }
 
 const lookAt = async (region: RegionConfig) =>
   recoveries(region, await nodeStatuses(region, undefined));
 
 it('goes on from the copy that is left', { timeout: limitMs }, async () => {
-  const { folder, region, running, start, end } = await begin();
+  const { folder, region, running, start, end, command } = await begin();
   const client = connect(region.nodes, groups, { timeoutMs: limitMs });
   await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
   const look = () => lookAt(region);
@@ -85,9 +95,6 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
     Array(groups).fill(['n1', 'n2', ['n2', 'n3']]),
   );
   expect(possible.map(({ silent }) => silent)).toEqual(Array(groups).fill(['n3']));
-  await writeFile(join(folder, 'region.json'), JSON.stringify(region));
-  const command = (...args: readonly string[]) =>
-    execa(process.execPath, [main, 'recover', '--data', folder, ...args], { reject: false });
   const asked = await command();
   expect([asked.exitCode, asked.stdout]).toEqual([
     1,
@@ -155,3 +162,33 @@ it(
     await rm(folder, { recursive: true });
   },
 );
+
+it('loses nothing where two logs in doubt are left', { timeout: limitMs }, async () => {
+  const { folder, region, running, start, end, command } = await begin();
+  const client = connect(region.nodes, groups, { timeoutMs: limitMs });
+  await Promise.all(keys.map((key) => client.put(key, 'before')));
+  // Only n2 and n3 have these: to go on from the copy of n1 alone would lose them.
+  await end('n1');
+  await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
+  // These may go with the end of a log.
+  await Promise.all(keys.map((key) => client.put(`after ${key}`, '')));
+  for (const id of ['n2', 'n3']) await end(id);
+  for (const id of ['n1', 'n2']) {
+    await tear(await realDisk(join(folder, id)));
+    await start(id);
+  }
+  const asked = await command();
+  expect([asked.exitCode, asked.stdout]).toEqual([
+    1,
+    expect.stringMatching(/group 2: n1 and n2 go on without n3[^]*triad recover --lost n3$/),
+  ]);
+  const done = await command('--lost', 'n3');
+  expect([done.exitCode, done.stdout]).toEqual([0, '2 groups recovered.']);
+  const read = await Promise.all(keys.map((key) => client.get(key)));
+  expect(read).toEqual(keys.map((key) => `of ${key}`));
+  await start('n3');
+  expect((await running.get('n3')!.failed).message).toMatch(/further than its folder is/);
+  client.close();
+  await Promise.all([...running.keys()].map(end));
+  await rm(folder, { recursive: true });
+});

@@ -1,5 +1,6 @@
 /** Groups whose members' logs lack their ends: none of them knows whether what is missing was durable. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
 import { SteppedRegion } from '../replica/steppedRegion.ts';
 import { tear } from './tear.ts';
@@ -57,6 +58,47 @@ describe('a group whose logs lack their ends', () => {
     region.mend();
     await region.pass(10_000);
     expect(await read()).toBe('v');
+  });
+
+  it.each([
+    ['both', ['n1', 'n3']],
+    ['one', ['n3']],
+  ])('goes on with two where %s of them do, once the third is given up', async (_, torn) => {
+    await region.restartAll(leaseMs, (disk, node) => (torn.includes(node) ? tear(disk) : nothing));
+    region.cut('n2');
+    await region.pass(20_000);
+    expect(region.serving(1)).toEqual([]);
+    const around = { others: 2, lacking: new Map([[1, 'lost' as const]]) };
+    expect(nodeHealth(region.nodes.get('n3')!, around).reasons).toEqual([
+      expect.stringMatching(/group 1 lacks its end.*Do not wipe it.*triad recover/),
+    ]);
+    const [n1, n2] = region.nodes.get('n2')!.replicas.get(1)!.state.group.members;
+    for (const node of ['n1', 'n3']) {
+      const { doubts } = region.nodes.get(node)!.hosting!;
+      expect(doubts.goOnWithout(1, [n1!, n2!])).toBe(false);
+      expect(doubts.goOnWithout(1, [n2!])).toBe(true);
+    }
+    await region.pass(10_000);
+    expect([region.serving(1).length, region.serving(2).length]).toEqual([1, 0]);
+  });
+
+  it('counts on one that was made a member before it had heard of that', async () => {
+    const hostingOf = (node: string) => region.nodes.get(node)!.hosting!;
+    const { members } = region.replicasOf(1)[0]!.state.group;
+    await hostingOf('n3').retire(1, members[2]!, 1);
+    await region.pass(5_000);
+    const [leader] = region.serving(1) as [string];
+    const next = [...members.slice(0, 2), (await hostingOf('n3').build(1, leader))!];
+    await region.pass(2_000);
+    region.cut('n3');
+    const replica = region.nodes.get(leader)!.replicas.get(1)!;
+    expect(replica.reconfigure({ epoch: 1, members: next, storage: next })).toBe(true);
+    await region.pass(5_000);
+    expect(region.replicasOf(1).map(({ state }) => state.epoch)).toEqual([2, 2, 0]);
+    await region.restartAll(leaseMs, (disk) => tear(disk));
+    region.mend();
+    await region.pass(12_000);
+    expect([region.serving(1).length, doubtful()]).toEqual([1, [0, 0, 0]]);
   });
 
   it.each([

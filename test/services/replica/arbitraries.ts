@@ -140,6 +140,11 @@ const undated: fc.Arbitrary<Request> = fc.record({
       storage: fc.array(replica, { maxLength: 3 }),
       lost: fc.array(text, { maxLength: 3 }),
     }),
+    fc.record({
+      kind: of('without'),
+      members: fc.array(replica, { maxLength: 2 }),
+      lost: fc.array(text, { maxLength: 2 }),
+    }),
   ),
 });
 

@@ -1,0 +1,66 @@
+/**
+ * Groups that have most of their members and still cannot go on: some are in doubt, and wait for one that
+ * is not there (src/protocol/doubt.ts). What must hold: a group that can elect a leader by itself is left
+ * alone; all members that are left go on together, so that nothing is lost of what any of them has.
+ */
+import { mayGiveUp } from '../../protocol/doubt.ts';
+import { isQuorum } from '../../protocol/replication/operators.ts';
+import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
+import { canBegin, nodeOf } from '../region/replicaNames.ts';
+import type { Deed } from './healing.ts';
+
+export interface LostMembers {
+  readonly group: number;
+  /** Those that are waited for. */
+  readonly members: readonly string[];
+  /** Their nodes. */
+  readonly lost: readonly string[];
+  /** Those of them that do not answer: the others have other data already. */
+  readonly silent: readonly string[];
+  /** The nodes of the other members. */
+  readonly left: readonly string[];
+}
+
+interface Here {
+  readonly node: string;
+  readonly status: GroupStatus;
+  readonly isSure: boolean;
+}
+
+export function lostMembers(
+  { groups }: RegionConfig,
+  seen: readonly (NodeStatus | undefined)[],
+): readonly LostMembers[] {
+  const answering = seen.filter((each) => each !== undefined);
+  return groups.flatMap((group) => lostOf(group, answering) ?? []);
+}
+
+function replicasOf(group: number, seen: readonly NodeStatus[]): Here[] {
+  return seen.flatMap(({ node, groups, doubtful = [], overdue = [] }): Here[] => {
+    const isMeant = (status: GroupStatus): boolean => status.group === group;
+    const listed = groups.find(isMeant);
+    const status = listed ?? overdue.find(isMeant);
+    const isSure = listed !== undefined && !doubtful.includes(group);
+    return status === undefined ? [] : [{ node, status, isSure }];
+  });
+}
+
+function lostOf(group: GroupConfig, seen: readonly NodeStatus[]): LostMembers | undefined {
+  const here = replicasOf(group.number, seen);
+  const [newest] = here.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
+  if (newest === undefined || newest.epoch === 0) return undefined;
+  const left = here.filter(({ status }) => newest.members.includes(status.replica));
+  if (isQuorum(left.filter(({ isSure }) => isSure).length, newest.members.length)) return undefined;
+  const absent = newest.members.filter((id) => left.every(({ status }) => status.replica !== id));
+  const members = absent.filter(canBegin);
+  if (members.length === 0 || !mayGiveUp(newest.members, absent)) return undefined;
+  const lost = members.map((member) => nodeOf(group, member));
+  const silent = lost.filter((node) => seen.every((each) => each.node !== node));
+  return { group: group.number, members, lost, silent, left: left.map(({ node }) => node) };
+}
+
+/** What each member that is left is told. */
+export function deedsOf({ group, members, silent, left }: LostMembers): readonly Deed[] {
+  return left.map((node) => ({ node, group, op: { kind: 'without', members, lost: silent } }));
+}
