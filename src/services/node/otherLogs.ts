@@ -159,7 +159,8 @@ export class OtherLogs {
   async giveUp(nodes: readonly string[]): Promise<void> {
     for (const node of nodes) {
       const known = this.#known.get(node);
-      if (known === undefined) continue;
+      // It is said for each group: again and again it would push that log out of the former ones.
+      if (known === undefined || known.log === '') continue;
       const { log, former } = known;
       this.#known.set(node, { ...known, log: '', former: [...former, log].slice(-formerMax) });
       this.#changed = true;

@@ -61,6 +61,14 @@ describe('OtherLogs', () => {
   });
   afterEach(() => Promise.all(ids.map((id) => region.end(id))));
 
+  it('does not hear one that was given up, for however many groups', async () => {
+    await region.end('n1');
+    for (let group = 0; group < 200; group += 1) await region.up.get('n2')!.giveUp(['n1']);
+    region.move('n1', 60, 2);
+    await region.start('n1');
+    expect([region.stopped[0], region.up.get('n2')?.hears('n1', 1, any)]).toEqual(['n1', false]);
+  });
+
   it('hears a node that starts again where it was, or further', async () => {
     await region.end('n1');
     region.move('n1', 60, 2);
