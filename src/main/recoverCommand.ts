@@ -1,14 +1,13 @@
 /** `triad recover`: groups that have lost members for good, and cannot go on by themselves. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { lostMembers } from '../services/control/lostMembers.ts';
 import type { LostMembers } from '../services/control/lostMembers.ts';
 import { goOnWithout, recover } from '../services/control/recover.ts';
 import type { Recovered } from '../services/control/recover.ts';
-import { recoveries } from '../services/control/recovery.ts';
 import type { Recovery, Stuck } from '../services/control/recovery.ts';
+import { toRecover } from '../services/control/toRecover.ts';
+import type { ToRecover } from '../services/control/toRecover.ts';
 import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
-import type { NodeStatus } from '../services/node/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { text, until, whole } from './command.ts';
@@ -29,24 +28,14 @@ function listed<T>(all: readonly T[], line: (one: T) => string): string[] {
 
 const stuckText = ({ group, why }: Stuck): string => `group ${group}: ${why}`;
 
-/** Of each group that cannot go on by itself, one of the three. */
-interface Found {
-  readonly plans: readonly Recovery[];
-  readonly waiting: readonly LostMembers[];
-  readonly stuck: readonly Stuck[];
-}
-
-function find(
-  region: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
-  only: number | undefined,
-): Found {
-  const groups = region.groups.filter(({ number }) => only === undefined || number === only);
-  if (groups.length === 0) throw new BadConfig(`the region has no group ${only}`);
-  const waiting = lostMembers({ ...region, groups }, seen);
-  const others = groups.filter(({ number }) => waiting.every(({ group }) => group !== number));
-  const { possible: plans, stuck } = recoveries({ ...region, groups: others }, seen);
-  return { plans, waiting, stuck };
+function ofGroup(all: ToRecover, only: number | undefined): ToRecover {
+  const isMeant = ({ group }: { readonly group: number }): boolean => group === (only ?? group);
+  const { plans, waiting, stuck } = all;
+  return {
+    plans: plans.filter(isMeant),
+    waiting: waiting.filter(isMeant),
+    stuck: stuck.filter(isMeant),
+  };
 }
 
 const lostIn = (plans: readonly { readonly lost: readonly string[] }[]): string[] =>
@@ -76,7 +65,7 @@ function waitingText(waiting: readonly LostMembers[]): string[] {
 }
 
 /** What the command would do, and what is lost by it. */
-function foundText({ plans, waiting }: Found, lost: readonly string[]): string {
+function foundText({ plans, waiting }: ToRecover, lost: readonly string[]): string {
   return [
     ...plansText(plans),
     ...waitingText(waiting),
@@ -98,7 +87,10 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   const seen = await nodeStatuses(config, keys);
   if (seen.every((each) => each === undefined)) throw new Error('no node of the region answers');
   const region = withPlaced(config, seen);
-  const found = find(region, seen, flags.group);
+  if (flags.group !== undefined && region.groups.every(({ number }) => number !== flags.group)) {
+    throw new BadConfig(`the region has no group ${flags.group}`);
+  }
+  const found = ofGroup(toRecover(config, seen), flags.group);
   const { plans, waiting, stuck } = found;
   const lost = lostIn([...plans, ...waiting]);
   const told = flags.lost?.split(',').filter((node) => node !== '');

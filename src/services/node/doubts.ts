@@ -206,6 +206,7 @@ export class Doubts {
 
   /** Whether a message was about a doubt, or for a replica in doubt. */
   takes(group: number, message: GroupMessage, node: string, nowMs: number): boolean {
+    if (this.#lost.size > 0) this.#found(group % channel, node);
     if (group >= channel) {
       this.#hear(group - channel, message, node, nowMs);
       return true;
@@ -219,6 +220,13 @@ export class Doubts {
       this.#count(group, nowMs);
     }
     return true;
+  }
+
+  /** A member that is heard is not lost: it may come to hold what only one other has. */
+  #found(group: number, node: string): void {
+    const lost = this.#lost.get(group)?.filter((member) => this.#o.nodeOf(group, member) !== node);
+    if (lost?.length === 0) this.#lost.delete(group);
+    else if (lost !== undefined) this.#lost.set(group, lost);
   }
 
   #hear(group: number, message: GroupMessage, node: string, nowMs: number): void {

@@ -136,7 +136,8 @@ export function withPlaced(
   seen: readonly (NodeStatus | undefined)[],
 ): RegionConfig {
   const placed = new Map<number, GroupStatus>();
-  for (const each of seen.flatMap((status) => status?.groups ?? [])) {
+  const all = seen.flatMap((status) => [...(status?.groups ?? []), ...(status?.overdue ?? [])]);
+  for (const each of all) {
     const other = placed.get(each.group);
     if (each.group > placedAfter && (other?.epoch ?? -1) < each.epoch) placed.set(each.group, each);
   }

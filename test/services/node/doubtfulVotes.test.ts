@@ -21,6 +21,7 @@ function candidate(members: readonly string[]): {
   const own = { phase: 'candidate', ballot, promised: ballot, log, commit: 1 } as const;
   let state: State = { ...init({ id: 'c', leaseMs: 0, driftMs: 0 }, first), ...own };
   const replica = {
+    group: 1,
     get state() {
       return state;
     },
@@ -69,4 +70,21 @@ it('one that is not in doubt counts them too where the last promise is like any 
   expect(state().phase).toBe('candidate');
   expect(doubts.takes(1, promise('e', 3, 0), 'e', 0)).toBe(true);
   expect(state().phase).toBe('leader');
+});
+
+it.each([
+  ['is not waited for', false, 'leader'],
+  ['is waited for again once it is heard', true, 'candidate'],
+])('a member that was given up %s', (_, isHeard, phase) => {
+  const { replica, state } = candidate(['a', 'b', 'c']);
+  const doubts = new Doubts({
+    replicas: new Map([[1, replica]]),
+    send: () => undefined,
+    nodeOf: (_group, id) => id,
+    trusted: () => undefined,
+  });
+  doubts.goOnWithout(1, ['a']);
+  if (isHeard) doubts.takes(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
+  doubts.takes(1 + 2 ** 33, promise('b', 3, 0), 'b', 0);
+  expect(state().phase).toBe(phase);
 });

@@ -1,0 +1,71 @@
+/** Which groups an operator is to recover, and how, by what the nodes say. */
+import { expect, it } from 'vitest';
+import { toRecover } from '../../../src/services/control/toRecover.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import { placedAfter } from '../../../src/storage/placement.ts';
+import { threeNodes } from '../region/threeNodes.ts';
+
+const region = { ...threeNodes({ leaseMs: 1_000, driftMs: 10, inMemory: false }, 1), groups: [] };
+const [parent, child] = [placedAfter + 1, placedAfter + 2];
+const members = ['n1-a', 'n2-a', 'n3-a'];
+
+/** Of each group whether its replica on the node is sure, in doubt, or has been so for long. */
+function node(id: string, held: Record<number, 'sure' | 'doubtful' | 'overdue'>): NodeStatus {
+  const those = (...kinds: string[]): number[] =>
+    Object.entries(held).flatMap(([group, kind]) => (kinds.includes(kind) ? Number(group) : []));
+  const status = (group: number): GroupStatus => ({
+    group,
+    replica: `${id}-a`,
+    role: 'storage',
+    phase: 'follower',
+    serving: false,
+    leader: '',
+    epoch: 1,
+    members,
+    storage: members,
+    copied: 5,
+    round: 1,
+    log: 5,
+    base: 0,
+    commit: 5,
+  });
+  return {
+    node: id,
+    zone: id,
+    region: region.region,
+    mode: 'up',
+    peers: [],
+    groups: those('sure', 'doubtful').map(status),
+    doubtful: those('doubtful'),
+    overdue: those('overdue').map(status),
+    damaged: those('overdue'),
+  };
+}
+
+const nothing = { plans: [], waiting: [], stuck: [] };
+const without = { group: parent, members: ['n3-a'], lost: ['n3'], left: ['n1', 'n2'] };
+
+it.each([
+  ['sure', 'doubtful'],
+  ['sure', 'overdue'],
+  ['overdue', 'overdue'],
+] as const)('gives up the third where two are %s and %s', (first, second) => {
+  const left = [node('n1', { [parent]: first }), node('n2', { [parent]: second })];
+  const found = (silent: string[]) => ({ ...nothing, waiting: [{ ...without, silent }] });
+  expect(toRecover(region, [...left, undefined])).toEqual(found(['n3']));
+  expect(toRecover(region, [...left, node('n3', {})])).toEqual(found([]));
+});
+
+it('leaves alone what can elect a leader', () => {
+  const [n1, n2] = [node('n1', { [parent]: 'sure' }), node('n2', { [parent]: 'sure' })];
+  expect(toRecover(region, [n1, n2, undefined])).toEqual(nothing);
+  const inDoubt = ['n2', 'n3'].map((id) => node(id, { [parent]: 'doubtful' }));
+  expect(toRecover(region, [n1, ...inDoubt])).toEqual(nothing);
+});
+
+it('forces no group of which a member may wait for one in doubt', () => {
+  const n1 = node('n1', { [parent]: 'sure', [child]: 'sure' });
+  const found = toRecover(region, [n1, node('n2', { [parent]: 'overdue' }), node('n3', {})]);
+  expect([found.plans, found.waiting.length]).toEqual([[], 1]);
+  expect(found.stuck).toEqual([{ group: child, why: expect.stringContaining('again') as string }]);
+});
