@@ -10,6 +10,7 @@ import { randomName } from '../../world/random.ts';
 import { GroupGone, OutcomeUnknown, Unavailable } from '../requests/client.ts';
 import { digestOf } from './ledger.ts';
 import type { Ledger } from './ledger.ts';
+import { keptMs } from './ledgerSteps.ts';
 import type { Stamps } from './stamps.ts';
 import type { StepClient } from './stepClient.ts';
 import type { Holder, Listed, Part, Shape, StepOf, Vote } from './steps.ts';
@@ -42,6 +43,8 @@ export interface CoordinatorOptions {
 
 /** A transaction whose stamp was too early, and nothing else, is begun so often. */
 const triesMax = 8;
+/** No request begins later: its client may have sent it again, and the token of that one be forgotten. */
+const beginsMsMax = keptMs / 2;
 /** So often a table may change under one step. */
 const shapesMax = 8;
 
@@ -67,9 +70,10 @@ export class Coordinator {
 
   async write(ask: WriteAsk): Promise<Outcome> {
     const { stamps, clock } = this.#o;
+    const untilMs = clock.nowMs() + beginsMsMax;
     for (let tries = 1; ; tries += 1) {
       const beganMs = clock.nowMs();
-      const outcome = await this.#try(ask);
+      const outcome = await this.#try(ask, untilMs);
       if (outcome.is === 'committed') this.counts.committed += 1;
       if (outcome.is !== 'cancelled') return outcome;
       // A slow one would be overtaken again and again.
@@ -82,7 +86,7 @@ export class Coordinator {
     }
   }
 
-  async #try(ask: WriteAsk): Promise<Outcome> {
+  async #try(ask: WriteAsk, untilMs: number): Promise<Outcome> {
     const { request } = ask;
     const token = request === undefined ? randomName() : digestOf(request.token);
     const own = { token, stamp: this.#o.stamps.next() };
@@ -90,7 +94,12 @@ export class Coordinator {
     const parts = ask.parts.map(({ table, key }) => ({ table, key }));
     const begun = await this.#o.ledger.ask({ is: 'begin', ...own, digest, parts });
     if (begun.is === 'begun') this.#o.stamps.pass(begun.latest);
-    if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) return this.#run(own, ask);
+    if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) {
+      // Only now, since the step may have been held up, too.
+      if (this.#o.clock.nowMs() <= untilMs) return this.#run(own, ask);
+      await this.#cancel(own, []).catch(leftToSweep);
+      throw new Unavailable('a transaction was held up for too long to begin');
+    }
     if (begun.entry === null) throw new Unavailable('a transaction was given up as it began');
     return this.#known(begun.entry, digest);
   }
