@@ -4,7 +4,12 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { machineUs } from '../../src/world/clock.ts';
+import { Tables } from '../../src/api/tables.ts';
+import { transactionsOf } from '../../src/api/transaction/transactions.ts';
+import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
+import { ItemClient } from '../../src/services/requests/itemClient.ts';
+import type { Listed } from '../../src/services/transactions/steps.ts';
+import { machineUs, realClock, wallMs } from '../../src/world/clock.ts';
 import { ask } from '../api/startedEndpoint.ts';
 import { Bank } from '../simulation/bank.ts';
 import { createBank } from '../simulation/bankCalls.ts';
@@ -36,6 +41,14 @@ async function askAt(
   return status === 200
     ? { json }
     : { json, error: String(json['__type']).replace(/^.*#|Exception$/g, '') };
+}
+
+/** What the ledger has not ended yet. */
+function running(): Promise<readonly Listed[]> {
+  const items = new ItemClient(region.client, 1);
+  const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
+  const own = { items, groups, clock: realClock, nowMs: wallMs };
+  return transactionsOf({ ...own, tables: new Tables(own) }, () => undefined).sweep.running();
 }
 
 beforeAll(async () => {
@@ -71,7 +84,9 @@ it.each(runs)('keeps its money, its order and no lock, with seed %i', async (see
     }
   };
   await Promise.all(Array.from({ length: 8 }, client));
-  await expect.poll(() => bank.audit(), patiently).toBe(true);
+  await expect.poll(running, patiently).toEqual([]);
+  // Once only: who meets a lock has it looked at, and that would free one that was left.
+  expect(await bank.audit()).toBe(true);
   expect([wrong, bank.judge()]).toEqual([[], undefined]);
   const written = bank.history.filter(
     ({ status, result }) => status === 'ok' && result === undefined,

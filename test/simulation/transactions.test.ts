@@ -178,6 +178,20 @@ describe('a coordinator that comes back late', () => {
       expect(await booked(second)).toEqual([[], kept]);
     })(),
   );
+
+  it.each(['begin', 'prepare'] as const)(
+    'does nothing twice by its %s, once the token is forgotten with which another did it',
+    (kind) =>
+      inBank(async (calm) => {
+        const { second, seconds } = calm;
+        const goOn = await heldAt(kind, calm);
+        await seconds(10);
+        expect(await second.ask('TransactWriteItems', transfer)).toEqual({ json: {} });
+        await seconds(630);
+        expect((await goOn()).error).toBeDefined();
+        expect(await booked(second)).toEqual([[1], [1]]);
+      })(),
+  );
 });
 
 it(
@@ -232,6 +246,28 @@ it(
     for (let i = 0; i < 8; i += 1)
       await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
     expect(await first.ask('TransactWriteItems', { TransactItems })).toEqual({ json: {} });
+    // Each time it reads for 16 units.
+    for (let i = 0; i < 20; i += 1)
+      await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
+    const { error } = await first.ask('GetItem', { TableName: 'small', Key: { k: Item.k } });
+    expect(error).toBe('ProvisionedThroughputExceeded');
+  }),
+);
+
+it(
+  'admits a transaction that costs its partition more than a second, and has it paid afterwards',
+  inBank(async ({ first, seconds }) => {
+    first.more = () => ({ admission: { isHeld: true } });
+    first.kill();
+    first.start();
+    const text = { S: 'x'.repeat(390_000) };
+    const TransactItems = Array.from({ length: 10 }, (_, i) => ({
+      Put: { TableName, Item: { k: { S: `large ${i}` }, text } },
+    }));
+    const write = async () => (await first.ask('TransactWriteItems', { TransactItems })).error;
+    expect([await write(), await write()]).toEqual([undefined, 'TransactionCanceled']);
+    await seconds(10);
+    expect(await write()).toBeUndefined();
   }),
 );
 

@@ -5,6 +5,7 @@
  */
 import { Refused } from '../../item/refused.ts';
 import type { Attributes } from '../../item/value.ts';
+import { partitionMax, unitTokens } from '../../services/admission/limits.ts';
 import type { Toll } from '../../services/admission/toll.ts';
 import { added } from '../capacity.ts';
 import type { Units } from '../capacity.ts';
@@ -89,7 +90,29 @@ export async function payFor<M extends Member>(
   // Kept, it would be paid again at each retry, and a large transaction might never have enough.
   if (all.some((each) => each instanceof ApiError))
     for (const each of all) if (!(each instanceof ApiError)) each.meter.giveBack();
-  return allOrCancelled<M & Paid>(all);
+  return withTollsJoined(context, allOrCancelled<M & Paid>(all), kind);
+}
+
+/**
+ * What costs a partition more than it has at once is admitted as one request, by its first item: one by one the
+ * last items would always be throttled for the first.
+ */
+function withTollsJoined<M extends Member & Paid>(
+  { items }: Context,
+  members: readonly M[],
+  kind: Paying['kind'],
+): readonly M[] {
+  const most = partitionMax[kind] * unitTokens;
+  const costOf = (some: readonly M[]): number =>
+    some.reduce((sum, { toll }) => sum + (toll?.isHeld === true ? toll.cost : 0), 0);
+  if (costOf(members) <= most) return members;
+  const groups = members.map(({ key }) => items.groupOf(key));
+  return members.map((member, i) => {
+    const fellows = members.filter((_, other) => groups[other] === groups[i]);
+    const cost = costOf(fellows);
+    if (cost <= most || member.toll === undefined) return member;
+    return { ...member, toll: member === fellows[0] ? { ...member.toll, cost } : undefined };
+  });
 }
 
 /** `units`: of each member. */

@@ -33,6 +33,7 @@ import type { Json } from '../errors.ts';
 import { chargeIndexes, chargesIndexes } from '../indexCharges.ts';
 import { unitsOfWrite } from '../indexUnits.ts';
 import { collectionsOf, wantsCollection } from '../itemCollection.ts';
+import { Meter } from '../metering.ts';
 import type { Parameters } from '../parameters.ts';
 import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';
@@ -151,15 +152,16 @@ function cancellation(
   );
 }
 
-/** A request that was done before is told what it takes to read its items. */
+/** A request that was done before consumes what it takes to read its items. */
 async function consumedAgain(
-  { items }: Context,
+  context: Context,
   writes: readonly Member[],
   wanted: Wanted,
 ): Promise<Json> {
-  if (!isTold(wanted)) return {};
-  const found = await Promise.all(writes.map(({ key }) => items.get(key, false)));
+  const found = await Promise.all(writes.map(({ key }) => context.items.get(key, false)));
   const units = found.map((text) => unitsOfRead(attributesBytes(itemIn(text) ?? new Map())));
+  for (const [i, { table, attributes }] of writes.entries())
+    new Meter(context, { table, kind: 'read', key: attributes }).charge(units[i]!);
   return consumedByAll(wanted, byTable(writes, units), 'ReadCapacityUnits');
 }
 

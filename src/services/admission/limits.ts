@@ -8,7 +8,7 @@ import type { Kind, PartitionLimits, Tokens } from '../../protocol/partitionAdmi
 export const unitTokens = 1_000;
 /** Time passes in steps so long: buckets are filled no more often. */
 export const tickMs = 100;
-const ticksASecond = 1_000 / tickMs;
+export const ticksASecond = 1_000 / tickMs;
 /** Unused capacity is kept for so long. */
 export const burstSeconds = 300;
 

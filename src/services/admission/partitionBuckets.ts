@@ -25,7 +25,7 @@ import type {
   Tokens,
   Total,
 } from '../../protocol/partitionAdmission.ts';
-import { limitsOf, nodeLimits, partitionMax, tickMs, unitTokens } from './limits.ts';
+import { limitsOf, nodeLimits, partitionMax, tickMs, ticksASecond, unitTokens } from './limits.ts';
 
 /** So many units of time a node may leave its buckets unfilled. */
 const lagMax = 10;
@@ -113,9 +113,8 @@ export class PartitionBuckets {
   }
 
   /** With its time credited, and the node's bucket as it is now. */
-  #fresh(partition: Partition): State {
-    const tick = this.#tick;
-    this.#refillNode(tick);
+  #fresh(partition: Partition, tick = this.#tick): State {
+    this.#refillNode(this.#tick);
     const elapsed = tick - partition.tick;
     if (elapsed > 0) {
       partition.state = refilled(partition.state, elapsed, partition.setup);
@@ -187,9 +186,10 @@ export class PartitionBuckets {
   #charge(
     partition: Partition,
     request: { readonly partition: string; readonly kind: Kind; readonly cost: number },
+    tick = this.#tick,
   ): Outcome {
     const { setup } = partition;
-    const state = this.#fresh(partition);
+    const state = this.#fresh(partition, tick);
     const allocated = admitAllocated(state, request, setup);
     const step = allocated ?? admitBurst(state, request, setup);
     if (step === undefined) return 'throttled';
@@ -198,15 +198,30 @@ export class PartitionBuckets {
     return allocated === undefined ? 'burst' : 'allocated';
   }
 
-  /** What one large request took in advance is paid before the next is served. */
+  /**
+   * What one large request took in advance is paid before the next is served. Second by second since then: the
+   * ceiling holds one second, so that a long rest would pay no more than a short one.
+   */
   #payOwed(partition: Partition, name: string, kind: Kind): boolean {
+    const { owed } = partition;
+    while (owed[kind] > 0) {
+      const [before, tick] = [owed[kind], partition.tick + ticksASecond];
+      if (tick >= this.#tick) return this.#payAt(partition, name, kind, this.#tick);
+      this.#payAt(partition, name, kind, tick);
+      if (owed[kind] === before) return this.#payAt(partition, name, kind, this.#tick);
+    }
+    return true;
+  }
+
+  #payAt(partition: Partition, name: string, kind: Kind, tick: number): boolean {
     const { owed, setup } = partition;
     const full = setup.led[name]!.limits.allocatedCap[kind];
     while (owed[kind] > 0) {
-      const { allocated } = this.#fresh(partition);
+      const { allocated } = this.#fresh(partition, tick);
       const covered = Math.min(owed[kind], allocated[name]![kind]);
       const cost = covered > 0 ? covered : Math.min(owed[kind], full);
-      if (this.#charge(partition, { partition: name, kind, cost }) === 'throttled') return false;
+      if (this.#charge(partition, { partition: name, kind, cost }, tick) === 'throttled')
+        return false;
       owed[kind] -= cost;
     }
     return true;
