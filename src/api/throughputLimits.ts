@@ -49,6 +49,13 @@ export function limitsIn(given: Parameters): LimitsAsked {
 export const warmOf = ({ throughput, warm }: Limited, kind: Kind): number =>
   Math.max(warm?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
 
+/** Paid by the request from now on, and still ready for what it was provisioned with. */
+export function toOnDemand<T extends Limited>(before: T): Omit<T, 'throughput'> {
+  const { throughput, ...rest } = before;
+  if (kinds.every((kind) => (throughput?.[kind] ?? 0) <= onDemandUnits[kind])) return rest;
+  return { ...rest, warm: { read: warmOf(before, 'read'), write: warmOf(before, 'write') } };
+}
+
 function check(before: Limited, { onDemand, warm }: LimitsAsked): void {
   for (const kind of kinds) {
     if (before.throughput !== undefined && (onDemand?.[kind] ?? none) !== none)

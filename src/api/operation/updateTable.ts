@@ -12,7 +12,7 @@ import { readIndexUpdates, withIndexUpdates } from '../indexUpdates.ts';
 import type { IndexUpdates } from '../indexUpdates.ts';
 import { workOnIndexes } from '../indexWork.ts';
 import { changedThroughput, withChange } from '../quotas.ts';
-import { limitsIn, withLimits } from '../throughputLimits.ts';
+import { limitsIn, toOnDemand, withLimits } from '../throughputLimits.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { refuseDeleted } from '../tables.ts';
 import type { Table, Throughput } from '../table.ts';
@@ -34,7 +34,7 @@ function refuseSame(before: Throughput, { read, write }: Throughput): void {
 
 function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
   if (asked.mode === undefined && asked.units === undefined) return table;
-  const { throughput: before, ...rest } = table;
+  const before = table.throughput;
   const mode = asked.mode ?? (before === undefined ? 'PAY_PER_REQUEST' : 'PROVISIONED');
   // A table that has units keeps them where only the mode is told again.
   if (mode === 'PROVISIONED' && asked.units === undefined && before !== undefined) return table;
@@ -42,7 +42,7 @@ function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
   if (throughput === undefined)
     return before === undefined
       ? table
-      : withChange({ ...rest, onDemandMs: nowMs }, 'onDemand', nowMs);
+      : withChange({ ...toOnDemand(table), onDemandMs: nowMs }, 'onDemand', nowMs);
   if (before === undefined) {
     const { onDemand: _, ...others } = table;
     return { ...others, throughput, onDemandMs: table.onDemandMs ?? table.createdMs };
@@ -61,8 +61,7 @@ function withClass(table: Table, tableClass: string | undefined, nowMs: number):
 function withIndexBilling(table: Table, updates: IndexUpdates | undefined): Table {
   const { throughput, global } = table;
   if (global === undefined) return table;
-  if (throughput === undefined)
-    return { ...table, global: global.map(({ throughput: _, ...index }) => index) };
+  if (throughput === undefined) return { ...table, global: global.map(toOnDemand) };
   checkUnits({ throughput, global: global.filter(isVectorIndex) });
   const isChanged = (name: string): boolean =>
     updates?.all.some((each) => each.kind === 'change' && each.name === name) === true;

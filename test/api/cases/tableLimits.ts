@@ -82,6 +82,11 @@ const throughput: readonly Case[] = [
       ...warm({ ReadUnitsPerSecond: 13_000, WriteUnitsPerSecond: 5_000 }),
     },
   ),
+  tells(
+    'a table that is switched to on demand stays ready for what it was provisioned with',
+    [make('limits3a', units(20_000)), update('limits3a', onDemand), describe('limits3a')],
+    warm({ ReadUnitsPerSecond: 20_000, WriteUnitsPerSecond: 20_000 }),
+  ),
   refuses('warm throughput cannot be decreased', [
     update('plain', warm({ ReadUnitsPerSecond: 11_999 })),
   ]),
