@@ -28,6 +28,14 @@ describe('a simulated region', () => {
     expect([failure, judged > 0]).toEqual([undefined, isHeld(seed)]);
   });
 
+  // So many seeds make a million calls.
+  it.each(isLong ? seeds.slice(0, 250) : [])(
+    'loses nothing while groups split and move, with seed %i',
+    async (seed) => {
+      expect((await storm({ seed, splits: true })).failure).toBeUndefined();
+    },
+  );
+
   it.each(isLong ? seeds.slice(0, 1_000) : [])(
     'takes no step that the specs refuse, with seed %i',
     async (seed) => {

@@ -90,3 +90,51 @@ it('refuses a split before it takes a number where a copy is missing, and says w
     await seconds(20);
     expect(await splitter.split(TableName)).toMatchObject({ child: child + 1 });
   }));
+
+it('keeps no write of a key waiting for longer than 100 ms', () =>
+  inCalmRegion(async ({ endpoints, region, first, seconds }) => {
+    await endpoints.insist('CreateTable', createBank);
+    await endpoints.insist('UpdateItem', booking('a', 0, 0));
+    let [isOver, longestUs] = [false, 0];
+    const write = async (k: string): Promise<void> => {
+      while (!isOver) {
+        const atUs = region.events.nowUs;
+        const { error } = await first.ask('PutItem', { TableName, Item: { k: { S: k } } });
+        expect(error).toBeUndefined();
+        longestUs = Math.max(longestUs, region.events.nowUs - atUs);
+      }
+    };
+    const writing = Array.from({ length: 12 }, (_, i) => write(`k${i}`));
+    for (const eighths of [1, 3, 5, 7]) {
+      expect(await region.controls[0]!.split(TableName, placeAfter(eighths, 8))).toBe(true);
+      await seconds(0.2);
+    }
+    isOver = true;
+    await Promise.all(writing);
+    expect(longestUs).toBeLessThanOrEqual(100_000);
+  }));
+
+it('leaves no group of a table that is deleted at any moment of a split', () =>
+  inCalmRegion(async ({ endpoints, region, seconds }) => {
+    const made = async (): Promise<void> => {
+      await endpoints.insist('CreateTable', createBank);
+      await endpoints.insist('UpdateItem', booking('a', 1, 0));
+    };
+    await made();
+    await endpoints.insist('DeleteTable', { TableName });
+    await seconds(15);
+    const before = region.groups;
+    const hasSplit = new Set<boolean>();
+    for (const ms of [-12, -6, -3, 0, 6, 12, 18, 25]) {
+      await made();
+      const split = seconds(Math.max(0, -ms) / 1_000)
+        .then(() => region.controls[0]!.splitter.split(TableName))
+        .then(Boolean, () => false);
+      await seconds(Math.max(0, ms) / 1_000);
+      await endpoints.insist('DeleteTable', { TableName });
+      hasSplit.add(await split);
+      await seconds(15);
+      expect(region.groups).toEqual(before);
+    }
+    expect(hasSplit).toEqual(new Set([false, true]));
+  }));
