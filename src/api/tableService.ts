@@ -74,7 +74,7 @@ export interface TableServiceOptions {
 export interface AdmissionOptions {
   /** Whoever consumes more than a table has is throttled. */
   readonly isHeld: boolean;
-  /** A server that does not answer by then is taken for gone, and the next one begins with a full bucket. */
+  /** A server that does not answer by then is taken for gone, and the next one takes its place. */
   readonly serverMs?: number;
 }
 

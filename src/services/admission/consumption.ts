@@ -11,6 +11,8 @@ const seconds = 10;
 /** Nothing older counts for them. */
 export const heatMs = (seconds + 1) * 1_000;
 const placesMax = 256;
+/** A table that was not throttled as a whole for so long is told of no more: it may be gone. */
+const idleSeconds = 3_600;
 /** In place of a group: no partition refused it. */
 export const wholeTable = 0;
 /** Where a node, and the control plane, tell of it. */
@@ -90,6 +92,10 @@ class Counts implements Consumed {
     this.#at(second).throttled += count;
   }
 
+  get lastSecond(): number {
+    return Math.max(...this.#recent.map(({ second }) => second));
+  }
+
   heat(second: number): PartitionUse['now'] {
     const sum = { read: 0, write: 0, throttled: 0 };
     for (const each of this.#recent) {
@@ -167,6 +173,11 @@ export class Consumption {
 
   /** A table had no capacity left, whatever its partitions had; endpoints tell of it. */
   throttledByTable(table: string, kind: Kind, count: number): void {
+    const all = this.#groups.get(wholeTable);
+    if (all?.has(table) === false) {
+      for (const [id, { lastSecond }] of all)
+        if (this.#second - lastSecond > idleSeconds) all.delete(id);
+    }
     this.#of(wholeTable, table).refuse(kind, this.#second, count);
   }
 

@@ -1,7 +1,8 @@
 /**
  * A server of `GlobalAdmission`: it keeps the buckets of tables for the routers that ask it, and nothing
- * on a disk. What must hold: a bucket changes by an action of src/protocol/globalAdmission.ts alone;
- * whoever asks is answered at once, so that no answer means that there is no server.
+ * on a disk. What must hold: a bucket grows by an action of src/protocol/globalAdmission.ts alone;
+ * whoever asks is answered at once, so that no answer means that there is no server. The spec has one
+ * server: where routers change over from another one, its bucket comes along as they saw it last.
  */
 import { advance, grant, init, restart } from '../../protocol/globalAdmission.ts';
 import type { Server } from '../../protocol/globalAdmission.ts';
@@ -9,6 +10,13 @@ import { unitTokens } from './limits.ts';
 import { Peak } from './peak.ts';
 import { restartBudget, setupOf } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
+
+/** What a server had left, when a router asked it last. */
+export interface BucketSeen {
+  readonly run: string;
+  readonly left: number;
+  readonly agoMs: number;
+}
 
 export interface TokensAsk extends TableRate {
   /** Of the table or index, and the kind of requests. */
@@ -21,6 +29,7 @@ export interface TokensAsk extends TableRate {
   readonly wanted: number;
   /** How often another server began anew lately, as the router knows; undefined: it knows none. */
   readonly restarts: number | undefined;
+  readonly seen?: BucketSeen | undefined;
 }
 
 export interface TokensAnswer {
@@ -32,6 +41,8 @@ export interface TokensAnswer {
   readonly laterMs?: number;
   /** Of a table on demand: what it may consume now, in units a second. */
   readonly units: number;
+  /** In the bucket now; a server of an earlier version does not say. */
+  readonly left?: number;
 }
 
 interface Bucket {
@@ -44,6 +55,12 @@ interface Bucket {
 const bucketsMax = 100_000;
 const laterMsMin = 5;
 const laterMsMax = 1_000;
+
+/** To the most that the other one can have by now. Else each would save up while the other is drawn on. */
+function lower(bucket: Bucket, { left, agoMs }: BucketSeen): void {
+  const most = left + setupOf(bucket.rate).rate * agoMs;
+  if (most < bucket.state.bucket) bucket.state = { ...bucket.state, bucket: most };
+}
 
 export class TableBuckets {
   readonly #run: string;
@@ -70,12 +87,12 @@ export class TableBuckets {
     if (step === undefined || output?.kind !== 'send' || output.message.type !== 'Grant') {
       const missingMs = (unitTokens - bucket.state.bucket) / setup.rate;
       const laterMs = Math.ceil(Math.min(laterMsMax, Math.max(laterMsMin, missingMs)));
-      return { run: this.#run, tokens: 0, laterMs, units };
+      return { run: this.#run, tokens: 0, laterMs, units, left: bucket.state.bucket };
     }
     bucket.state = step.state;
     const { tokens } = output.message;
     bucket.peak.note(tokens / unitTokens, this.#nowMs());
-    return { run: this.#run, tokens, units };
+    return { run: this.#run, tokens, units, left: bucket.state.bucket };
   }
 
   #of(asked: TokensAsk): Bucket {
@@ -98,15 +115,20 @@ export class TableBuckets {
       const { bucketCap } = setupOf(bucket.rate);
       if (bucket.state.bucket > bucketCap) bucket.state = { ...bucket.state, bucket: bucketCap };
     }
+    if (asked.seen !== undefined && asked.seen.run !== this.#run) lower(bucket, asked.seen);
     return bucket;
   }
 
-  #begin({ bucket: id, units, isOnDemand, restarts }: TokensAsk, nowMs: number): Bucket {
+  #begin({ bucket: id, units, isOnDemand, restarts, seen }: TokensAsk, nowMs: number): Bucket {
     const rate = { units, isOnDemand };
     const setup = setupOf(rate);
     const restartsLeft = Math.max(0, restartBudget - (restarts ?? 0));
+    // What was seen a moment ago goes on, and is no restart: it is lowered to that at once.
+    const goesOn = seen !== undefined && seen.run !== this.#run && seen.agoMs <= setup.lifetime;
     const state =
-      restarts === undefined ? init('server', setup) : restart({ restartsLeft }, setup).state;
+      restarts === undefined || goesOn
+        ? init('server', setup)
+        : restart({ restartsLeft }, setup).state;
     const peak = new Peak(nowMs, restarts !== undefined);
     const bucket = { state, rate, atMs: Math.floor(nowMs), peak };
     if (this.#buckets.size >= bucketsMax) this.#forgetOne();

@@ -7,7 +7,7 @@ import { advance, ask, init, receiveGrant, spend } from '../../protocol/globalAd
 import type { Router, Setup } from '../../protocol/globalAdmission.ts';
 import type { Clock } from '../../world/clock.ts';
 import { burstSeconds } from './limits.ts';
-import type { TokensAnswer, TokensAsk } from './tableBuckets.ts';
+import type { BucketSeen, TokensAnswer, TokensAsk } from './tableBuckets.ts';
 import { askMs, chunkMs, setupOf } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
 
@@ -52,6 +52,8 @@ export class TableTokens {
   #isAlone = false;
   #asking: Promise<void> | undefined;
   #run: string | undefined;
+  /** In the bucket of that server, when it was asked. */
+  #left: { readonly tokens: number; readonly atMs: number } | undefined;
   #restartsMs: readonly number[] = [];
 
   constructor(rate: TableRate, o: TableTokensOptions) {
@@ -65,6 +67,11 @@ export class TableTokens {
   /** Of a table on demand: units a second, as its server last said. */
   get units(): number {
     return this.#rate.units;
+  }
+
+  /** When it was last asked for anything. */
+  get usedMs(): number {
+    return this.#atMs;
   }
 
   /** The table was given another throughput. */
@@ -184,15 +191,16 @@ export class TableTokens {
     const restarts = this.#run === undefined ? undefined : this.#restarts(clock.nowMs());
     const refused = this.#refused;
     this.#refused = 0;
-    const answer = await askServer({
-      ...{ ...this.#rate, bucket, router, number, restarts, wanted: this.#wanted, refused },
-    });
+    const atMs = clock.nowMs();
+    const own = { bucket, router, number, restarts, seen: this.#seen(atMs) };
+    const answer = await askServer({ ...this.#rate, ...own, wanted: this.#wanted, refused });
     this.#asking = undefined;
     this.#isAlone = answer === undefined;
     if (answer === undefined) return this.#askAgain(number, awayMs);
     if (this.#run !== undefined && this.#run !== answer.run)
       this.#restartsMs = [...this.#restartsMs, clock.nowMs()];
     this.#run = answer.run;
+    this.#left = answer.left === undefined ? undefined : { tokens: answer.left, atMs };
     if (answer.units !== this.#rate.units && this.#rate.isOnDemand) {
       this.#rate = { units: answer.units, isOnDemand: true };
       this.#setup = setupOf(this.#rate);
@@ -203,6 +211,12 @@ export class TableTokens {
     if (laterMs > 0) return this.#askAgain(number, laterMs);
     const message = { type: 'Grant', router, number, tokens } as const;
     this.#state = receiveGrant(this.#state, { message })?.state ?? this.#state;
+  }
+
+  #seen(nowMs: number): BucketSeen | undefined {
+    const [run, left] = [this.#run, this.#left];
+    if (run === undefined || left === undefined) return undefined;
+    return { run, left: left.tokens, agoMs: Math.ceil(nowMs - left.atMs) };
   }
 
   /** The server leaves a request until tokens come: it is the same one that is brought again. */

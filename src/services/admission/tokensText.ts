@@ -9,22 +9,26 @@ const serverMark = 'tokens ';
 
 export const tokensKey = (asked: TokensAsk): string => serverMark + JSON.stringify(asked);
 
+const count = z.number().int().min(0);
+
 const askSchema = z.object({
   bucket: z.string(),
   router: z.string(),
   number: z.number().int(),
   wanted: z.number().min(0),
-  refused: z.number().int().min(0),
+  refused: count,
   restarts: z.number().int().optional(),
+  seen: z.object({ run: z.string(), left: count, agoMs: count }).optional(),
   units: z.number().positive(),
   isOnDemand: z.boolean(),
 });
 
 const answerSchema = z.object({
   run: z.string(),
-  tokens: z.number().int().min(0),
+  tokens: count,
   laterMs: z.number().optional(),
   units: z.number(),
+  left: count.optional(),
 });
 
 /** What a node wrote as JSON; undefined: it is none. */

@@ -63,6 +63,8 @@ export function payerIn(bucket: string): Pick<Payer, 'id' | 'kind'> {
 const shareOf = (units: number): number => Math.ceil(units * 1_000);
 /** A server that did not answer is left alone for so long, if there is another. */
 const awayMs = 5_000;
+/** A table that nobody has used for so long is forgotten: it may be gone. */
+const idleMs = 3_600_000;
 
 export class Tolls {
   readonly #o: TollsOptions;
@@ -71,6 +73,7 @@ export class Tolls {
   readonly #tables = new Map<string, TableTokens>();
   /** Of groups, and of each kind: what was consumed there and not charged yet. */
   readonly #owed = { read: new Map<number, number>(), write: new Map<number, number>() };
+  #tidiedMs = 0;
 
   constructor(o: TollsOptions) {
     this.#o = o;
@@ -141,11 +144,19 @@ export class Tolls {
     let tokens = this.#tables.get(bucket);
     if (tokens === undefined) {
       const { router, clock } = this.#o;
+      this.#forgetIdle(clock.nowMs());
       const askServer = (asked: TokensAsk) => this.#ask(asked);
       tokens = new TableTokens({ units, isOnDemand }, { bucket, router, clock, askServer });
       this.#tables.set(bucket, tokens);
     } else tokens.rate = { units, isOnDemand };
     return tokens;
+  }
+
+  #forgetIdle(nowMs: number): void {
+    if (nowMs - this.#tidiedMs < idleMs) return;
+    this.#tidiedMs = nowMs;
+    for (const [bucket, { usedMs }] of this.#tables)
+      if (nowMs - usedMs > idleMs) this.#tables.delete(bucket);
   }
 
   async #ask(asked: TokensAsk): Promise<TokensAnswer | undefined> {

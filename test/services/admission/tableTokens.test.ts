@@ -15,12 +15,14 @@ class World {
   readonly clock = new SimulatedClock();
   /** Of the server that runs; undefined: none does. */
   server: TableBuckets | undefined = this.newServer('first');
+  /** Its routers are of a version that does not tell what a server had left. */
+  isOlder = false;
   readonly routers: readonly TableTokens[];
 
   constructor(rate: TableRate, routers: number) {
     this.routers = Array.from({ length: routers }, (_, i) => {
       const askServer = (asked: TokensAsk): Promise<TokensAnswer | undefined> =>
-        Promise.resolve(this.server?.answer(asked));
+        Promise.resolve(this.server?.answer(this.isOlder ? { ...asked, seen: undefined } : asked));
       const o = { bucket: 't write', router: `r${i}`, clock: this.clock, askServer };
       return new TableTokens(rate, o);
     });
@@ -92,8 +94,9 @@ it('throttles nobody below the limit, whether its server goes, comes back, or st
   expect(counts.admitted + counts.alone).toBe(20 * 80);
 });
 
-it('gives a server that begins anew too often nothing in advance', async () => {
+it('gives a server that begins anew too often nothing in advance, where it is not told what was left', async () => {
   const world = new World({ units: 10, isOnDemand: false }, 1);
+  world.isOlder = true;
   const takeAll = async (count: number): Promise<number> => {
     const take = async (): Promise<Taken> => world.routers[0]!.take(unit);
     const taken = Array.from({ length: count }, take);

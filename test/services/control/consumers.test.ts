@@ -49,3 +49,13 @@ it('adds up what nodes have counted lately, the hottest first, and passes over w
   nowMs += 11_000;
   expect(tableUses([{ partitions: node.all }], names)[0]).toMatchObject({ write: 0 });
 });
+
+it('tells no more of a table that was throttled long ago, and may be gone', () => {
+  let nowMs = 0;
+  const node = new Consumption(() => nowMs);
+  for (const table of ['gone', 'lately', 'new']) {
+    node.throttledByTable(table, 'write', 1);
+    nowMs += 2_000_000;
+  }
+  expect(node.all.map(({ table }) => table)).toEqual(['lately', 'new']);
+});
