@@ -62,11 +62,16 @@ async function remove(context: Context, table: Table, key: string, change: Chang
 
 async function expire(context: Context, table: Table, signal: AbortSignal): Promise<void> {
   const asked = { table, isEventual: true, restMs, signal };
+  const { attribute } = table.timeToLive!;
   for await (const { items, keys } of itemPages(context, asked)) {
-    const change = removalOf(table.timeToLive!.attribute, context.nowMs());
+    const change = removalOf(attribute, context.nowMs());
     const isOver = (item: Attributes): boolean =>
       holds(change.condition, { item, values: change.values });
     const over = keys.filter((_, i) => isOver(items[i]!));
+    if (over.length === 0) continue;
+    // A look through a table takes long, and its time to live may have been switched off since.
+    const now = await context.tables.find(table.name);
+    if (now?.id !== table.id || now.timeToLive?.attribute !== attribute) return;
     await Promise.all(over.map((key) => remove(context, table, key, change)));
   }
 }

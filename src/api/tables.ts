@@ -114,23 +114,36 @@ export class Tables {
   /** As it is now. */
   async find(nameOrArn: string): Promise<Table | undefined> {
     const name = nameOfTable(nameOrArn);
-    const places = (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
-    const texts = await Promise.all(places.map((place) => this.#items.get(place + name, false)));
-    const text = texts.find((each) => each !== null);
-    if (text === undefined) {
+    const stored = await this.#stored(name);
+    if (stored === undefined) {
       this.#known.delete(name);
       return undefined;
     }
-    const table = await this.#made(read(text));
+    const table = await this.#made(stored);
     if (table.status !== 'CREATING' && !isFilling(table))
       this.#known.set(name, { table, untilMs: this.#nowMs() + knownMs });
     return table;
   }
 
+  async #stored(name: string): Promise<Table | undefined> {
+    const places = (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
+    const texts = await Promise.all(places.map((place) => this.#items.get(place + name, false)));
+    const text = texts.find((each) => each !== null);
+    return text === undefined ? undefined : read(text);
+  }
+
+  async #groupsOf({ id, name, parts }: Table): Promise<Table['parts']> {
+    const isGone = async (): Promise<boolean> => {
+      const now = await this.#stored(name);
+      return now?.id !== id || now.status === 'DELETING';
+    };
+    return parts && this.#groups?.made(id, parts, isGone);
+  }
+
   /** Whoever sees first that its groups are made writes that down. */
   async #made(table: Table): Promise<Table> {
     if (table.status !== 'CREATING') return this.#place(table);
-    const parts = await this.#groups?.made(table.id, table.parts!);
+    const parts = await this.#groupsOf(table);
     if (parts === undefined) return table;
     const after: Table = { ...table, status: 'ACTIVE', parts };
     await this.#replace(table, after);
@@ -219,7 +232,7 @@ export class Tables {
     const table = await this.#withParts(asked);
     const change = { kind: 'put', item: written(table), values: none } as const;
     if (!(await this.#change(table, 'attribute_not_exists(id)', change))) return false;
-    if (table.parts !== undefined) await this.#groups?.made(table.id, table.parts);
+    await this.#groupsOf(table);
     return true;
   }
 

@@ -53,8 +53,12 @@ export class TableGroups {
     return evenParts(Math.max(1, count)).map((from) => ({ from, group: 0 }));
   }
 
-  /** The parts with their groups; undefined: these are still being made. */
-  async made(id: string, parts: readonly Part[]): Promise<readonly Part[] | undefined> {
+  /** The parts with their groups; undefined: these are still being made. `isGone`: of the table, by now. */
+  async made(
+    id: string,
+    parts: readonly Part[],
+    isGone: () => Promise<boolean>,
+  ): Promise<readonly Part[] | undefined> {
     const { placements } = this.#metadata;
     const record = await placements.find(id);
     if (record === undefined) {
@@ -62,6 +66,8 @@ export class TableGroups {
         id,
         parts.map(({ from }) => from),
       );
+      // Whoever was held up finds no record of a table that was deleted meanwhile, either.
+      if (await isGone()) await this.drop(id);
       this.#o.wake();
     }
     if (record?.table !== 'active') return undefined;

@@ -1,0 +1,65 @@
+/** An endpoint that is held up in the middle of some work, and goes on when the table has changed. */
+import { expect, it, vi } from 'vitest';
+import { Metadata } from '../../src/services/metadata/metadata.ts';
+import { inCalmRegion } from './calmRegion.ts';
+
+const TableName = 'held';
+const create = {
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
+  AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+  KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+};
+const living = (Enabled: boolean) => ({
+  TableName,
+  TimeToLiveSpecification: { Enabled, AttributeName: 'until' },
+});
+
+it('lets nothing expire once the time to live is switched off', () =>
+  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+    await endpoints.insist('CreateTable', create);
+    second.kill();
+    const { items, nowMs } = first.context;
+    const range = items.range.bind(items);
+    const held: (() => void)[] = [];
+    vi.spyOn(items, 'range').mockImplementation(async (asked) => {
+      if (asked.isEventual) await new Promise<void>((goOn) => held.push(goOn));
+      return range(asked);
+    });
+    // It may change once in an hour.
+    first.aheadMs = -3_700_000;
+    expect((await first.ask('UpdateTimeToLive', living(true))).error).toBeUndefined();
+    first.aheadMs = 0;
+    while (held.length === 0) await seconds(1);
+    expect((await first.ask('UpdateTimeToLive', living(false))).error).toBeUndefined();
+    const Item = { k: { S: 'a' }, until: { N: `${Math.floor(nowMs() / 1_000) - 100}` } };
+    await first.ask('PutItem', { TableName, Item });
+    await seconds(1);
+    vi.mocked(items.range).mockRestore();
+    for (const goOn of held) goOn();
+    await seconds(5);
+    expect((await first.ask('Scan', { TableName })).json['Items']).toEqual([Item]);
+  }));
+
+it('leaves no groups of a table that was deleted while it looked at its making', () =>
+  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+    await endpoints.insist('CreateTable', { ...create, TableName: 'other' });
+    const groups = second.context.groups!;
+    const made = groups.made.bind(groups);
+    let held: { readonly id: string; readonly goOn: () => void } | undefined;
+    vi.spyOn(groups, 'made').mockImplementationOnce(async (id, ...rest) => {
+      await new Promise<void>((goOn) => (held = { id, goOn }));
+      return made(id, ...rest);
+    });
+    const asked = second.ask('CreateTable', create);
+    await seconds(3);
+    expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
+    await seconds(30);
+    const metadata = new Metadata(first.context.items);
+    await metadata.find();
+    expect(await metadata.placements.find(held!.id)).toBeUndefined();
+    held!.goOn();
+    await asked;
+    await seconds(30);
+    expect(await metadata.placements.find(held!.id)).toBeUndefined();
+  }));
