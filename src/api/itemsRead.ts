@@ -24,6 +24,8 @@ import type { Parameters } from './parameters.ts';
 import type { Source } from './readSource.ts';
 
 const pageBytes = 1 << 20;
+/** Items that are fetched beside a local index count for their page, too, each as a multiple of this. */
+const fetchBytes = 4 << 10;
 /** Asked for at once. */
 const itemsAtOnce = 1_000;
 
@@ -138,7 +140,8 @@ async function pageOf(
   const { source, parts, isReverse, shown } = reading;
   const { table } = source.payer;
   const items: Attributes[] = [];
-  let [scanned, bytes] = [0, 0];
+  const needsItems = source.needsItems(o, shown);
+  let [scanned, bytes, fetched] = [0, 0, 0];
   for (const { group, ...part } of parts) {
     if (o.isConsistent && isStrong(table)) await learnRange(context, table, part);
     let { from, until } = part;
@@ -151,10 +154,14 @@ async function pageOf(
       for (const text of page.items) {
         const item = readStored(text);
         scanned += 1;
-        bytes += attributesBytes(source.held(item));
+        const held = source.held(item);
+        bytes += attributesBytes(held);
         const isLeft = shown.filter === undefined || holds(shown.filter, { ...shown, item });
-        if (isLeft) items.push(item);
-        if (scanned >= o.limit || bytes >= pageBytes) return { items, scanned, bytes, last: item };
+        if (isLeft) items.push(needsItems ? item : held);
+        if (isLeft && needsItems)
+          fetched += Math.ceil(attributesBytes(item) / fetchBytes) * fetchBytes;
+        if (scanned >= o.limit || bytes + fetched >= pageBytes)
+          return { items, scanned, bytes, last: item };
         last = item;
       }
       if (!isCut || last === undefined) continue;

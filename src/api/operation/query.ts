@@ -96,7 +96,7 @@ function goingOn(
   isReverse: boolean,
 ): readonly Part[] {
   const at = parts.findIndex(({ from, until }) => {
-    const isBefore = compareTexts(text, from.slice(0, text.length)) < 0;
+    const isBefore = compareTexts(`${text}\u0000`, from) < 0;
     return !isBefore && compareTexts(text, until) < 0;
   });
   const part = parts[at];

@@ -2,6 +2,7 @@
  * Items of tables in the groups of a region, by a client of it. What must hold: the items of one
  * partition key stand in one group, in the order of their keys, whatever table they are of.
  */
+import { Refused } from '../../item/refused.ts';
 import type { Owner, Owners, Range } from '../../protocol/split.ts';
 import {
   hasPlace,
@@ -26,6 +27,7 @@ import type { ItemOp, ItemsPage } from './itemRequests.ts';
 import { PlacedTables } from './placedTables.ts';
 import type { Ask } from './placedTables.ts';
 import type { Response } from './requestCodec.ts';
+import { changeBytesMax, isLonger } from './texts.ts';
 
 export type { Part };
 export {
@@ -204,6 +206,9 @@ export class ItemClient {
     group = this.groupOf(key),
     toll?: Toll,
   ): Promise<Changed> {
+    // A node would close the link, and fail all that is under way on it.
+    if (isLonger(change, changeBytesMax))
+      throw new Refused('Request size exceeded the limit of a write');
     const op = { kind: 'change', token: randomName(), change } as const;
     const { status, value } = await this.#ask(group, key, op, toll);
     if (status === 'throttled') throw new Throttled('partition');

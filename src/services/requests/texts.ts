@@ -12,8 +12,8 @@ export const valueBytesMax = 1 << 20;
 /** The client's are 36 bytes long. */
 export const tokenBytesMax = 256;
 
-/** Of a change of an item: it brings the values of its expressions too. */
-export const changeBytesMax = 4 << 20;
+/** Of a change of an item: it brings the values of its expressions too, and JSON has six bytes for a zero. */
+export const changeBytesMax = 8 << 20;
 
 /** What a request brings beside its key. */
 interface Texts {
@@ -25,7 +25,7 @@ interface Texts {
   readonly until?: string;
 }
 
-function isLonger(text: string, bytesMax: number): boolean {
+export function isLonger(text: string, bytesMax: number): boolean {
   if (text.length > bytesMax) return true;
   // No character takes more than three bytes of a string's length.
   return 3 * text.length > bytesMax && Buffer.byteLength(text) > bytesMax;

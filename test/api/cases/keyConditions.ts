@@ -97,6 +97,16 @@ const starts: readonly Case[] = [
     asked('k = :k AND n > :n', { ':n': N('2') }, from('1')),
     'The provided starting key does not match the range key predicate',
   ),
+  refused(
+    'Nor is one in it that the range merely begins with',
+    asked(
+      'k = :k AND begins_with(s, :s)',
+      { ':s': S('abc') },
+      { ExclusiveStartKey: { ...key, s: S('a') } },
+      'texts',
+    ),
+    'The provided starting key does not match the range key predicate',
+  ),
   {
     says: 'A starting key need not be of an item.',
     ...{ page, steps: [...three, queryNumbers(from('1.5'))] },

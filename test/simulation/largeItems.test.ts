@@ -1,0 +1,64 @@
+/** The largest items and values, where they meet what lies between an endpoint and its nodes. */
+import { expect, it } from 'vitest';
+import { inCalmRegion } from './calmRegion.ts';
+import type { Calm } from './calmRegion.ts';
+
+const TableName = 'large';
+const keys = (sort: string) => [
+  { AttributeName: 'p', KeyType: 'HASH' },
+  { AttributeName: sort, KeyType: 'RANGE' },
+];
+const p = { S: 'p' };
+
+const inTable = (work: (calm: Calm) => Promise<void>) => (): Promise<void> =>
+  inCalmRegion(async (calm) => {
+    await calm.endpoints.insist('CreateTable', {
+      TableName,
+      BillingMode: 'PAY_PER_REQUEST',
+      AttributeDefinitions: [...'psh'].map((AttributeName) => ({
+        AttributeName,
+        AttributeType: 'S',
+      })),
+      KeySchema: keys('s'),
+      LocalSecondaryIndexes: [
+        { IndexName: 'keys', KeySchema: keys('h'), Projection: { ProjectionType: 'KEYS_ONLY' } },
+      ],
+    });
+    await work(calm);
+  });
+
+it(
+  'takes an item of zeros under the condition that it is the same, and refuses more at once',
+  inTable(async ({ first }) => {
+    const v = { B: Buffer.alloc(400_000).toString('base64') };
+    const put = { TableName, Item: { p, s: p, v } };
+    const putIf = async (...names: string[]) => {
+      const ConditionExpression = `v IN (${names.join()})`;
+      const ExpressionAttributeValues = Object.fromEntries(names.map((name) => [name, v]));
+      return (
+        await first.ask('PutItem', { ...put, ConditionExpression, ExpressionAttributeValues })
+      ).error;
+    };
+    await first.ask('PutItem', put);
+    expect([await putIf(':a'), await putIf(':a', ':b', ':c')]).toEqual([undefined, 'Validation']);
+  }),
+);
+
+it(
+  'counts the items that are fetched beside a local index for its page',
+  inTable(async ({ endpoints }) => {
+    const v = { S: 'x'.repeat(400_000) };
+    for (const S of 'abcde')
+      await endpoints.insist('PutItem', { TableName, Item: { p, s: { S }, h: p, v } });
+    const query = {
+      TableName,
+      IndexName: 'keys',
+      KeyConditionExpression: 'p = :p',
+      ExpressionAttributeValues: { ':p': p },
+      ConsistentRead: true,
+    };
+    const whole = await endpoints.insist('Query', { ...query, Select: 'ALL_ATTRIBUTES' });
+    expect([whole['Count'], whole['LastEvaluatedKey']]).toEqual([3, { p, s: { S: 'c' }, h: p }]);
+    expect((await endpoints.insist('Query', query))['Count']).toBe(5);
+  }),
+);
