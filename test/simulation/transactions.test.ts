@@ -62,6 +62,22 @@ async function heldAt(
   };
 }
 
+/** The same before it has found its table. */
+function heldAtTable({ first }: Calm): () => Promise<Answered> {
+  const { tables } = first.context;
+  const get = tables.get.bind(tables);
+  let goOn = (): void => undefined;
+  vi.spyOn(tables, 'get').mockImplementationOnce(async (name) => {
+    await new Promise<void>((done) => (goOn = done));
+    return get(name);
+  });
+  const answered = first.ask('TransactWriteItems', transfer);
+  return () => {
+    goOn();
+    return answered;
+  };
+}
+
 /** Just after where the two groups begin: nearly all that they have goes to the children. */
 async function splitBoth({ region }: Calm): Promise<void> {
   for (const at of ['--0', 'V-0'])
@@ -179,12 +195,12 @@ describe('a coordinator that comes back late', () => {
     })(),
   );
 
-  it.each(['begin', 'prepare'] as const)(
+  it.each(['table', 'begin', 'prepare'] as const)(
     'does nothing twice by its %s, once the token is forgotten with which another did it',
     (kind) =>
       inBank(async (calm) => {
         const { second, seconds } = calm;
-        const goOn = await heldAt(kind, calm);
+        const goOn = kind === 'table' ? heldAtTable(calm) : await heldAt(kind, calm);
         await seconds(10);
         expect(await second.ask('TransactWriteItems', transfer)).toEqual({ json: {} });
         await seconds(630);
@@ -267,6 +283,9 @@ it(
     const write = async () => (await first.ask('TransactWriteItems', { TransactItems })).error;
     expect([await write(), await write()]).toEqual([undefined, 'TransactionCanceled']);
     await seconds(10);
+    // Reads have the same clock as what is owed for writes.
+    for (const { Put } of TransactItems)
+      await first.ask('GetItem', { TableName, Key: { k: Put.Item.k }, ConsistentRead: true });
     expect(await write()).toBeUndefined();
   }),
 );

@@ -67,6 +67,8 @@ export async function membersOf<T extends Keyed>(
 export interface Paid {
   readonly meter: Meter;
   readonly toll: Toll | undefined;
+  /** Its partition could not pay the toll; gives what the client is told. */
+  readonly unpaid: () => ApiError;
   /** `units`: all that the item has consumed. */
   readonly settle: (units: number) => void;
 }
@@ -84,7 +86,7 @@ export async function payFor<M extends Member>(
     const [group, least] = [context.items.groupOf(member.key), leastOf(member)];
     const toll = await meter.toll({ group, units: least });
     const settle = (units: number): void => meter.owe(group, Math.max(0, units - least));
-    return { ...member, meter, toll, settle };
+    return { ...member, meter, toll, settle, unpaid: () => meter.unpaid() };
   };
   const all = await Promise.all(members.map((member) => pay(member).catch(unlessThrottled)));
   // Kept, it would be paid again at each retry, and a large transaction might never have enough.
@@ -111,7 +113,12 @@ function withTollsJoined<M extends Member & Paid>(
     const fellows = members.filter((_, other) => groups[other] === groups[i]);
     const cost = costOf(fellows);
     if (cost <= most || member.toll === undefined) return member;
-    return { ...member, toll: member === fellows[0] ? { ...member.toll, cost } : undefined };
+    if (member !== fellows[0]) return { ...member, toll: undefined };
+    const unpaid = (): ApiError => {
+      for (const { meter } of fellows) meter.giveBack();
+      return member.unpaid();
+    };
+    return { ...member, toll: { ...member.toll, cost }, unpaid };
   });
 }
 

@@ -23,11 +23,11 @@ export const unitsOfRead = (bytes: number): number => 2 * readUnits(bytes, true)
 
 function errorOf(
   { transactions }: Context,
-  { table, key, meter }: Member & Paid,
+  { table, key, unpaid }: Member & Paid,
   answer: ReadAnswer,
 ): ApiError | undefined {
   if (answer.is === 'seen') return undefined;
-  if (answer.is === 'throttled') return meter.unpaid();
+  if (answer.is === 'throttled') return unpaid();
   if (answer.is === 'locked') transactions.sweep.suspect({ table: table.name, key }, answer.by);
   return transactionConflict();
 }

@@ -33,7 +33,7 @@ import type { Json } from '../errors.ts';
 import { chargeIndexes, chargesIndexes } from '../indexCharges.ts';
 import { unitsOfWrite } from '../indexUnits.ts';
 import { collectionsOf, wantsCollection } from '../itemCollection.ts';
-import { Meter } from '../metering.ts';
+import { Meter, unlessThrottled } from '../metering.ts';
 import type { Parameters } from '../parameters.ts';
 import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';
@@ -129,7 +129,7 @@ function errorOf({ transactions }: Context, write: PaidWrite, vote: Vote): ApiEr
     case 'invalid':
       return validation(vote.why);
     case 'throttled':
-      return write.meter.unpaid();
+      return write.unpaid();
     case 'locked':
       transactions.sweep.suspect({ table: write.table.name, key: write.key }, vote.by);
       return transactionConflict();
@@ -160,8 +160,12 @@ async function consumedAgain(
 ): Promise<Json> {
   const found = await Promise.all(writes.map(({ key }) => context.items.get(key, false)));
   const units = found.map((text) => unitsOfRead(attributesBytes(itemIn(text) ?? new Map())));
-  for (const [i, { table, attributes }] of writes.entries())
-    new Meter(context, { table, kind: 'read', key: attributes }).charge(units[i]!);
+  for (const [i, { table, attributes }] of writes.entries()) {
+    const meter = new Meter(context, { table, kind: 'read', key: attributes });
+    meter.charge(units[i]!);
+    // Paid now: with no read to pay it, it would pile up while the table's capacity goes unused.
+    await meter.checkPaidUp().catch(unlessThrottled);
+  }
   return consumedByAll(wanted, byTable(writes, units), 'ReadCapacityUnits');
 }
 
@@ -201,6 +205,7 @@ export async function writeAll(
   asked: readonly Asked<Write>[],
   given: Parameters,
 ): Promise<Json> {
+  const cameMs = context.clock.nowMs();
   const wanted = wantedCapacity(given);
   const orDone = (error: unknown): Promise<undefined> => unlessDone(context, given, error);
   const members = await membersOf(context, asked).catch(orDone);
@@ -211,6 +216,7 @@ export async function writeAll(
     parts: writes.map((write) => partOf(context, write, wanted)),
     request: requestOf(given),
     bytesMax: transactionBytesMax,
+    cameMs,
   });
   if (!('votes' in outcome)) {
     for (const { meter } of writes) meter.giveBack();

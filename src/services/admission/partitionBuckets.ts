@@ -113,7 +113,12 @@ export class PartitionBuckets {
   }
 
   /** With its time credited, and the node's bucket as it is now. */
-  #fresh(partition: Partition, tick = this.#tick): State {
+  #fresh(partition: Partition): State {
+    this.#payMeanwhile(partition);
+    return this.#at(partition, this.#tick);
+  }
+
+  #at(partition: Partition, tick: number): State {
     this.#refillNode(this.#tick);
     const elapsed = tick - partition.tick;
     if (elapsed > 0) {
@@ -175,10 +180,12 @@ export class PartitionBuckets {
   admit(asked: Asked): Outcome {
     const partition = this.#partitionOf(asked);
     const { partition: name, kind } = asked;
-    if (!this.#payOwed(partition, name, kind)) return 'throttled';
+    this.#payMeanwhile(partition);
+    const tick = this.#tick;
+    if (!this.#payOwed(partition, name, kind, tick)) return 'throttled';
     const full = partition.setup.led[name]!.limits.allocatedCap[kind];
     const cost = Math.min(asked.cost, full);
-    const outcome = this.#charge(partition, { partition: name, kind, cost });
+    const outcome = this.#charge(partition, { partition: name, kind, cost }, tick);
     if (outcome !== 'throttled') partition.owed[kind] += asked.cost - cost;
     return outcome;
   }
@@ -186,10 +193,10 @@ export class PartitionBuckets {
   #charge(
     partition: Partition,
     request: { readonly partition: string; readonly kind: Kind; readonly cost: number },
-    tick = this.#tick,
+    tick: number,
   ): Outcome {
     const { setup } = partition;
-    const state = this.#fresh(partition, tick);
+    const state = this.#at(partition, tick);
     const allocated = admitAllocated(state, request, setup);
     const step = allocated ?? admitBurst(state, request, setup);
     if (step === undefined) return 'throttled';
@@ -198,26 +205,23 @@ export class PartitionBuckets {
     return allocated === undefined ? 'burst' : 'allocated';
   }
 
-  /**
-   * What one large request took in advance is paid before the next is served. Second by second since then: the
-   * ceiling holds one second, so that a long rest would pay no more than a short one.
-   */
-  #payOwed(partition: Partition, name: string, kind: Kind): boolean {
-    const { owed } = partition;
-    while (owed[kind] > 0) {
-      const [before, tick] = [owed[kind], partition.tick + ticksASecond];
-      if (tick >= this.#tick) return this.#payAt(partition, name, kind, this.#tick);
-      this.#payAt(partition, name, kind, tick);
-      if (owed[kind] === before) return this.#payAt(partition, name, kind, this.#tick);
+  /** Second by second: the ceiling holds one second, so that a long rest would pay no more than a short one. */
+  #payMeanwhile(partition: Partition): void {
+    const { owed, setup } = partition;
+    while (owed.read + owed.write > 0 && partition.tick + ticksASecond < this.#tick) {
+      const [before, tick] = [owed.read + owed.write, partition.tick + ticksASecond];
+      for (const name of Object.keys(setup.led))
+        for (const kind of ['read', 'write'] as const) this.#payOwed(partition, name, kind, tick);
+      if (owed.read + owed.write === before) return;
     }
-    return true;
   }
 
-  #payAt(partition: Partition, name: string, kind: Kind, tick: number): boolean {
+  /** What one large request took in advance is paid before the next is served. */
+  #payOwed(partition: Partition, name: string, kind: Kind, tick: number): boolean {
     const { owed, setup } = partition;
     const full = setup.led[name]!.limits.allocatedCap[kind];
     while (owed[kind] > 0) {
-      const { allocated } = this.#fresh(partition, tick);
+      const { allocated } = this.#at(partition, tick);
       const covered = Math.min(owed[kind], allocated[name]![kind]);
       const cost = covered > 0 ? covered : Math.min(owed[kind], full);
       if (this.#charge(partition, { partition: name, kind, cost }, tick) === 'throttled')

@@ -123,8 +123,8 @@ export class TableBuckets {
     const rate = { units, isOnDemand };
     const setup = setupOf(rate);
     const restartsLeft = Math.max(0, restartBudget - (restarts ?? 0));
-    // What was seen a moment ago goes on, and is no restart: it is lowered to that at once.
-    const goesOn = seen !== undefined && seen.run !== this.#run && seen.agoMs <= setup.lifetime;
+    // A bucket that was seen goes on, and is no restart: it is lowered to that at once.
+    const goesOn = seen !== undefined && seen.run !== this.#run;
     const state =
       restarts === undefined || goesOn
         ? init('server', setup)

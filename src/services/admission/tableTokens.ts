@@ -52,6 +52,8 @@ export class TableTokens {
   #isAlone = false;
   #asking: Promise<void> | undefined;
   #run: string | undefined;
+  /** On demand: a server that begins anew learns of that from routers alone. */
+  #hasGrown = false;
   /** In the bucket of that server, when it was asked. */
   #left: { readonly tokens: number; readonly atMs: number } | undefined;
   #restartsMs: readonly number[] = [];
@@ -69,9 +71,9 @@ export class TableTokens {
     return this.#rate.units;
   }
 
-  /** When it was last asked for anything. */
-  get usedMs(): number {
-    return this.#atMs;
+  /** Whether it was not used since, and knows nothing that another one would not. */
+  isIdleSince(sinceMs: number): boolean {
+    return this.#atMs < sinceMs && !this.#hasGrown;
   }
 
   /** The table was given another throughput. */
@@ -202,6 +204,7 @@ export class TableTokens {
     this.#run = answer.run;
     this.#left = answer.left === undefined ? undefined : { tokens: answer.left, atMs };
     if (answer.units !== this.#rate.units && this.#rate.isOnDemand) {
+      this.#hasGrown = true;
       this.#rate = { units: answer.units, isOnDemand: true };
       this.#setup = setupOf(this.#rate);
     }

@@ -155,8 +155,8 @@ export class Tolls {
   #forgetIdle(nowMs: number): void {
     if (nowMs - this.#tidiedMs < idleMs) return;
     this.#tidiedMs = nowMs;
-    for (const [bucket, { usedMs }] of this.#tables)
-      if (nowMs - usedMs > idleMs) this.#tables.delete(bucket);
+    for (const [bucket, tokens] of this.#tables)
+      if (tokens.isIdleSince(nowMs - idleMs)) this.#tables.delete(bucket);
   }
 
   async #ask(asked: TokensAsk): Promise<TokensAnswer | undefined> {

@@ -23,6 +23,8 @@ export interface WriteAsk {
   readonly request: { readonly token: string; readonly content: string } | undefined;
   /** Of all its items together. */
   readonly bytesMax: number;
+  /** When the request came, by the coordinator's clock. */
+  readonly cameMs: number;
 }
 
 export type Outcome =
@@ -70,10 +72,9 @@ export class Coordinator {
 
   async write(ask: WriteAsk): Promise<Outcome> {
     const { stamps, clock } = this.#o;
-    const untilMs = clock.nowMs() + beginsMsMax;
     for (let tries = 1; ; tries += 1) {
       const beganMs = clock.nowMs();
-      const outcome = await this.#try(ask, untilMs);
+      const outcome = await this.#try(ask);
       if (outcome.is === 'committed') this.counts.committed += 1;
       if (outcome.is !== 'cancelled') return outcome;
       // A slow one would be overtaken again and again.
@@ -86,7 +87,7 @@ export class Coordinator {
     }
   }
 
-  async #try(ask: WriteAsk, untilMs: number): Promise<Outcome> {
+  async #try(ask: WriteAsk): Promise<Outcome> {
     const { request } = ask;
     const token = request === undefined ? randomName() : digestOf(request.token);
     const own = { token, stamp: this.#o.stamps.next() };
@@ -96,7 +97,7 @@ export class Coordinator {
     if (begun.is === 'begun') this.#o.stamps.pass(begun.latest);
     if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) {
       // Only now, since the step may have been held up, too.
-      if (this.#o.clock.nowMs() <= untilMs) return this.#run(own, ask);
+      if (this.#o.clock.nowMs() <= ask.cameMs + beginsMsMax) return this.#run(own, ask);
       await this.#cancel(own, []).catch(leftToSweep);
       throw new Unavailable('a transaction was held up for too long to begin');
     }

@@ -17,7 +17,7 @@ const stepMs = 100;
 const silenceMs = 250;
 
 interface Run {
-  readonly perSecond: number;
+  readonly perSecond: (nowMs: number) => number;
   readonly seconds: number;
   /** Of the first server. */
   readonly isSilent: (nowMs: number) => boolean;
@@ -47,7 +47,7 @@ async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
   while (clock.nowMs() < o.seconds * 1_000) {
     if (o.isStartedAnew?.(clock.nowMs()) === true) running.set(first, begin(first));
     counts.admitted.push(0);
-    for (let i = 0; i < (o.perSecond * stepMs) / 1_000; i += 1)
+    for (let i = 0; i < (o.perSecond(clock.nowMs()) * stepMs) / 1_000; i += 1)
       request().catch(() => (counts.throttled += 1));
     await clock.pass(stepMs);
   }
@@ -56,7 +56,7 @@ async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
 
 it('holds a table to the bound of the spec where its server is silent again and again', async () => {
   const isSilent = (nowMs: number): boolean => nowMs % 10_000 >= 9_700;
-  const { admitted } = await run({ perSecond: 80, seconds: 600, isSilent });
+  const { admitted } = await run({ perSecond: () => 80, seconds: 600, isSilent });
   const { rate, bucketCap, lifetime } = setupOf(payer);
   let [excess, highest] = [0, 0];
   for (const units of admitted) {
@@ -70,7 +70,8 @@ it('holds a table to the bound of the spec where its server is silent again and 
 
 it('throttles no burst for a server that is killed and comes back, however often', async () => {
   const { throttled } = await run({
-    perSecond: 30,
+    // It rests from before the second return until well after it.
+    perSecond: (nowMs) => (nowMs > 31_500 && nowMs < 38_000 ? 0 : 60),
     seconds: 60,
     isSilent: (nowMs) => nowMs % 20_000 >= 10_000 && nowMs % 20_000 < 12_000,
     isStartedAnew: (nowMs) => nowMs % 20_000 === 12_000,
