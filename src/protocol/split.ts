@@ -72,11 +72,14 @@ export function split(
   };
 }
 
-/** What the child says of itself that was split off by a write of `after` over `before`. */
-export function born(before: Range, after: Range): Range | undefined {
+/**
+ * What the child says of itself that was split off by a write of `after` over `before`, in a slot of its parent.
+ * Its own slots go on from that one, so that no item has a position twice.
+ */
+export function born(before: Range, after: Range, slot: number): Required<Range> | undefined {
   const { from: at, group, members } = after.child ?? { from: '', group: 0, members: [] };
   const halves = split(before, { generation: after.generation - 1, at, group, members });
-  return halves?.child;
+  return halves && { ...halves.child, base: slot };
 }
 
 export function ownerOf(owners: Owners, place: string): Owner | undefined {

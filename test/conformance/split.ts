@@ -8,7 +8,7 @@ import { init, learn, ownerOf, split } from '../../src/protocol/split.ts';
 import type { Child, Range } from '../../src/protocol/split.ts';
 import { contentKey } from './contentKey.ts';
 import * as environment from './split/environment.ts';
-import { nothing, rangeAt } from './split/environment.ts';
+import { nothing, rangeSeen } from './split/environment.ts';
 import type { ChildState, Entry, Items, World } from './split/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
@@ -85,7 +85,7 @@ function splitBy(world: World, c: string, constants: Constants): World | undefin
   const { log, members } = world;
   const at = placeOf((constants.SplitAt as Readonly<Record<string, number>>)[c]!);
   const generation = (constants.AskedFor as Readonly<Record<string, number>>)[c]!;
-  const halves = split(rangeAt(world, log.length), { generation, at, group: groupOf(c), members });
+  const halves = split(rangeSeen(world), { generation, at, group: groupOf(c), members });
   return halves && { ...world, log: [...log, { type: 'split', range: halves.parent }] };
 }
 

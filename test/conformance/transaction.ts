@@ -6,7 +6,7 @@ import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as transaction from '../../src/protocol/transaction.ts';
 import type { Decided, Decision, Entry, Stamp, State } from '../../src/protocol/transaction.ts';
 import { contentKey } from './contentKey.ts';
-import { advance, split } from './transaction/environment.ts';
+import { advance, answersFor, split } from './transaction/environment.ts';
 import type { Bounds, Progress, Reading, World } from './transaction/environment.ts';
 
 type OfTx = { readonly t: number };
@@ -91,7 +91,7 @@ function release(
   { t, k, d, g }: OfTx & OfKey & { readonly d: Decision; readonly g: number },
 ): World | undefined {
   const { sent, released } = world.txs[t - 1]!;
-  if (!sent.has(d) || !keysOf(world, t).includes(k) || world.owner[k - 1] !== g) return undefined;
+  if (!sent.has(d) || !keysOf(world, t).includes(k) || !answersFor(world, g, k)) return undefined;
   const item = transaction.release(itemAt(world, k), stampFor(t), d);
   return withTx(withItem(world, k, item), t, { released: new Set([...released, k].sort()) });
 }

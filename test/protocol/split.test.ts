@@ -37,10 +37,10 @@ describe('Split', () => {
   });
 
   it('is read off what the group said before and after', () => {
-    expect(born(whole, lower)).toEqual(upper);
-    expect(born(lower, halves.parent)).toEqual(halves.child);
-    expect(born(whole, halves.parent)).toBeUndefined();
-    expect(born(whole, whole)).toBeUndefined();
+    expect(born(whole, lower, 7)).toEqual({ ...upper, base: 7 });
+    expect(born(lower, halves.parent, 9)).toEqual({ ...halves.child, base: 9 });
+    expect(born(whole, halves.parent, 9)).toBeUndefined();
+    expect(born(whole, whole, 9)).toBeUndefined();
   });
 });
 

@@ -102,7 +102,7 @@ export function better(a: Inheritable, b: Inheritable): boolean {
  * the slots up to `commit`.
  */
 export function valueAt(
-  state: State,
+  state: Pick<State, 'log' | 'commit'>,
   key: string,
   applied: (key: string) => string | null,
 ): string | null {

@@ -15,7 +15,7 @@ import type { CallResult, Calls, PutCall } from '../replica/calls.ts';
 import type { Request, Response } from '../requests/requestCodec.ts';
 import type { Look } from '../transactions/draft.ts';
 import { guardedIfAny, holderText, singleWrites } from '../transactions/guards.ts';
-import type { Holder } from '../transactions/steps.ts';
+import type { Holder } from '../transactions/guards.ts';
 import { hasKey } from './owned.ts';
 
 export type Write = Extract<Request['op'], { readonly token: string }>;

@@ -166,14 +166,15 @@ export class Items {
   /** A write of the group's range that leaves places to a child makes that one. */
   #fork(before: Range | undefined, command: Command): void {
     const after = this.range;
-    const forked = before && after && born(before, after);
-    if (forked === undefined) return;
-    const child = { ...forked, base: this.applied };
+    const child = before && after && born(before, after, this.applied);
+    if (child === undefined) return;
     // What the split wrote beside the range both have.
     const [, ...shared] = writesOf(command);
     const own = [writeOf({ key: rangeKey, value: rangeText(child) }), ...shared];
     this.forked({
-      ...{ slot: this.applied, child, members: after!.child!.members },
+      slot: child.base,
+      child,
+      members: after!.child!.members,
       leaveTo: (group) => this.#store.fork(this.#group, { child: group, at: child.from, own }),
     });
   }

@@ -8,12 +8,13 @@ import type { Decision } from '../../protocol/transaction.ts';
 import type { Clock } from '../../world/clock.ts';
 import { randomName } from '../../world/random.ts';
 import { GroupGone, OutcomeUnknown, Unavailable } from '../requests/client.ts';
+import type { Holder } from './guards.ts';
 import { digestOf } from './ledger.ts';
 import type { Ledger } from './ledger.ts';
 import { keptMs } from './ledgerSteps.ts';
 import type { Stamps } from './stamps.ts';
 import type { StepClient } from './stepClient.ts';
-import type { Holder, Listed, Part, Shape, StepOf, Vote } from './steps.ts';
+import type { Listed, Part, Shape, StepOf, Vote } from './steps.ts';
 
 export type WritePart = Part & Pick<StepOf<'prepare'>, 'change' | 'isCheck' | 'tellsSeen' | 'toll'>;
 

@@ -6,11 +6,17 @@
  * only checked, `-` for none, or `+` and its text. Earlier versions have `=` for any item that stays as it is.
  */
 import { write } from '../../protocol/transaction.ts';
-import type { State } from '../../protocol/transaction.ts';
+import type { Stamp, State } from '../../protocol/transaction.ts';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { fenceOf, guardOf, hasPlace } from '../../storage/placement.ts';
 import type { Look } from './draft.ts';
-import type { Holder } from './steps.ts';
+
+/** A transaction, by all that it takes to find it. */
+export interface Holder {
+  /** The digest of a request token, under which the ledger lists it. */
+  readonly token: string;
+  readonly stamp: Stamp;
+}
 
 export interface Guarded extends State {
   /** Who has its lock. */

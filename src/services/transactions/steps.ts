@@ -8,6 +8,7 @@ import type { Decision, Entry, Stamp } from '../../protocol/transaction.ts';
 import { fenceOf, inTable } from '../../storage/placement.ts';
 import type { Toll } from '../admission/toll.ts';
 import type { Copy, Voted } from '../global/copies.ts';
+import type { Holder } from './guards.ts';
 
 export const stepsMax = 256;
 
@@ -21,13 +22,6 @@ export interface Part {
 export interface Shape {
   readonly version: number;
   readonly indexing?: Indexing | undefined;
-}
-
-/** A transaction, by all that it takes to find it. */
-export interface Holder {
-  /** The digest of a request token, under which the ledger lists it. */
-  readonly token: string;
-  readonly stamp: Stamp;
 }
 
 interface InTable {

@@ -6,10 +6,11 @@ import type { Clock } from '../../world/clock.ts';
 import { tableOfKey } from '../requests/itemClient.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import type { Coordinator } from './coordinator.ts';
+import type { Holder } from './guards.ts';
 import type { Ledger } from './ledger.ts';
 import { agedKey, agedPrefix, keptMs, runningPrefix } from './ledgerSteps.ts';
 import type { StepClient } from './stepClient.ts';
-import type { Holder, Listed, Part } from './steps.ts';
+import type { Listed, Part } from './steps.ts';
 
 /** A transaction that has run for so long is taken for abandoned. */
 const abandonedMs = 5_000;

@@ -6,6 +6,8 @@ import { ownerOf, owns, split as splitRange } from '../../../src/protocol/split.
 import type { Owner, Owners, Range } from '../../../src/protocol/split.ts';
 import { redirect } from '../../../src/protocol/routing.ts';
 import type { Call, State } from '../../../src/protocol/routing.ts';
+import { hasKeys } from '../../../src/services/node/owned.ts';
+import { itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
 /** A range read under way goes on from there; null: it is at its end. `group`: as of a call. */
 interface Read {
@@ -86,12 +88,18 @@ function pageOf(world: World, r: string): Range | undefined {
   return world.ranges.get(read.group === 0 ? known : read.group);
 }
 
-/** A page ends where its group does, whatever the router thought. */
+/** null: after all places. */
+const keyAt = (place: string | null): string =>
+  itemMark + '0'.repeat(tableIdLength) + (place ?? '\u007f');
+
+/** A request names the end that its router believes in: a page goes as far as the group lets one go. */
 export function readPage(world: World, r: string): World | undefined {
   const { read, seen } = world.routers[r]!;
   const range = pageOf(world, r);
-  if (range === undefined || !owns(range, read.from!)) return undefined;
-  const { until } = range;
+  if (range === undefined) return undefined;
+  const ends = [...world.bounds.places.filter((place) => place > read.from!), null];
+  const until = ends.findLast((end) => hasKeys(range, keyAt(read.from), keyAt(end)));
+  if (until === undefined) return undefined;
   const page = world.bounds.places.filter((place) => place >= read.from! && owns(range, place));
   return withRouter(world, r, { read: { from: until, group: 0 }, seen: [...seen, ...page] });
 }

@@ -2,9 +2,14 @@
  * The groups whose ranges split, as actions of specs/split/Split.tla: the logs of the parent and of its
  * children, their members and leaders, and what clients have seen. A majority takes a step at once.
  */
-import { isQuorum } from '../../../src/protocol/replication/operators.ts';
+import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
+import type { Write } from '../../../src/protocol/replication/commandLog.ts';
+import { isQuorum, valueAt } from '../../../src/protocol/replication/operators.ts';
 import { born, learn, owns } from '../../../src/protocol/split.ts';
 import type { Owners, Range } from '../../../src/protocol/split.ts';
+import { Tokens } from '../../../src/services/replica/tokens.ts';
+import { rangeKey } from '../../../src/storage/placement.ts';
+import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
 
 export type Entry =
   | { readonly type: 'put'; readonly write: string }
@@ -54,6 +59,26 @@ export function rangeAt({ whole, log }: World, slots: number): Range {
   return last?.range ?? whole;
 }
 
+function commandOf(entry: Entry): Write {
+  if (entry.type === 'put')
+    return { kind: 'write', call: entry.write, key: entry.write, value: '' };
+  const { range } = entry;
+  return {
+    kind: 'write',
+    call: `split ${range.child?.group}`,
+    key: rangeKey,
+    value: rangeText(range),
+  };
+}
+
+const commandsOf = ({ log }: World): CommandLog => CommandLog.of(log.map(commandOf));
+
+/** The same as its leader sees it, who decides a write. */
+export function rangeSeen(world: World): Range {
+  const applied = (): string => rangeText(rangeAt(world, world.commit));
+  return readRange(valueAt({ log: commandsOf(world), commit: world.commit }, rangeKey, applied)!);
+}
+
 /** 0: none is committed. */
 function splitSlot({ log, commit }: World, child: number): number {
   const isOf = (entry: Entry): boolean =>
@@ -68,13 +93,18 @@ function item({ log, placeOf }: World, place: string, slots: number): readonly W
   });
 }
 
-const tokens = ({ log }: World, slots: number): readonly string[] =>
-  log.slice(0, slots).flatMap((entry) => (entry.type === 'put' ? entry.write : []));
+/** The writes that a child knows of, which splits off at a slot. */
+function inherited(world: World, slot: number): readonly string[] {
+  const ofParent = new Tokens();
+  ofParent.follow(commandsOf(world), world.commit);
+  const ofChild = ofParent.fork(slot);
+  return Object.keys(world.placeOf).filter((write) => ofChild.slotOf(write) !== undefined);
+}
 
 export function put(world: World, write: string): World | undefined {
   const { log, placeOf } = world;
-  if (tokens(world, log.length).includes(write)) return undefined;
-  if (!owns(rangeAt(world, log.length), placeOf[write]!)) return undefined;
+  if (log.some((entry) => entry.type === 'put' && entry.write === write)) return undefined;
+  if (!owns(rangeSeen(world), placeOf[write]!)) return undefined;
   return { ...world, log: [...log, { type: 'put', write }] };
 }
 
@@ -94,12 +124,15 @@ const isDeposed = ({ leased, leaders, term }: World, replica: string): boolean =
 const knownTo = (world: World, replica: string): number =>
   isDeposed(world, replica) ? world.limit : world.commit;
 
+const bornAt = (world: World, slot: number): Required<Range> | undefined =>
+  born(rangeAt(world, slot - 1), rangeAt(world, slot), slot);
+
 export function apply(world: World, replica: string): World | undefined {
   const { members, forked } = world;
   const slot = world.applied[replica]! + 1;
   if (!members.includes(replica) || slot > knownTo(world, replica)) return undefined;
   const after = { ...world, applied: { ...world.applied, [replica]: slot } };
-  const child = born(rangeAt(world, slot - 1), rangeAt(world, slot));
+  const child = bornAt(world, slot);
   if (child === undefined || !rangeAt(world, slot).child!.members.includes(replica)) return after;
   const both = [...new Set([...forked[child.group]!, replica])].sort();
   return { ...after, forked: { ...forked, [child.group]: both } };
@@ -142,27 +175,24 @@ export function swap(world: World, old: string, next: string): World | undefined
   };
 }
 
-const bornAt = (world: World, slot: number): Range =>
-  born(rangeAt(world, slot - 1), rangeAt(world, slot))!;
-
 export function serve(world: World, child: number): World | undefined {
   const slot = splitSlot(world, child);
   if (world.child[child]!.serves || slot === 0 || !hasForked(world, child)) return undefined;
-  const range = bornAt(world, slot);
+  const range = bornAt(world, slot)!;
   const items = world.places.map((place): [string, readonly Written[]] => {
     return [place, owns(range, place) ? item(world, place, slot) : []];
   });
   const state = {
     serves: true,
-    slot,
-    tokens: tokens(world, slot),
+    slot: range.base,
+    tokens: inherited(world, slot),
     items: Object.fromEntries(items),
   };
   return { ...world, child: { ...world.child, [child]: state } };
 }
 
 function isThere(world: World, child: number, place: string): boolean {
-  return world.child[child]!.serves && owns(bornAt(world, splitSlot(world, child)), place);
+  return world.child[child]!.serves && owns(bornAt(world, splitSlot(world, child))!, place);
 }
 
 export function putThere(world: World, child: number, write: string): World | undefined {

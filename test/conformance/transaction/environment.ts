@@ -1,5 +1,14 @@
-/** What stands around the transactions of the models: groups that split, and time. */
+/**
+ * What stands around the transactions of the models: groups that split, and time. What a split takes along
+ * follows from the keys under which a group keeps it, so these are the store's own.
+ */
+import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
+import type { Range } from '../../../src/protocol/split.ts';
+import { init } from '../../../src/protocol/transaction.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
+import { hasKey } from '../../../src/services/node/owned.ts';
+import { guarded, guardWrites } from '../../../src/services/transactions/guards.ts';
+import { hasPlace, isFence, itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
 export interface Bounds {
   readonly Ops: readonly (readonly string[])[];
@@ -39,11 +48,50 @@ export interface World {
   readonly reads: readonly Reading[];
 }
 
+const table = '0'.repeat(tableIdLength);
+
+/** Its number is its place. */
+const keyOf = (k: number): string => `${itemMark}${table}${k}`;
+
+/** Undefined: the group is not there yet. The upper keys are the last ones. */
+function rangeOf({ owner }: World, group: number): Range | undefined {
+  const at = owner.includes(2) ? String(owner.indexOf(2) + 1) : null;
+  const own = { table, group, generation: at === null ? 1 : 2, child: null };
+  if (group === 1) return { ...own, from: '', until: at };
+  return at === null ? undefined : { ...own, from: at, until: null };
+}
+
+/** Whether a group takes the steps for an item. */
+export function answersFor(world: World, group: number, k: number): boolean {
+  const range = rangeOf(world, group);
+  return range !== undefined && hasKey(range, keyOf(k));
+}
+
+/** All that the one group has before it splits. */
+function stored({ items, floors }: World): readonly KeyValue[] {
+  const untouched = { ...init, holder: undefined };
+  return items.flatMap((item, i) => {
+    const key = keyOf(i + 1);
+    const guards = guardWrites(key, untouched, { ...item, floor: floors[0]! }, { token: 'any' });
+    return [{ key, value: item.value }, ...guards];
+  });
+}
+
+/** The child has what stands at its places, and all fences. */
 export function split(world: World): World | undefined {
-  const { bounds, owner, floors } = world;
-  if (![...bounds.Upper].some((k) => owner[k - 1] === 1)) return undefined;
-  const after = owner.map((_, i) => (bounds.Upper.has(i + 1) ? 2 : 1));
-  return { ...world, owner: after, floors: floors.with(1, floors[0]!) };
+  const { Upper } = world.bounds;
+  if (![...Upper].some((k) => world.owner[k - 1] === 1)) return undefined;
+  const after = { ...world, owner: world.owner.map((_, i) => (Upper.has(i + 1) ? 2 : 1)) };
+  const forked = stored(world).filter(
+    ({ key }) => isFence(key) || (hasPlace(key) && hasKey(rangeOf(after, 2), key)),
+  );
+  const inChild = (k: number): State =>
+    guarded(keyOf(k), (key) => forked.find((each) => each.key === key)?.value ?? null);
+  const items = world.items.map((item, i) => {
+    const { value, stamp, lock } = Upper.has(i + 1) ? inChild(i + 1) : item;
+    return { value, stamp, lock };
+  });
+  return { ...after, items, floors: world.floors.with(1, inChild(Math.min(...Upper)).floor) };
 }
 
 export const advance = (world: World): World | undefined =>
