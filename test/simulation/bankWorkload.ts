@@ -10,11 +10,15 @@ import { bankTable, createBank, streamIn } from './bankCalls.ts';
 import type { BankItem } from './bankCalls.ts';
 import { Endpoints } from './endpoints.ts';
 import { SeededRandom } from './seededRandom.ts';
-import { splitNowAndThen } from './splits.ts';
+import { splitAnywhere, splitNowAndThen } from './splits.ts';
 import type { TableWorkloadOptions } from './tableWorkload.ts';
 import { StreamReader } from './streamReader.ts';
 
 const clientsCount = 4;
+/** Steps that are late let others in between those of one transaction, and splits too. */
+const late = { share: 0.15, meanUs: 150_000 };
+/** Before the faults groups split under busy clients; `restUs` is between calls, `splitUs` between splits. */
+const rush = { forUs: 3_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
 const hourMs = 3_600_000;
 /** Once nothing is wrong any more, sweeps have ended all that was abandoned within this time. */
 const recoveredUs = 15_000_000;
@@ -38,7 +42,11 @@ export class BankWorkload {
   constructor(o: TableWorkloadOptions) {
     const random = new SeededRandom(o.seed, 7);
     const endpoints = new Endpoints({ ...o, random, places: o.splits || random.chance(0.5) });
-    for (const endpoint of endpoints.all) endpoint.aheadMs = random.pick([0, 100, -100, hourMs]);
+    for (const endpoint of endpoints.all) {
+      endpoint.aheadMs = random.pick([0, 100, -100, hourMs]);
+      endpoint.lateUs = () =>
+        !endpoints.isEnded && random.chance(late.share) ? random.around(late.meanUs) : 0;
+    }
     this.#o = o;
     this.#random = random;
     this.endpoints = endpoints;
@@ -74,6 +82,20 @@ export class BankWorkload {
       { TransactItems: [{ Delete }] },
       { already: 'TransactionCanceled' },
     );
+    if (this.#o.splits) await this.#rush();
+  }
+
+  /** Under faults clients mostly wait, and splits are refused: there the two seldom meet. */
+  async #rush(): Promise<void> {
+    const { region } = this.#o;
+    const endUs = region.events.nowUs + rush.forUs;
+    const isOver = (): boolean => region.events.nowUs >= endUs;
+    const clients = Array.from({ length: clientsCount }, () => this.#client(rush.restUs, isOver));
+    for (let i = 0; i < rush.splits && !isOver(); i += 1) {
+      await this.endpoints.wait(this.#random.around(rush.splitUs));
+      await splitAnywhere(region, this.#random, bankTable);
+    }
+    await Promise.all(clients);
   }
 
   begin(): void {
@@ -81,15 +103,15 @@ export class BankWorkload {
     endpoints.endNowAndThen(this.#random.pick([1_000_000, 5_000_000]));
     if (this.#random.chance(0.5)) endpoints.run(() => this.#stopNowAndThen());
     const restUs = this.#random.pick([20_000, 100_000]);
-    for (let i = 0; i < clientsCount; i += 1) endpoints.run(() => this.#client(restUs));
-    endpoints.run(() => this.#follow());
     const isOver = (): boolean => endpoints.isEnded;
+    for (let i = 0; i < clientsCount; i += 1) endpoints.run(() => this.#client(restUs, isOver));
+    endpoints.run(() => this.#follow());
     if (this.#o.splits)
       endpoints.run(() => splitNowAndThen({ ...this.#o, table: bankTable, isOver }));
   }
 
-  async #client(restUs: number): Promise<void> {
-    while (!this.endpoints.isEnded) {
+  async #client(restUs: number, isOver: () => boolean): Promise<void> {
+    while (!isOver()) {
       await this.#bank.call();
       await this.endpoints.wait(1 + this.#random.around(restUs));
     }

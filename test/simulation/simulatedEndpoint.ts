@@ -7,6 +7,7 @@ import { replyTo } from '../../src/api/global/answers.ts';
 import { TableService } from '../../src/api/tableService.ts';
 import type { TableServiceOptions } from '../../src/api/tableService.ts';
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
+import type { StepClient } from '../../src/services/transactions/stepClient.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
 import { bucketsIn } from './buckets.ts';
@@ -31,6 +32,15 @@ async function scratch(): Promise<Scratch> {
   return { engine, close: () => engine.close() };
 }
 
+function holdUp(steps: StepClient, life: ProcessLife, lateUs: () => number): void {
+  const ofItem = steps.ofItem.bind(steps);
+  steps.ofItem = async (step) => {
+    const us = lateUs();
+    if (us > 0) await life.wait(us);
+    return ofItem(step);
+  };
+}
+
 export class SimulatedEndpoint {
   /** What should not have happened. */
   wrong: string | undefined;
@@ -39,6 +49,8 @@ export class SimulatedEndpoint {
   /** What each process of it is given besides, from the next start on. */
   more: (life: ProcessLife) => Pick<TableServiceOptions, 'admission' | 'report' | 'kinesis'> =
     () => ({});
+  /** How much later than it could a step of a transaction leaves for its item, from the next start on. */
+  lateUs: (() => number) | undefined;
   /** For its next start. */
   regions: RegionWire | undefined;
   readonly #region: SimulatedRegion;
@@ -79,6 +91,7 @@ export class SimulatedEndpoint {
       regions: this.regions,
       ...own,
     });
+    if (this.lateUs !== undefined) holdUp(this.context.transactions.steps, life, this.lateUs);
     this.#service.begin();
   }
 

@@ -14,6 +14,16 @@ export interface SplitsOptions {
   readonly isOver: () => boolean;
 }
 
+/** Whether a group has split. */
+export function splitAnywhere(
+  region: SimulatedRegion,
+  random: SeededRandom,
+  table: string,
+): Promise<boolean> {
+  const at = placeAfter(random.between(1, shares - 1), shares);
+  return random.pick(region.controls).split(table, at);
+}
+
 export async function splitNowAndThen({
   region,
   seed,
@@ -27,8 +37,7 @@ export async function splitNowAndThen({
   for (let splits = 0; splits < splitsMax;) {
     await wait();
     if (isOver()) break;
-    const at = placeAfter(random.between(1, shares - 1), shares);
-    if (await random.pick(region.controls).split(table, at)) splits += 1;
+    if (await splitAnywhere(region, random, table)) splits += 1;
   }
   while (!(await region.controls[0]!.endSplits(table))) await wait();
 }
