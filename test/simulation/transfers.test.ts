@@ -220,3 +220,32 @@ it('stops a cancelled bulk put within seconds while it waits for capacity', () =
       'CANCELLED',
     );
   }));
+
+it('puts nothing into a new table of the name where an endpoint goes on with a job that is done', () =>
+  inCalmRegion(async (calm) => {
+    const { endpoints, first, second, seconds } = calm;
+    const ask = (operation: string, request: object, at = second): Promise<Told> =>
+      endpoints.insist(operation, request, { at, already: 'ResourceNotFound' });
+    const until = async (operation: string, request: object, text: string): Promise<void> => {
+      while (!JSON.stringify(await ask(operation, request)).includes(text)) await seconds(0.5);
+    };
+    const count = async (at = second): Promise<unknown> =>
+      (await ask('Scan', { TableName, ConsistentRead: true }, at))['Count'];
+    await ask('CreateTable', plainTable(TableName));
+    await count();
+    putItems(calm, 'a', 100);
+    const secondGoesOn = second.stop();
+    const job = toldIn(await ask('StartBulkPutItems', bulkOf, first));
+    while ((await count(first)) !== 32) await seconds(0.002);
+    await seconds(0.005);
+    const firstGoesOn = first.stop();
+    secondGoesOn();
+    await until('DescribeBulkOperation', job, 'COMPLETED');
+    await ask('DeleteTable', { TableName });
+    await until('DescribeTable', { TableName }, 'not found');
+    await ask('CreateTable', plainTable(TableName));
+    await count();
+    firstGoesOn();
+    await seconds(3);
+    expect(await count()).toBe(0);
+  }));

@@ -59,6 +59,8 @@ async function put({ context, table }: JobRun, json: Json): Promise<Outcome> {
 async function putAll(run: JobRun, records: readonly InputRecord[]): Promise<readonly Outcome[]> {
   const outcomes = new Map<InputRecord, Outcome>();
   for (;;) {
+    // Each time: an endpoint that was held up would else write into what has the table's name by now.
+    await checkWanted(run);
     const left = records.filter((record) => !outcomes.has(record));
     const tries = await Promise.allSettled(
       left.map(async (record) =>
@@ -70,8 +72,9 @@ async function putAll(run: JobRun, records: readonly InputRecord[]): Promise<rea
     );
     if (errors.length === 0) return records.map((record) => outcomes.get(record)!);
     await pause(run.context.clock, againMs, run.signal);
+    if (errors.every(isPassing)) continue;
     await checkWanted(run);
-    if (!errors.every(isPassing)) throw errors.find((error) => !isPassing(error));
+    throw errors.find((error) => !isPassing(error));
   }
 }
 
