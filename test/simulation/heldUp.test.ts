@@ -1,7 +1,9 @@
 /** An endpoint that is held up in the middle of some work, and goes on when the table has changed. */
 import { expect, it, vi } from 'vitest';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
+import { bankTable, booking } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
+import { recoverableBank } from './recoverableBank.ts';
 
 const TableName = 'held';
 const create = {
@@ -62,4 +64,22 @@ it('leaves no groups of a table that was deleted while it looked at its making',
     await asked;
     await seconds(30);
     expect(await metadata.placements.find(held!.id)).toBeUndefined();
+  }));
+
+it('has a transaction that was decided in the last backup of a deleted table', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, until, scan } = await recoverableBank(calm);
+    const { first, second, seconds } = calm;
+    const before = await scan(bankTable);
+    const { coordinator } = first.context.transactions;
+    const release = vi.spyOn(coordinator, 'release').mockReturnValue(new Promise(() => undefined));
+    void first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
+    while (release.mock.calls.length === 0) await seconds(0.01);
+    release.mockRestore();
+    await second.ask('DeleteTable', { TableName: bankTable });
+    await until('DescribeTable', { TableName: bankTable }, 'ResourceNotFound');
+    const { BackupSummaries } = await ask('ListBackups', { BackupType: 'SYSTEM' });
+    const [{ BackupArn }] = BackupSummaries as [{ BackupArn: string }];
+    await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: 'again' });
+    expect(await scan('again')).toHaveLength(before.length + 1);
   }));

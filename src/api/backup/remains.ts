@@ -41,6 +41,8 @@ async function systemBackup(context: Context, table: Table): Promise<Backup> {
 /** Gives the backups that are still to be made. */
 async function kept(context: Context, table: Table): Promise<readonly Backup[]> {
   try {
+    // What has committed in other tables has done so here, too.
+    await context.transactions.sweep.endAllOf(table.id);
     await raiseFence(context.items, table.id, gone);
     await keepStreams(context, table);
     return table.recovery === undefined ? [] : [await systemBackup(context, table)];

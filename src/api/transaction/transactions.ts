@@ -7,6 +7,7 @@ import { Stamps } from '../../services/transactions/stamps.ts';
 import { StepClient } from '../../services/transactions/stepClient.ts';
 import type { Part, Shape } from '../../services/transactions/steps.ts';
 import { Sweep } from '../../services/transactions/sweep.ts';
+import { hasRemains } from '../backup/remains.ts';
 import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
 import { isStrong } from '../global/replication.ts';
@@ -38,6 +39,11 @@ export function transactionsOf(
   const find: FindLedger = (isNeeded) => groups?.ledger(isNeeded) ?? Promise.resolve([1]);
   const tableOf = (part: Part, isStale: boolean): Promise<Table | undefined> =>
     tables.withId(part.table, tableOfKey(part.key), isStale);
+  /** One that is deleted, of which a backup or a stream is still to be kept. */
+  const leaving = async (part: Part): Promise<Table | undefined> => {
+    const table = await tables.find(part.table);
+    return table?.id === tableOfKey(part.key) && hasRemains(table) ? table : undefined;
+  };
   const shapeIn = (table: Table, { key }: Part): Shape => ({
     version: table.version ?? 0,
     indexing: indexingOf(table, key, nowMs()),
@@ -50,7 +56,7 @@ export function transactionsOf(
     clock,
     stamps: new Stamps(nowMs),
     shapeOf: async (part, isStale) => {
-      const table = await tableOf(part, isStale);
+      const table = (await tableOf(part, isStale)) ?? (await leaving(part));
       return table && shapeIn(table, part);
     },
     shapeToPrepare: async (part, isStale) => shapeIn(toPrepare(await tableOf(part, isStale)), part),
