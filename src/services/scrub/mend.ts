@@ -1,7 +1,7 @@
 /**
  * `triad scrub --mend`: what a scrub found wrong is put right where somebody has it right. What must
  * hold: a copy is accused only where most members of its group equal what the archive tells; nothing is
- * taken out of the archive but what is damaged there and has a whole snapshot after it.
+ * taken out of the archive but what is damaged there, and that only once the present can be rebuilt without it.
  */
 import type { Archive, Finding } from '../../storage/archive/archive.ts';
 import type { NodeLink } from '../requests/nodeLink.ts';
@@ -54,6 +54,10 @@ async function copiesMended(
   return told;
 }
 
+const lostText = (slots: string): string =>
+  `no node has ${slots} any more: the region cannot be brought back to when they were written. ` +
+  'Later times have a snapshot to go on from';
+
 class ArchiveMending {
   readonly #scrubbed: GroupScrub;
   readonly #o: MendingOptions & { readonly archive: Archive };
@@ -70,15 +74,16 @@ class ArchiveMending {
     const { group } = this.#scrubbed;
     const { kind, first, last } = finding;
     const slots = `slots ${first} to ${last}`;
-    if (kind === 'snapshot') {
-      await archive.snapshots(group).remove(last);
-      return `the damaged snapshot of slot ${last} is removed: the next scrub makes another`;
-    }
+    if (kind === 'snapshot') return this.#snapshot(last);
     if (kind === 'manifest') {
       const isListed = await archive.relist(group);
       return isListed ? 'its manifest is written anew' : `nothing lists the segments of ${slots}`;
     }
-    if (kind === 'hole') return `bring back the archive's objects: nobody has ${slots}`;
+    if (kind === 'hole') {
+      // An archive may begin with a snapshot, but nothing is listed behind a hole in its midst.
+      const begins = first === 1 && (await this.#isPassed(last));
+      return begins ? lostText(slots) : `bring back the archive's objects: nobody has ${slots}`;
+    }
     for (const link of this.#o.links) {
       if (await this.#ask(link, { kind: 'again', first, last })) {
         return `the segment of ${slots} is written again from what ${link.id} has`;
@@ -86,13 +91,27 @@ class ArchiveMending {
     }
     if (!(await this.#isPassed(last))) return `no node has ${slots} any more: try again`;
     await archive.giveUp(group, finding);
-    return (
-      `no node has ${slots} any more: the region cannot be brought back to when they were written. ` +
-      'Later times have a snapshot to go on from'
-    );
+    return lostText(slots);
   }
 
-  /** Whether a snapshot makes a segment needless for all later times; one of the live copies does, too. */
+  /** It may be all that the archive has of its slots: that of a group that split from another one begins so. */
+  async #snapshot(slot: number): Promise<string> {
+    const { archive } = this.#o;
+    const { group, rebuilt } = this.#scrubbed;
+    const snapshots = archive.snapshots(group);
+    const it = `the damaged snapshot of slot ${slot}`;
+    if (rebuilt.sum === undefined && !(await this.#isPassed(slot))) {
+      return `${it} stays, since no other one can be made: try again once the live copies are alike`;
+    }
+    // Nothing was written since: the new one has taken its place.
+    if (await snapshots.isWhole(slot)) return `${it} is written again from a live copy`;
+    const isFirst = (await archive.firstOf(group)) > 1 && (await snapshots.slots())[0] === slot;
+    await snapshots.remove(slot);
+    if (!isFirst) return `${it} is removed`;
+    return `${it} is removed: the region cannot be brought back to times before the next one`;
+  }
+
+  /** Whether a snapshot makes all up to a slot needless for all later times; one of the live copies does, too. */
   async #isPassed(last: number): Promise<boolean> {
     const { archive, links } = this.#o;
     const { group, copies } = this.#scrubbed;

@@ -301,7 +301,8 @@ export class Archive {
     const names = await this.#store.list(segmentsPrefix(group));
     const findings: Finding[] = [];
     // Who stopped before the first list was written left segments of the first slots alone.
-    const firsts = [1, ...(await this.snapshots(group).births()).map(({ slot }) => slot + 1)];
+    const births = await this.snapshots(group).births();
+    const firsts = [1, ...births.map(({ slot }) => slot + 1)];
     const isBeginning = names.every((name) => firsts.includes(rangeOfName(name)?.first ?? 1));
     if (manifest === undefined && !isBeginning) {
       findings.push({ kind: 'manifest', first: 1, last: 1 });
@@ -338,6 +339,11 @@ export class Archive {
       .filter(({ first }) => first >= next);
     if (later !== undefined && later.first > next) {
       findings.push({ kind: 'hole', first: next, last: later.first - 1 });
+    }
+    // Of a child that nobody has written to there is its first snapshot, and no segment.
+    const born = listed.length === 0 && later === undefined ? births.at(-1)?.slot : undefined;
+    if (born !== undefined && !(await this.#reaches(group, born + 1))) {
+      findings.push({ kind: 'hole', first: 1, last: born });
     }
     return findings;
   }
