@@ -1,4 +1,5 @@
 /** Asks the nodes of a region, as the control plane alone may. */
+import { rangeKey } from '../../storage/placement.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Wire } from '../../world/wire.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
@@ -33,6 +34,14 @@ export class NodeAsks {
     timeoutMs = usualMs,
   ): Promise<Answer> {
     return (await this.#links.get(node)?.ask({ group, key: '', op }, timeoutMs)) ?? 'unsent';
+  }
+
+  /** What a node's copy says of the group's places, with or without a leader. Null: nothing; undefined: the node is silent. */
+  async rangeText(node: string, group: number): Promise<string | null | undefined> {
+    const op = { kind: 'item', isEventual: true } as const;
+    const answer = await this.#links.get(node)?.ask({ group, key: rangeKey, op }, usualMs);
+    if (typeof answer !== 'object') return undefined;
+    return answer.status === 'ok' ? answer.value : null;
   }
 
   close(): void {

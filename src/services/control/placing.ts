@@ -22,6 +22,7 @@ import type { Change } from '../requests/requestCodec.ts';
 import { FirstRanges } from './firstRanges.ts';
 import { newMembers } from './members.ts';
 import { NodeAsks } from './nodeAsks.ts';
+import { StrayGroups } from './strayGroups.ts';
 
 export interface PlacingOptions {
   readonly region: RegionConfig;
@@ -63,6 +64,7 @@ export class Placing {
   readonly #metadata: Metadata;
   readonly #ranges: FirstRanges;
   readonly #nodes: NodeAsks;
+  readonly #strays: StrayGroups;
   readonly #timer: Timer;
   readonly #working = new Set<string>();
   #again: Timer | undefined;
@@ -85,6 +87,8 @@ export class Placing {
     this.#metadata = new Metadata(this.#items);
     this.#ranges = new FirstRanges(this.#items);
     this.#nodes = new NodeAsks(o);
+    const { placements } = this.#metadata;
+    this.#strays = new StrayGroups({ nodes: this.#nodes, placements, logger: o.logger });
     this.#timer = clock.every(lookMs, () => this.wake());
     this.wake();
   }
@@ -140,13 +144,20 @@ export class Placing {
     if (isWhole)
       all.push(...(await placements.all()).map((record) => ({ record, in: placements })));
     this.#know(all);
+    const held = seen.flatMap((status) => status?.groups.map(({ group }) => group) ?? []);
     const numbers = [
       ...all.flatMap(({ record }) => record.groups.map(({ number }) => number)),
-      ...seen.flatMap((status) => status?.groups.map(({ group }) => group) ?? []),
+      ...held,
     ];
     this.#lastSeen = numbers.reduce((a, b) => Math.max(a, b), this.#lastSeen);
     // Without the records of tables, groups are unknown that hold their items.
-    if (isWhole) await this.#dropUnknown(seen);
+    if (isWhole) {
+      const records = all.map(({ record }) => record);
+      const groups = records.flatMap((record) => record.groups);
+      const open = groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number));
+      this.there = new Set([...open, ...held]);
+      await this.#strays.seeTo(records, seen);
+    }
     for (const kept of all) {
       const { id, table } = kept.record;
       if (table === 'active' || this.#closed) continue;
@@ -159,22 +170,6 @@ export class Placing {
         .catch((err: unknown) => this.#failed(err))
         .finally(() => this.#working.delete(id));
     }
-  }
-
-  /** What is here of groups that are in no record any more came late, or its node was away. */
-  async #dropUnknown(seen: readonly (NodeStatus | undefined)[]): Promise<void> {
-    const known = (this.there = new Set(
-      this.#all.flatMap(({ record }) =>
-        record.groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)),
-      ),
-    ));
-    await Promise.all(
-      seen.flatMap((status) =>
-        (status?.groups ?? [])
-          .filter(({ group }) => group > placedAfter && !known.has(group))
-          .map(({ group }) => this.#ask(status!.node, group, { kind: 'drop' })),
-      ),
-    );
   }
 
   /** Whether the node has done it. */
@@ -211,7 +206,9 @@ export class Placing {
   ): Promise<Placement | undefined> {
     const state = await this.#reserve(kept, seen);
     const making = state?.groups.filter(({ phase }) => phase === 'making') ?? [];
-    const begun = await Promise.all(making.map((group) => this.#begin(group)));
+    const begun = await Promise.all(
+      making.map((group) => this.#begin(kept.record.id, group, seen)),
+    );
     return kept.in.change(kept.record.id, (now) => {
       return making.reduce<State | undefined>((next, { number }, i) => {
         const standing = begun[i]!;
@@ -246,7 +243,15 @@ export class Placing {
    * Gives the members that are there, once the group serves, or is slow to. The one that is to lead begins
    * last: it finds the others there, and is elected at once.
    */
-  async #begin({ number, members }: Group): Promise<readonly string[]> {
+  async #begin(
+    table: string,
+    { number, members }: Group,
+    seen: readonly (NodeStatus | undefined)[],
+  ): Promise<readonly string[]> {
+    const said = await this.#strays.rangeOf(number, seen);
+    if (said === undefined) throw new Error(`a node that has group ${number} does not answer`);
+    // It was made before, and a forced recovery has taken that from the record: given up, it would lose its items.
+    if (said?.table === table) return members;
     const standing: string[] = [];
     const bear = async (member: string): Promise<void> => {
       const op = { kind: 'bear', members } as const;

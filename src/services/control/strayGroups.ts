@@ -1,0 +1,172 @@
+/**
+ * Groups that nodes hold and no record wants. Most are left over from a deleted table: their node was away, or they
+ * came late. But after a forced recovery the records themselves may be older than the groups. What must hold: nothing
+ * of a table that is there is dropped, nor a group that most of its members hold.
+ */
+import type { Logger } from 'pino';
+import { reserve } from '../../protocol/placement.ts';
+import { isQuorum } from '../../protocol/replication/operators.ts';
+import type { Range } from '../../protocol/split.ts';
+import { placedAfter } from '../../storage/placement.ts';
+import { readRange } from '../../storage/rangeText.ts';
+import { reserveChild } from '../metadata/children.ts';
+import type { Placement, Placements } from '../metadata/placements.ts';
+import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import { replicaOn } from '../region/replicaNames.ts';
+import type { NodeAsks } from './nodeAsks.ts';
+
+type Seen = readonly (NodeStatus | undefined)[];
+
+export interface StrayGroupsOptions {
+  readonly nodes: Pick<NodeAsks, 'ask' | 'rangeText'>;
+  /** Of tables. */
+  readonly placements: Pick<Placements, 'change'>;
+  readonly logger: Pick<Logger, 'warn' | 'error'>;
+}
+
+interface Copy {
+  readonly node: string;
+  readonly status: GroupStatus;
+}
+
+/** Null: it does not say. Undefined: a node that might tell is silent. */
+type Said = Range | null | undefined;
+
+interface Stray {
+  readonly number: number;
+  /** That of the newest epoch first. */
+  readonly copies: readonly Copy[];
+  readonly range: Said;
+  /** Of the table that it names. */
+  readonly record: Placement | undefined;
+  /** A record says that it is to go. */
+  readonly isEnded: boolean;
+}
+
+const dropMs = 1_000;
+/** At the first look the nodes may have been seen before a deletion, and the records after it. */
+const toldAfterLooks = 2;
+
+function copiesOf(seen: Seen, number: number): readonly Copy[] {
+  const copies = seen.flatMap((each): Copy[] => {
+    const status = each?.groups.find(({ group }) => group === number);
+    return each === undefined || status === undefined ? [] : [{ node: each.node, status }];
+  });
+  return copies.sort((a, b) => b.status.epoch - a.status.epoch);
+}
+
+/** A group ends only once most of its members have dropped it. */
+function hasMostMembers({ copies }: Stray): boolean {
+  const { epoch, members } = copies[0]!.status;
+  const left = copies.filter(({ status }) => members.includes(status.replica));
+  return epoch > 0 && isQuorum(left.length, members.length);
+}
+
+/**
+ * Whether it may be the last copy of a group that was made just before the other members' disks were lost. The first
+ * members of a group that did not split from another one are named by their disks: one that is there has dropped it.
+ */
+function mayBeLastCopy({ copies, range }: Stray, seen: Seen): boolean {
+  const { epoch, members } = copies[0]!.status;
+  const hasDropped = ({ node, disk = '' }: NodeStatus): boolean =>
+    members.includes(replicaOn(node, disk)) && copies.every((copy) => copy.node !== node);
+  return epoch === 1 && range?.base === undefined && !seen.some((each) => each && hasDropped(each));
+}
+
+function mayBeAlive(stray: Stray, seen: Seen): boolean {
+  if (stray.range === undefined || stray.record !== undefined) return true;
+  return hasMostMembers(stray) || mayBeLastCopy(stray, seen);
+}
+
+export class StrayGroups {
+  readonly #o: StrayGroupsOptions;
+  /** Of those that are kept without a record: at how many looks in a row. */
+  #looks: ReadonlyMap<number, number> = new Map();
+
+  constructor(o: StrayGroupsOptions) {
+    this.#o = o;
+  }
+
+  /** A group says which places it has from when its table was first active. */
+  async rangeOf(number: number, seen: Seen): Promise<Said> {
+    let isSilent = false;
+    for (const { node } of copiesOf(seen, number)) {
+      const text = await this.#o.nodes.rangeText(node, number);
+      if (typeof text === 'string') return readRange(text);
+      isSilent ||= text === undefined;
+    }
+    return isSilent ? undefined : null;
+  }
+
+  /** Each is dropped, written into the record of its table, or kept. `seen` is older than the records. */
+  async seeTo(records: readonly Placement[], seen: Seen): Promise<void> {
+    const strays = await this.#find(records, seen);
+    const alive = strays.filter((stray) => !stray.isEnded && mayBeAlive(stray, seen));
+    const tables = new Set(alive.flatMap(({ range }) => range?.table ?? []));
+    const isKept = (stray: Stray): boolean =>
+      alive.includes(stray) || (!stray.isEnded && tables.has(stray.range?.table ?? ''));
+    await Promise.all(strays.filter((stray) => !isKept(stray)).map((stray) => this.#drop(stray)));
+    const unrecorded: Stray[] = [];
+    for (const stray of alive) if (!(await this.#record(stray, seen))) unrecorded.push(stray);
+    this.#tell(unrecorded.filter(hasMostMembers));
+  }
+
+  #find(records: readonly Placement[], seen: Seen): Promise<readonly Stray[]> {
+    const groups = records.flatMap((record) => record.groups);
+    const known = new Set(groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)));
+    const held = new Set(seen.flatMap((status) => status?.groups.map(({ group }) => group) ?? []));
+    const unknown = [...held].filter((number) => number > placedAfter && !known.has(number));
+    return Promise.all(
+      unknown.map(async (number): Promise<Stray> => {
+        const range = await this.rangeOf(number, seen);
+        const record = records.find(({ id }) => id === range?.table);
+        const isEnded = record?.table === 'deleting' || groups.some((one) => one.number === number);
+        return { number, copies: copiesOf(seen, number), range, record, isEnded };
+      }),
+    );
+  }
+
+  async #drop({ number, copies }: Stray): Promise<void> {
+    const { nodes } = this.#o;
+    await Promise.all(copies.map(({ node }) => nodes.ask(node, number, { kind: 'drop' }, dropMs)));
+  }
+
+  /** It is reserved anew: who makes tables, or ends splits, then finds that it is there. False: that cannot be. */
+  async #record({ number, copies, range, record: table }: Stray, seen: Seen): Promise<boolean> {
+    if (table === undefined || !range) return false;
+    const isChild = range.base !== undefined;
+    if (isChild && !(await this.#isNext(range, table, seen))) return false;
+    const group = { number, from: range.from, members: copies[0]!.status.members };
+    const after = await this.#o.placements.change(table.id, (now) =>
+      // In no generation of a parent: none is ever asked to make it once more.
+      isChild ? reserveChild(now, { ...group, generation: 0 }) : reserve(now, group),
+    );
+    if (after === undefined) return false;
+    this.#o.logger.warn(
+      { group: number, table: table.id },
+      'a group that the record of its table had lost is written there again',
+    );
+    return true;
+  }
+
+  /** Whether the group before it sends clients on to it: that one may have lost the split, too. */
+  async #isNext(child: Range, { groups }: Placement, seen: Seen): Promise<boolean> {
+    const [before] = groups
+      .filter(({ phase, from }) => (phase === 'made' || phase === 'making') && from <= child.from)
+      .sort((a, b) => (a.from < b.from ? 1 : -1));
+    const range = before && (await this.rangeOf(before.number, seen));
+    return range?.child?.group === child.group;
+  }
+
+  #tell(kept: readonly Stray[]): void {
+    const before = this.#looks;
+    this.#looks = new Map(kept.map(({ number }) => [number, 1 + (before.get(number) ?? 0)]));
+    for (const { number, range } of kept) {
+      if (this.#looks.get(number) !== toldAfterLooks) continue;
+      this.#o.logger.error(
+        { group: number, table: range?.table },
+        'a group is in the record of no table, as after a forced recovery: it is kept with its items',
+      );
+    }
+  }
+}
