@@ -3,6 +3,8 @@
  * What must hold: the nodes that are lost are not heard with their old data any more, which is durable
  * before anything else is done; nothing is done while the archive cannot be asked what it has.
  */
+import type { State } from '../../protocol/membership/state.ts';
+import { noop } from '../../protocol/replication/commandLog.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
@@ -42,7 +44,7 @@ async function fromCopy(group: number, op: Force, node: ForcingNode): Promise<Ca
   if (replica === undefined) return refused('it has no replica of the group');
   if (replica.serving) return refused('the group has a leader that serves: nothing is lost');
   const after = replica.state.commit;
-  const commands = await archivedAfter(group, after, node);
+  const commands = await archivedAfter(group, replica.state, node);
   await others?.giveUp(op.lost);
   const { epoch, members, storage } = op;
   const args = { epoch, members, storage, archived: { after, commands } };
@@ -50,9 +52,21 @@ async function fromCopy(group: number, op: Force, node: ForcingNode): Promise<Ca
   return refused('its members have changed, or a lease may still hold: try again');
 }
 
+/** What the copy lacks of the slots up to `begins`, of which the archive has a snapshot and no entries. */
+function unlisted(group: number, { epoch, opened, commit, log }: State, begins: number): Command[] {
+  if (begins <= commit) return [];
+  // The first slot of a child changes no item, whoever filled it: see births.ts.
+  const isUnwritten = epoch === 1 && opened > 0 && commit === opened;
+  if (isUnwritten && begins === commit + 1) return [log.length > commit ? log.at(begins) : noop];
+  throw new Error(
+    `its copy ends at slot ${commit}, and the archive of group ${group} begins later, with a snapshot. ` +
+      'The archive has more than that copy: bring the region back by triad restore --to',
+  );
+}
+
 async function archivedAfter(
   group: number,
-  after: number,
+  state: State,
   { archive, owner }: ForcingNode,
 ): Promise<readonly Command[]> {
   const of = await archive?.owner();
@@ -61,7 +75,12 @@ async function archivedAfter(
     throw new Error("the archive is another region's: name the right one");
   }
   const through = await archive.through(group);
-  const commands: Command[] = [];
+  const begins =
+    through > 0
+      ? (await archive.firstOf(group)) - 1
+      : ((await archive.snapshots(group).births()).at(-1)?.slot ?? 0);
+  const commands = unlisted(group, state, begins);
+  const after = state.commit + commands.length;
   if (through <= after) return commands;
   for await (const entry of archive.entries(group, after + 1, through)) {
     const command = commandOf(entry);

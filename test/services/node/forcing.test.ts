@@ -1,0 +1,52 @@
+/** A child goes on from a copy that ends before its archive begins. */
+import { expect, it } from 'vitest';
+import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
+import type { Command } from '../../../src/protocol/replication/commandLog.ts';
+import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { forced } from '../../../src/services/node/forcing.ts';
+import type { ForceArgs } from '../../../src/services/replica/force.ts';
+import type { Replica } from '../../../src/services/replica/replica.ts';
+import { Archive } from '../../../src/storage/archive/archive.ts';
+import { diskStore } from '../../../src/storage/archive/objectStore.ts';
+import { placedAfter } from '../../../src/storage/placement.ts';
+import { realClock } from '../../../src/world/clock.ts';
+import { SimulatedDisk } from '../../simulation/disk.ts';
+
+const group = placedAfter + 3;
+const base = 103;
+const owner = { region: 'r', history: 'h' };
+const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
+const op = { kind: 'force', epoch: 1, members: [], storage: [], lost: [] } as const;
+
+async function* noItems(): AsyncGenerator<never> {}
+
+/** What is taken for chosen after the split, or why nothing is. `own`: in its log, and not known to be chosen. */
+async function goneOn(born: number, listed: readonly Command[], own: readonly Command[] = []) {
+  const archive = new Archive(diskStore(new SimulatedDisk()));
+  await archive.own(owner);
+  await archive.snapshots(group).add({ slot: born, sum: '', items: 0, bytes: 0 }, noItems());
+  await archive.snapshots(group).addBirth({ slot: born, atMs: 0 });
+  const entries = listed.map((command, i) => entryOf(born + 1 + i, command));
+  if (entries.length > 0) await archive.add(group, entries);
+  let taken: ForceArgs['archived'] | undefined;
+  const replica = {
+    serving: false,
+    state: { epoch: 1, opened: base, commit: base, log: CommandLog.of(own, base) },
+    force: ({ archived }: ForceArgs) => ((taken = archived), true),
+  } as unknown as Replica;
+  const node = { replica, archive, owner, clock: realClock, doubts: undefined, others: undefined };
+  const { value } = await forced(group, op, node);
+  return taken ?? value;
+}
+
+it('takes what is archived after the first slot of a child, which changes no item', async () => {
+  const [begins, next] = [write('begins'), write('next')];
+  expect(await goneOn(base + 1, [next])).toMatchObject({ after: base, commands: [noop, next] });
+  expect(await goneOn(base + 1, [next], [begins])).toMatchObject({ commands: [begins, next] });
+  expect(await goneOn(base + 1, [])).toEqual({ after: base, commands: [noop] });
+});
+
+it('names the way out where a snapshot alone has what the copy lacks', async () => {
+  for (const listed of [[], [write('next')]])
+    expect(await goneOn(base + 2, listed)).toContain('triad restore --to');
+});
