@@ -1,15 +1,18 @@
 /** `triad recover`: groups that have lost members for good, and cannot go on by themselves. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
+import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
 import type { LostMembers } from '../services/control/lostMembers.ts';
 import { goOnWithout, recover } from '../services/control/recover.ts';
 import type { Recovered } from '../services/control/recover.ts';
+import { noCopy } from '../services/control/recovery.ts';
 import type { Recovery, Stuck } from '../services/control/recovery.ts';
 import { toRecover } from '../services/control/toRecover.ts';
 import type { ToRecover } from '../services/control/toRecover.ts';
 import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
+import type { KeyRing } from '../world/keys.ts';
 import { text, until, whole } from './command.ts';
 import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
 import type { RegionFlags } from './whereRegion.ts';
@@ -80,6 +83,21 @@ function doneText(done: readonly Recovered[], failed: readonly Stuck[]): string 
   return [`${count} groups recovered.`, ...listed(failed, stuckText)].join('\n');
 }
 
+/** Of all groups, or of the one that is named. */
+async function withoutCopy(
+  config: RegionConfig,
+  only: number | undefined,
+  keys: KeyRing | undefined,
+): Promise<readonly Stuck[]> {
+  const { groups, isAll } = await lostGroups(config, keys);
+  if (!isAll) process.stderr.write(`triad recover: ${notAllKnown}\n`);
+  const meant = groups.filter(({ number }) => number === (only ?? number));
+  if (only !== undefined && meant.length === 0) {
+    throw new BadConfig(`the region has no group ${only}`);
+  }
+  return meant.map(({ number }) => ({ group: number, why: noCopy }));
+}
+
 async function recoverRegion(flags: RecoverFlags): Promise<void> {
   const { address, keys, region: known } = await whereOf(flags);
   const config: RegionConfig =
@@ -87,11 +105,8 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   const seen = await nodeStatuses(config, keys);
   if (seen.every((each) => each === undefined)) throw new Error('no node of the region answers');
   const region = withPlaced(config, seen);
-  if (flags.group !== undefined && region.groups.every(({ number }) => number !== flags.group)) {
-    throw new BadConfig(`the region has no group ${flags.group}`);
-  }
   const found = ofGroup(toRecover(config, seen), flags.group);
-  const { plans, waiting, stuck } = found;
+  const { plans, waiting } = found;
   const lost = lostIn([...plans, ...waiting]);
   const told = flags.lost?.split(',').filter((node) => node !== '');
   if (lost.length > 0 && told === undefined) {
@@ -107,6 +122,9 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
     ...(await recover(region, plans, keys)),
     ...(await goOnWithout(region, waiting, keys)),
   ];
+  // Last: the records that tell of these may have been recovered just now.
+  const isHeld = region.groups.some(({ number }) => number === flags.group);
+  const stuck = [...found.stuck, ...(isHeld ? [] : await withoutCopy(config, flags.group, keys))];
   const failed = [...stuck, ...recovered.flatMap(({ group, why }) => (why ? { group, why } : []))];
   const said = flags.json ? JSON.stringify({ recovered, stuck }) : doneText(recovered, failed);
   process.stdout.write(`${said}\n`);

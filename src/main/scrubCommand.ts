@@ -1,10 +1,13 @@
 /** `triad scrub`. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
+import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
 import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
+import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { scrub } from '../services/scrub/scrub.ts';
 import { scrubExitCode, scrubText } from '../services/scrub/scrubText.ts';
+import type { KeyRing } from '../world/keys.ts';
 import { until, whole } from './command.ts';
 import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
 import type { RegionFlags } from './whereRegion.ts';
@@ -16,11 +19,26 @@ interface ScrubFlags extends RegionFlags {
 
 const progressMs = 2_000;
 
+/** Also those of tables of which no copy answers, unless `only` is none of them. */
+async function withAllGroups(
+  config: RegionConfig,
+  only: number | undefined,
+  keys: KeyRing | undefined,
+): Promise<RegionConfig> {
+  const region = withPlaced(config, await nodeStatuses(config, keys));
+  const held = new Set(region.groups.map(({ number }) => number));
+  if (only !== undefined && held.has(only)) return region;
+  const { groups, isAll } = await lostGroups(config, keys);
+  if (!isAll) process.stderr.write(`triad scrub: ${notAllKnown}\n`);
+  const lost = groups.filter(({ number }) => !held.has(number));
+  return { ...region, groups: [...region.groups, ...lost] };
+}
+
 async function scrubRegion(flags: ScrubFlags): Promise<void> {
   const { group, json, mend: mends } = flags;
   const { address, keys, region: known } = await whereOf(flags);
   const config = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
-  const region = withPlaced(config, await nodeStatuses(config, keys));
+  const region = await withAllGroups(config, group, keys);
   if (group !== undefined && !region.groups.some(({ number }) => number === group)) {
     throw new BadConfig(`the region has no group ${group}`);
   }

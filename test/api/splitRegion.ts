@@ -98,6 +98,19 @@ export class SplitRegion {
     return this.#splitter.split(table, at);
   }
 
+  get config(): Region['region'] {
+    return this.#region.region;
+  }
+
+  items(): ItemClient {
+    return new ItemClient(this.#client, groups);
+  }
+
+  /** As if no node had ever had it. */
+  async dropEverywhere(group: number): Promise<void> {
+    for (const { id } of this.config.nodes) await this.#nodes.ask(id, group, { kind: 'drop' });
+  }
+
   /** Where the groups of a table begin, as its record says. */
   async ownersFrom(table: string): Promise<readonly string[] | undefined> {
     const items = new ItemClient(this.#client, groups);

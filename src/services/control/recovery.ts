@@ -39,6 +39,8 @@ interface Here {
   readonly status: GroupStatus;
 }
 
+export const noCopy = 'no copy of it answers: restore it from the archive';
+
 const isStuck = (plan: Recovery | Stuck): plan is Stuck => 'why' in plan;
 
 /** What is to be done of each group that has lost its majority. */
@@ -67,9 +69,7 @@ function recoveryOf(
       : [{ node: each.node, status }];
   });
   const [newest] = here.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
-  if (newest === undefined) {
-    return { group: number, why: 'no copy of it answers: restore it from the archive' };
-  }
+  if (newest === undefined) return { group: number, why: noCopy };
   const { epoch, members, storage } = newest;
   const left = here.filter(({ status }) => {
     return status.epoch === epoch && members.includes(status.replica);

@@ -1,0 +1,58 @@
+/** Groups of tables of which no node that answers has a copy: the records alone tell that they should be there. */
+import type { KeyRing } from '../../world/keys.ts';
+import { securedWire } from '../../world/wire.ts';
+import { Metadata } from '../metadata/metadata.ts';
+import type { Placement } from '../metadata/placements.ts';
+import { nodeStatuses, withPlaced } from '../node/nodeStatus.ts';
+import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
+import { placedGroup } from '../region/replicaNames.ts';
+import { connect, Unavailable } from '../requests/client.ts';
+import { ItemClient } from '../requests/itemClient.ts';
+
+export interface LostGroups {
+  readonly groups: readonly GroupConfig[];
+  /** False: not all records could be read, and there may be more. */
+  readonly isAll: boolean;
+}
+
+/** For an operator who is told no more than that. */
+export const notAllKnown =
+  'the records of tables cannot be read: groups of which no copy answers may be missing here';
+
+/** A group that was recovered just now has a leader by then. */
+const leasesWaited = 3;
+
+async function recorded(region: RegionConfig, keys: KeyRing | undefined): Promise<LostGroups> {
+  const count = region.groups.length;
+  const client = connect(region.nodes, count, {
+    region: region.region,
+    wire: securedWire(keys),
+    timeoutMs: leasesWaited * region.leaseMs,
+  });
+  const metadata = new Metadata(new ItemClient(client, count));
+  const records: Placement[] = [];
+  let isAll = true;
+  try {
+    records.push(...(await metadata.home.all()));
+    if (await metadata.find()) records.push(...(await metadata.placements.all()));
+  } catch (error) {
+    if (!(error instanceof Unavailable)) throw error;
+    isAll = false;
+  } finally {
+    client.close();
+  }
+  const made = records.flatMap(({ groups }) => groups.filter(({ phase }) => phase === 'made'));
+  return { groups: made.map(({ number, members }) => placedGroup(number, members)), isAll };
+}
+
+export async function lostGroups(region: RegionConfig, keys?: KeyRing): Promise<LostGroups> {
+  const before = await recorded(region, keys);
+  const { groups: all } = withPlaced(region, await nodeStatuses(region, keys));
+  const held = new Set(all.map(({ number }) => number));
+  const groups = before.groups.filter(({ number }) => !held.has(number));
+  if (groups.length === 0 || !before.isAll) return { ...before, groups };
+  // Their table may have been deleted meanwhile.
+  const after = await recorded(region, keys);
+  const still = new Set(after.groups.map(({ number }) => number));
+  return { ...before, groups: groups.filter(({ number }) => still.has(number) || !after.isAll) };
+}
