@@ -1,8 +1,9 @@
 /** Exports, imports and bulk puts, while endpoints are killed, groups split and tables go. */
 import { gunzipSync } from 'node:zlib';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../src/api/backup/ageing.ts';
 import { arnOf } from '../../src/api/tableArn.ts';
+import { BucketRefused } from '../../src/services/backup/buckets.ts';
 import { plainTable } from '../api/officialClient.ts';
 import { bankTable as TableName, booking, itemAt } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
@@ -248,4 +249,34 @@ it('puts nothing into a new table of the name where an endpoint goes on with a j
     firstGoesOn();
     await seconds(3);
     expect(await count()).toBe(0);
+  }));
+
+it('does not complete an import that failed, where its endpoint ends before it has told so', () =>
+  inCalmRegion(async (calm) => {
+    const { first, second, seconds } = calm;
+    for (const file of 'ab') putItems(calm, file, 20);
+    second.kill();
+    const { items, archive } = first.context;
+    const [read, change] = [archive!.buckets.read.bind(archive!.buckets), items.change.bind(items)];
+    vi.spyOn(archive!.buckets, 'read').mockImplementation((bucket, file) => {
+      if (file.key === 'b') throw new BucketRefused('S3AccessDenied', 'once');
+      return read(bucket, file);
+    });
+    let isKilled = false;
+    vi.spyOn(items, 'change').mockImplementation((key, text, ...rest) => {
+      if (!text.includes('endMs')) return change(key, text, ...rest);
+      first.kill();
+      isKilled = true;
+      return new Promise(() => undefined);
+    });
+    const job = toldIn(
+      await calm.endpoints.insist('ImportTable', importOf('imported'), { at: first }),
+    );
+    while (!isKilled) await seconds(0.5);
+    second.start();
+    await seconds(20);
+    expect(toldIn((await second.ask('DescribeImport', job)).json)).toMatchObject({
+      ImportStatus: 'FAILED',
+      FailureCode: 'S3AccessDenied',
+    });
   }));

@@ -51,6 +51,8 @@ export interface Job extends JobName {
   readonly source?: { readonly point: Point; readonly atMs: number; readonly fromMs?: number };
   readonly exported?: { readonly items: number; readonly bytes: number };
   readonly progress?: Progress;
+  /** Of an import, from before its table takes no more items: whoever went on with it would lose them. */
+  readonly ending?: Ending;
 }
 
 export const isOver = ({ status }: Job): boolean =>
@@ -78,4 +80,7 @@ export interface JobRun {
   readonly signal: AbortSignal;
 }
 
-export type Ending = Pick<Job, 'status' | 'failure'>;
+export interface Ending {
+  readonly status: Job['status'];
+  readonly failure?: Failure;
+}

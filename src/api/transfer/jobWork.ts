@@ -45,12 +45,15 @@ async function endingOf(run: JobRun): Promise<Ending | undefined> {
 /** Gives the job as it is afterwards. */
 async function worked(run: JobRun): Promise<Job | undefined> {
   const { context, job } = run;
-  const ending = job.status === 'IN_PROGRESS' ? await endingOf(run) : undefined;
+  const records = new JobRecords(context);
+  const ending = job.status === 'IN_PROGRESS' ? (job.ending ?? (await endingOf(run))) : undefined;
   // What was imported before a failure is served, and no late write may follow it.
-  if (job.kind === 'import' && ending !== undefined && run.table.status === 'ACTIVE')
+  if (job.kind === 'import' && ending !== undefined && run.table.status === 'ACTIVE') {
+    await records.update(job, (now) => ({ ending, ...now }));
     await endFilling(context, run.table, run.signal);
-  return new JobRecords(context).update(job, (now) => {
-    const end = now.status === 'CANCELLING' ? cancelled : ending;
+  }
+  return records.update(job, (now) => {
+    const end = now.status === 'CANCELLING' ? cancelled : ending && (now.ending ?? ending);
     return isOver(now) || end === undefined ? now : { endMs: context.nowMs(), ...now, ...end };
   });
 }
