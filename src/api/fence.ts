@@ -35,7 +35,15 @@ export async function raiseFence(items: Items, id: string, version: number): Pro
   }
 }
 
-/** Of what is gone: it leaves whatever else follows from it, in one entry of each group's log. */
+/** Of the keys in one change, in characters: those of indexes may have thousands, and JSON six bytes for each. */
+const keysLengthMax = 1 << 18;
+
+function firstOf(keys: readonly string[]): readonly string[] {
+  let length = 0;
+  return keys.filter((key) => (length += key.length) <= keysLengthMax);
+}
+
+/** Of what is gone: it leaves whatever else follows from it, in few entries of each group's log. */
 export async function deletePage(items: Items, { group, keys }: ItemPage): Promise<void> {
   const [first] = keys;
   if (first === undefined) return;
@@ -43,7 +51,7 @@ export async function deletePage(items: Items, { group, keys }: ItemPage): Promi
   const groupOf = (key: string): number => (isPlaced ? items.groupOf(key) : group);
   // Where a group has split meanwhile, it deletes nothing, and it is known now who has what.
   for (let left = keys; left.length > 0;) {
-    const own = left.filter((key) => groupOf(key) === groupOf(left[0]!));
+    const own = firstOf(left.filter((key) => groupOf(key) === groupOf(left[0]!)));
     const also = [...own, ...own.map(guardOf)].map((key) => ({ key, value: null }));
     const change = severalText({ value: String(gone), also });
     const { isDone } = await items.change(fenceOf(first), change, groupOf(own[0]!));

@@ -62,3 +62,34 @@ it(
     expect((await endpoints.insist('Query', query))['Count']).toBe(5);
   }),
 );
+
+it('deletes a global index whose entries have the longest keys', () =>
+  inCalmRegion(async ({ endpoints, seconds }) => {
+    const sorts = [...'abcd'];
+    await endpoints.insist('CreateTable', {
+      TableName,
+      BillingMode: 'PAY_PER_REQUEST',
+      AttributeDefinitions: [...'ps', ...sorts].map((AttributeName) => ({
+        AttributeName,
+        AttributeType: 'S',
+      })),
+      KeySchema: keys('s'),
+      GlobalSecondaryIndexes: [
+        {
+          IndexName: 'long',
+          KeySchema: [keys('')[0], ...sorts.map((name) => keys(name)[1])],
+          Projection: { ProjectionType: 'KEYS_ONLY' },
+        },
+      ],
+    });
+    const zeros = (end = '') => ({ S: end.padStart(1_024, '\0') });
+    const long = Object.fromEntries(sorts.map((name) => [name, zeros()]));
+    for (let i = 0; i < 100; i += 1)
+      await endpoints.insist('PutItem', { TableName, Item: { p, s: zeros(`${i}`), ...long } });
+    await seconds(3);
+    const GlobalSecondaryIndexUpdates = [{ Delete: { IndexName: 'long' } }];
+    await endpoints.insist('UpdateTable', { TableName, GlobalSecondaryIndexUpdates });
+    await seconds(15);
+    const { Table } = await endpoints.insist('DescribeTable', { TableName });
+    expect(Table).not.toHaveProperty('GlobalSecondaryIndexes');
+  }));
