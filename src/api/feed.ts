@@ -114,6 +114,7 @@ export class Feed {
       }
       if (!isMore && !this.#woken.has(group) && !signal.aborted) await this.#rest(group, signal);
     }
+    this.#oldest.delete(group);
   }
 
   #rest(group: number, signal: AbortSignal): Promise<void> {

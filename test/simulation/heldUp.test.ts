@@ -1,9 +1,12 @@
 /** An endpoint that is held up in the middle of some work, and goes on when the table has changed. */
 import { expect, it, vi } from 'vitest';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
+import { itemMark } from '../../src/storage/placement.ts';
 import { bankTable, booking } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
+import type { Calm } from './calmRegion.ts';
 import { recoverableBank } from './recoverableBank.ts';
+import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
 
 const TableName = 'held';
 const create = {
@@ -82,4 +85,61 @@ it('has a transaction that was decided in the last backup of a deleted table', (
     const [{ BackupArn }] = BackupSummaries as [{ BackupArn: string }];
     await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: 'again' });
     expect(await scan('again')).toHaveLength(before.length + 1);
+  }));
+
+async function backedUp(calm: Calm): Promise<{ readonly BackupArn: string }> {
+  await recoverableBank(calm);
+  calm.second.kill();
+  const { json } = await calm.first.ask('CreateBackup', {
+    TableName: bankTable,
+    BackupName: 'one',
+  });
+  return { BackupArn: (json['BackupDetails'] as { BackupArn: string }).BackupArn };
+}
+
+async function untilMade(at: SimulatedEndpoint, { seconds }: Calm, backup: object): Promise<void> {
+  while (!JSON.stringify(await at.ask('DescribeBackup', backup)).includes('AVAILABLE'))
+    await seconds(1);
+}
+
+it('writes the items of a restore nowhere once its table is deleted', () =>
+  inCalmRegion(async (calm) => {
+    const { first, seconds } = calm;
+    const backup = await backedUp(calm);
+    await untilMade(first, calm, backup);
+    const { archive, items, tables } = first.context;
+    const read = archive!.backups.items.bind(archive!.backups);
+    const slow = vi.spyOn(archive!.backups, 'items').mockImplementation(async function* (id) {
+      await seconds(8);
+      yield* read(id);
+    });
+    await first.ask('RestoreTableFromBackup', { ...backup, TargetTableName: TableName });
+    while (slow.mock.calls.length === 0) await seconds(0.3);
+    const from = itemMark + (await tables.find(TableName))!.id;
+    expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
+    await seconds(14);
+    const left = { group: 1, from, until: `${from}\u007f`, isEventual: false, itemsMax: 99 };
+    expect((await items.range(left)).items).toEqual([]);
+  }));
+
+it('leaves nothing of a backup that another one has made, and its client deleted', () =>
+  inCalmRegion(async (calm) => {
+    const { first, second, region, seconds } = calm;
+    const { backups } = first.context.archive!;
+    const write = backups.write.bind(backups);
+    let goOn: (() => void) | undefined;
+    vi.spyOn(backups, 'write').mockImplementationOnce((id, texts) => {
+      goOn = first.stop();
+      return write(id, texts);
+    });
+    const backup = await backedUp(calm);
+    while (goOn === undefined) await seconds(0.3);
+    second.start();
+    await untilMade(second, calm, backup);
+    await second.ask('DeleteBackup', backup);
+    goOn();
+    await seconds(15);
+    expect(
+      [...region.objects.all.keys()].filter((name) => name.startsWith('table-backup')),
+    ).toEqual([]);
   }));

@@ -40,6 +40,7 @@ async function backUp(context: Context, backup: Backup, signal: AbortSignal): Pr
   try {
     const content = await backups.write(id, itemsAt(context, point, signal));
     if (await isWanted()) await backups.list({ ...backup, ...content });
+    else await backups.discard(content);
   } catch (error) {
     if (!isLost(error)) throw error;
     if ((await backups.find(id)) === undefined) await backups.remove(id);

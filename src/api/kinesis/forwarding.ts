@@ -117,7 +117,10 @@ async function afterFailure(forwarding: Forwarding, { failures, hasSent }: Round
   const nowMs = context.nowMs();
   const { endedMs = Infinity } = before;
   const failedMs = hasSent && endedMs !== Infinity ? nowMs : (before.failedMs ?? nowMs);
-  const isGivenUp = nowMs - Math.max(endedMs, failedMs) > endingMs;
+  const isOver = nowMs - Math.max(endedMs, failedMs) > endingMs;
+  // This endpoint may have been held up, while another one found that records are taken again.
+  const now = isOver ? await context.tables.find(table.name) : undefined;
+  const isGivenUp = now?.id === table.id && liveDestination(now)?.failedMs === failedMs;
   const error = failures.get(Math.min(...failures.keys()))!;
   const hasLost = isGivenUp || before.failure?.endsWith(givenUp) === true;
   const failure = `${error.message}; ${hasLost ? givenUp : 'records wait for 7 days'}`;

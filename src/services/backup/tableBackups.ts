@@ -88,6 +88,11 @@ export class TableBackups<Facts extends { readonly id: string }> {
     return this.#objects.put(listPrefix + backup.id, backup);
   }
 
+  /** What was written, and will never be listed. */
+  async discard({ parts }: Content): Promise<void> {
+    for (const name of parts) await this.#store.delete(name);
+  }
+
   async ids(): Promise<readonly string[]> {
     return (await this.#store.list(listPrefix)).map((name) => name.slice(listPrefix.length));
   }

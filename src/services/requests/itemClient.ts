@@ -206,6 +206,8 @@ export class ItemClient {
     group = this.groupOf(key),
     toll?: Toll,
   ): Promise<Changed> {
+    // It would go to a group of the config, which knows no fence of that table, and stay there.
+    if (this.#placed.isGone(tableOfKey(key))) throw new GroupGone('its table is deleted');
     // A node would close the link, and fail all that is under way on it.
     if (isLonger(change, changeBytesMax))
       throw new Refused('Request size exceeded the limit of a write');

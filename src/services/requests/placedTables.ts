@@ -13,6 +13,9 @@ export type { Owners };
 /** The records of tables themselves stand in a group that never splits: nobody is asked for them. */
 const isOwnId = (id: string): boolean => id.endsWith('-');
 
+/** Of tables that are gone, the last so many are known to be. */
+const goneMax = 10_000;
+
 /** Asks who has a place of a table; `owner`: who does, as far as is known. */
 export type Ask = (table: string, place: string, owner: Owner) => void;
 
@@ -32,6 +35,7 @@ export function ownersOf(parts: readonly Part[]): Owners {
 /** By the ids of tables, and of indexes that stand with them. */
 export class PlacedTables {
   readonly #tables = new Map<string, Placed>();
+  readonly #gone = new Set<string>();
 
   has(id: string): boolean {
     return this.#tables.has(id);
@@ -55,7 +59,16 @@ export class PlacedTables {
   }
 
   forget(ids: readonly string[]): void {
-    for (const id of ids) this.#tables.delete(id);
+    for (const id of ids) if (this.#tables.delete(id)) this.#gone.add(id);
+    for (const id of this.#gone) {
+      if (this.#gone.size <= goneMax) break;
+      this.#gone.delete(id);
+    }
+  }
+
+  /** Whether it had groups for itself, and is forgotten. */
+  isGone(id: string): boolean {
+    return this.#gone.has(id);
   }
 
   placeWith(id: string, table: string): void {
