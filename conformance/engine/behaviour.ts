@@ -2,6 +2,7 @@
 // is one that safety decides, or stands among those that only TLC can judge.
 
 import type { Cfg } from '../spec/cfg.ts';
+import type { Declared } from './compile/compiler.ts';
 import { Refused } from './refused.ts';
 import type { Operator, Term, TermReader } from './term.ts';
 
@@ -58,15 +59,18 @@ function speaksOf(names: ReadonlySet<string>, term: Term, seen = new Set<string>
 
 const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, term);
 
+/** A cfg may put another definition in the place of an operator's. */
+type BodyOf = (operator: Operator) => Term;
+
 /** Conjuncts, looked for in what names a temporal formula. */
-function conjuncts({ term, instances }: Part): readonly Part[] {
-  const into = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances });
+function conjuncts({ term, instances }: Part, bodyOf: BodyOf): readonly Part[] {
+  const into = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances }, bodyOf);
   if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
     return term.args.flatMap(into);
   if (term.kind === 'instance')
-    return conjuncts({ term: term.body, instances: [...instances, term] });
+    return conjuncts({ term: term.body, instances: [...instances, term] }, bodyOf);
   const isName = term.kind === 'call' && term.args.length === 0;
-  if (isName && isTemporal(term)) return into(term.operator.body);
+  if (isName && isTemporal(term)) return into(bodyOf(term.operator));
   return [{ term, instances }];
 }
 
@@ -82,10 +86,11 @@ class Reading {
   readonly steps: Claim[] = [];
   readonly temporal: string[] = [];
 
-  property(name: string, operator: Operator): void {
-    if (speaksOf(unknownToTlc, operator.body))
+  property(name: string, operator: Operator, bodyOf: BodyOf): void {
+    const term = bodyOf(operator);
+    if (speaksOf(unknownToTlc, term))
       throw new Refused(`the temporal formula ${name}`, operator.span);
-    for (const part of conjuncts({ term: operator.body, instances: [] })) {
+    for (const part of conjuncts({ term, instances: [] }, bodyOf)) {
       const inner = always(part);
       if (inner === undefined) {
         if (isTemporal(part.term)) this.temporal.push(name);
@@ -97,17 +102,22 @@ class Reading {
   }
 }
 
-export function readBehaviour(reader: TermReader, cfg: Cfg): Behaviour {
+export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared): Behaviour {
+  const bodyOf: BodyOf = (operator) => {
+    if (declared.values.has(operator.id))
+      throw new Refused(`a value in the place of ${operator.name}`, operator.span);
+    return (declared.operators.get(operator.id) ?? operator).body;
+  };
   const named = (name: string): Operator => {
     const operator = reader.named(name);
     if (operator === undefined) throw new Refused(`${name}, which the cfg names`);
     return operator;
   };
   const claims = (names: readonly string[]): readonly Claim[] =>
-    names.map((name) => ({ name, term: named(name).body, instances: [] }));
+    names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
   const reading = new Reading();
-  for (const name of cfg.properties) reading.property(name, named(name));
-  const { initial, next } = dynamics(named, cfg);
+  for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
+  const { initial, next } = dynamics(named, bodyOf, cfg);
   return {
     ...{ initial, next, temporal: reading.temporal },
     invariants: [...claims(cfg.invariants), ...reading.invariants],
@@ -123,18 +133,20 @@ export function readBehaviour(reader: TermReader, cfg: Cfg): Behaviour {
 
 function dynamics(
   named: (name: string) => Operator,
+  bodyOf: BodyOf,
   cfg: Cfg,
 ): Pick<Behaviour, 'initial' | 'next'> {
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined) throw new Refused('a cfg without SPECIFICATION, INIT and NEXT');
-      return { term: named(name).body, instances: [] };
+      return { term: bodyOf(named(name)), instances: [] };
     });
     return { initial: [initial!], next };
   }
   const initial: Part[] = [];
   let next: Part | undefined;
-  for (const part of conjuncts({ term: named(cfg.specification).body, instances: [] })) {
+  const parts = conjuncts({ term: bodyOf(named(cfg.specification)), instances: [] }, bodyOf);
+  for (const part of parts) {
     const inner = always(part);
     if (inner === undefined) {
       if (!isTemporal(part.term)) initial.push(part);
@@ -144,5 +156,8 @@ function dynamics(
       throw new Refused('such a specification', part.term.span);
     next = { ...inner, term: (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]! };
   }
+  // Its steps stand where they were not found.
+  const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
+  if (unread !== undefined) throw new Refused('such a specification', unread.term.span);
   return { initial, next };
 }

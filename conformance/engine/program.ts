@@ -2,7 +2,7 @@
 
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
-import { LimitReached, NoValue } from './refused.ts';
+import { isEndless, LimitReached, NoValue } from './refused.ts';
 import * as arithmetic from './value/arithmetic.ts';
 import * as functions from './value/functions.ts';
 import * as given from './value/given.ts';
@@ -80,12 +80,12 @@ type Make = (...given: readonly unknown[]) => Made;
 
 /** An expression without a value or without an end, with the action that has them. */
 function placed(error: unknown, leaf: Leaf | undefined): unknown {
-  const isEndless = error instanceof RangeError && /call stack/i.test(error.message);
   if (leaf === undefined) return error;
   const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
   if (error instanceof LimitReached) return new LimitReached(`${place}: ${error.message}`);
-  if (!(isEndless || error instanceof NoValue)) return error;
-  const what = isEndless ? 'an operator that calls itself without an end' : error.message;
+  if (!(isEndless(error) || error instanceof NoValue)) return error;
+  const what =
+    error instanceof NoValue ? error.message : 'an operator that calls itself without an end';
   return new NoValue(`${place} has no value: ${what}`);
 }
 

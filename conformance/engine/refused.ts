@@ -34,3 +34,7 @@ export class LimitReached extends Error {
 /** Whoever asked turns to TLC. */
 export const isForTlc = (error: unknown): boolean =>
   error instanceof Refused || error instanceof NoValue || error instanceof LimitReached;
+
+/** Of an operator that calls itself without an end. */
+export const isEndless = (error: unknown): boolean =>
+  error instanceof RangeError && /call stack/i.test(error.message);

@@ -3,15 +3,12 @@
 
 import type { Span } from '../spec/syntax.ts';
 import type { Program } from './program.ts';
-import { LimitReached, NoValue } from './refused.ts';
+import { isEndless, LimitReached, NoValue } from './refused.ts';
 import { within } from './value/budget.ts';
 import type { Value } from './value/value.ts';
 
 /** Whatever never ends is left where it is by then. */
 const againMs = 300;
-
-const isEndless = (error: unknown): boolean =>
-  error instanceof RangeError && /call stack/i.test(error.message);
 
 /** The same error with its place, for the kinds that are the spec's doing. */
 export function withPlace(error: unknown, program: Program, now: readonly Value[]): unknown {

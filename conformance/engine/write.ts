@@ -198,7 +198,7 @@ export function writeProgram(
 ): Written {
   const reader = new TermReader(syntax, instead);
   const { names, declared } = declaredIn(reader, syntax, cfg);
-  const behaviour = readBehaviour(reader, cfg);
+  const behaviour = readBehaviour(reader, cfg, declared);
   const c = new Compiler(declared);
   c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
   c.enabled = (action, scope) => enabled(c, action, scope);

@@ -3,7 +3,7 @@
 
 import { loadProgram } from '../engine/loadProgram.ts';
 import type { Program } from '../engine/program.ts';
-import { isForTlc } from '../engine/refused.ts';
+import { isEndless, isForTlc } from '../engine/refused.ts';
 import { inTurns, type Limits } from '../engine/turns.ts';
 import { falseAssumption } from '../engine/assumed.ts';
 import { fromTla } from '../engine/fromTla.ts';
@@ -48,10 +48,7 @@ const memoryMbMin = 16;
 const judgingMsMax = 60_000;
 
 const isUndecided = (error: unknown): boolean =>
-  isForTlc(error) ||
-  error instanceof SpecError ||
-  error instanceof ValueError ||
-  (error instanceof RangeError && /call stack/i.test(error.message));
+  isForTlc(error) || error instanceof SpecError || error instanceof ValueError || isEndless(error);
 
 export class InNode {
   readonly #o: InNodeOptions;

@@ -3,7 +3,7 @@
 
 import type { Operator, Term } from '../term.ts';
 
-interface Needs {
+export interface Needs {
   /** Ids of parameters that are bound outside. */
   readonly free: ReadonlySet<string>;
   readonly readsState: boolean;
@@ -43,6 +43,9 @@ const without = (needs: Needs, ids: readonly string[]): Needs =>
 
 /** Their definitions say nothing, and their operators ask for all operands. */
 const arithmetic = new Set(['Naturals', 'Integers']);
+
+/** They ask for the next value of their last operand. */
+const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 
 /** They evaluate their first operand, and perhaps no other. */
 const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>']);
@@ -110,8 +113,11 @@ export class Analysis {
     switch (term.kind) {
       case 'number':
       case 'string':
-      case 'declared':
         return none;
+      case 'declared': {
+        const by = this.standIn(term.id);
+        return by ? this.needsOfOperator(by) : none;
+      }
       case 'at':
         return { ...none, free: new Set(['@']) };
       case 'operator':
@@ -155,8 +161,9 @@ export class Analysis {
       return all([this.needs(whole!), ...values]);
     }
     const needs = all(this.#each(args));
-    const isNext = name === "'" || name === 'UNCHANGED';
-    return isNext ? { ...needs, readsState: true, primes: true, primed: needs.free } : needs;
+    if (!priming.has(name)) return needs;
+    const primed = new Set([...needs.primed, ...this.needs(args.at(-1)!).free]);
+    return { ...needs, readsState: true, primes: true, primed };
   }
 
   #each(terms: readonly Term[]): readonly Needs[] {

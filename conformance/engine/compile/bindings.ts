@@ -179,6 +179,7 @@ const fcnConstructor: Write = (c, term, scope) => {
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));
   const over = domainOf(c, binders, scope);
   code.add(`const ${domain} = asSet(${over}).made().domain;`);
+  code.add(`spend(${domain}.keys.length);`);
   code.add(`const ${values} = new Array(${domain}.keys.length);`);
   code.block(`for (let ${i} = 0; ${i} < ${values}.length; ${i}++)`, () => {
     code.add(`const ${x} = ${domain}.keys[${i}];`);

@@ -4,6 +4,7 @@
 import { Refused } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
+import { levelOf, speaksOfNext } from './level.ts';
 import { bare, withNames, type Named, type Scope } from './scope.ts';
 import { Remembered } from './remembered.ts';
 import { isStandard, standardOperator } from './standard.ts';
@@ -32,13 +33,18 @@ export class Calls {
     if (named !== undefined) return this.#named(named, args, scope);
     const isWhole =
       analysis.needsOfOperator(operator).free.size === 0 && scope.given?.isLocal !== true;
-    const isOfNext =
-      args.some((each) => analysis.needs(each).readsState) && analysis.primesArguments(operator);
+    const isOfNext = this.primesState(operator, args, scope);
     if (!isWhole || isOfNext || operator.params.some(({ arity }) => arity > 0))
       return this.#inline(operator, args, scope, bare(scope));
     const given = operator.params.map((_, i) => this.#argument(operator, i, args[i]!, scope));
     const name = this.#functionOf(operator, given, scope);
     return `${name}(${given.map(({ js }) => js).join(', ')})`;
+  }
+
+  /** It may ask for the next value of an argument that has another one there. */
+  primesState(operator: Operator, args: readonly Term[], scope: Scope): boolean {
+    if (!this.#c.analysis.primesArguments(operator)) return false;
+    return args.some((each) => this.#c.level(each, scope).readsState);
   }
 
   isStandard({ name, module }: Operator): boolean {
@@ -66,6 +72,11 @@ export class Calls {
     }
     if (named.kind === 'value') return named.js;
     if (named.kind === 'lazy') return `${named.js}()`;
+    if (this.primesState(named.operator, args, scope))
+      throw new Refused(
+        `${named.operator.name}, which calls itself and primes`,
+        named.operator.span,
+      );
     const given = args.map((each, i) =>
       this.#c.analysis.isStrict(named.operator, i)
         ? this.#c.value(each, scope)
@@ -102,8 +113,7 @@ export class Calls {
       if (arg === undefined) throw new Refused(`${operator.name} without its arguments`);
       if (param.arity > 0) return [param.id, this.#operatorGiven(arg, scope)];
       // What speaks of the next state may be what gives it a value.
-      const { primes, applies, readsState } = this.#c.analysis.needs(arg);
-      const isOpen = inside.isSearching && (primes || applies || (scope.isNext && readsState));
+      const isOpen = inside.isSearching && speaksOfNext(this.#c.level(arg, scope), scope);
       const { js, named } = this.#argument(operator, i, arg, scope, isOpen);
       return [param.id, { ...named, js: code.name(js) }];
     });
@@ -126,7 +136,8 @@ export class Calls {
 
   #argument(operator: Operator, index: number, arg: Term, scope: Scope, isOpen = false) {
     const { analysis } = this.#c;
-    const found = { isNext: scope.isNext, isRigid: !analysis.needs(arg).readsState };
+    const { readsState, mayPrime } = this.#c.level(arg, scope);
+    const found = { isNext: scope.isNext, isRigid: !readsState, mayPrime };
     const of = { term: arg, scope };
     if (!isOpen && (analysis.isStrict(operator, index) || this.#isSure(arg, scope))) {
       const js = this.#c.value(arg, scope);
@@ -138,9 +149,8 @@ export class Calls {
 
   /** Found once, unless the search may give it another value by the next time. */
   #lazy(term: Term, scope: Scope): string {
-    const { primes, readsState } = this.#c.analysis.needs(term);
     const find = this.#c.later(() => this.#c.value(term, scope));
-    const mayChange = scope.isSearching && (primes || (scope.isNext && readsState));
+    const mayChange = scope.isSearching && speaksOfNext(this.#c.level(term, scope), scope);
     return mayChange ? `(${find})` : `later(${find})`;
   }
 
@@ -203,14 +213,14 @@ export class Calls {
       if (!analysis.isRecursive(operator)) return { kind: 'operator', operator, scope };
       return this.#local(operator, scope);
     }
-    const { readsState, primes } = analysis.needsOfOperator(operator);
+    const { readsState, mayPrime } = levelOf(analysis, analysis.needsOfOperator(operator), scope);
     const found = {
       isNext: scope.isNext,
       isRigid: !readsState,
       of: { term: operator.body, scope },
     };
     // What speaks of the next state is found anew: it may be another one by then.
-    if (primes) return { kind: 'operator', operator, scope };
+    if (mayPrime) return { kind: 'operator', operator, scope };
     if (analysis.surely(body, id))
       return { kind: 'value', js: code.name(this.#c.value(operator.body, scope)), ...found };
     const js = code.fresh('l');
@@ -220,8 +230,9 @@ export class Calls {
 
   /** One that calls itself, and needs names from around it. */
   #local(operator: Operator, scope: Scope): Named {
-    const { code } = this.#c;
+    const { code, analysis } = this.#c;
     const js = code.fresh('f');
+    const { readsState, mayPrime } = levelOf(analysis, analysis.needsOfOperator(operator), scope);
     const found = { isNext: scope.isNext, isRigid: true };
     const params = operator.params.map(() => code.fresh('a'));
     const names = operator.params.map(({ id, arity, name }, i): [string, Named] => {
@@ -229,7 +240,7 @@ export class Calls {
       const kind = this.#c.analysis.isStrict(operator, i) ? 'value' : 'lazy';
       return [id, { kind, js: params[i]!, ...found }];
     });
-    const own: Named = { kind: 'function', js, operator, ...found };
+    const own: Named = { kind: 'function', js, operator, ...found, isRigid: !readsState, mayPrime };
     code.block(`const ${js} = (${params.join(', ')}) =>`, () => {
       const inside = withNames(scope, [...names, [operator.id, own]]);
       code.add('spend(1);');

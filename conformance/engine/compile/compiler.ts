@@ -11,6 +11,7 @@ import { bindings } from './bindings.ts';
 import { builtins } from './builtins.ts';
 import { Calls } from './calls.ts';
 import { Code } from './code.ts';
+import { levelOf, type Level } from './level.ts';
 import { outermost, type Given, type Scope } from './scope.ts';
 
 export interface Declared {
@@ -72,6 +73,10 @@ export class Compiler {
   truth(term: Term, scope: Scope): string {
     const value = this.value(term, scope);
     return this.analysis.isTruth(term) ? value : `truth(${value})`;
+  }
+
+  level(term: Term, scope: Scope): Level {
+    return levelOf(this.analysis, this.analysis.needs(term), scope);
   }
 
   #isConstant(term: Term, { given }: Scope): boolean {

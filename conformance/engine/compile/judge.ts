@@ -30,7 +30,7 @@ export class Judge {
 
   /** Writes `return told(leaf, arguments)` for the first action that allows the step. */
   allowing(term: Term, scope: Scope): void {
-    this.#isChoosy = scope.given === undefined;
+    this.#isChoosy = true;
     this.#walk(term, scope, (leaf, inside, args) => {
       const { code } = this.#c;
       const number = this.#leaf(leaf, []);
@@ -48,7 +48,7 @@ export class Judge {
 
   /** Passes over an action of one argument where the step changes something at another one. */
   #unlessElsewhere(leaf: Term, scope: Scope): string {
-    if (!this.#isChoosy || !isCall(leaf)) return '';
+    if (!this.#choosesIn(scope) || !isCall(leaf)) return '';
     const { operator, args } = leaf;
     const alone = this.#leftAlone.by(leaf);
     const isOwn = !this.#c.declared.operators.has(operator.id) && !scope.names.has(operator.id);
@@ -162,8 +162,13 @@ export class Judge {
     );
   }
 
-  #unlessChanged(term: Term): string {
-    const alone = this.#isChoosy ? this.#leftAlone.by(term) : 0;
+  /** Under an INSTANCE a variable may stand for another one. */
+  #choosesIn({ given }: Scope): boolean {
+    return this.#isChoosy && given === undefined;
+  }
+
+  #unlessChanged(term: Term, scope: Scope): string {
+    const alone = this.#choosesIn(scope) ? this.#leftAlone.by(term) : 0;
     return alone === 0 ? '' : `if ((moved & ${alone}) === 0)`;
   }
 
@@ -175,7 +180,7 @@ export class Judge {
     const { code, calls } = this.#c;
     if (term.kind === 'builtin' && (term.name === '$DisjList' || term.name === '\\lor')) {
       for (const part of term.args)
-        code.block(this.#unlessChanged(part), () => this.#walk(part, scope, leaf));
+        code.block(this.#unlessChanged(part, scope), () => this.#walk(part, scope, leaf));
       return;
     }
     if (term.kind === 'instance') return this.#walk(term.body, this.#c.given(term, scope), leaf);

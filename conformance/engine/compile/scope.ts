@@ -6,6 +6,8 @@ import type { Operator, Term } from '../term.ts';
 interface Found {
   readonly isNext: boolean;
   readonly isRigid: boolean;
+  /** See level.ts. */
+  readonly mayPrime?: boolean;
   /** What it is the value of, to find it for the other state. */
   readonly of?: { readonly term: Term; readonly scope: Scope };
 }

@@ -7,6 +7,7 @@ import type { Operator, Term } from '../term.ts';
 import { domainOf, each, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
+import { levelOf, speaksOfNext } from './level.ts';
 import { bare, withNames, type Named, type Scope } from './scope.ts';
 
 type Then = () => void;
@@ -70,7 +71,8 @@ export class Steps {
     }
     if (term.kind !== 'call' || term.args.length > 0 || scope.names.has(term.operator.id))
       return undefined;
-    return this.#wanted(term.operator.body, scope);
+    const { body } = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
+    return this.#wanted(body, scope);
   }
 
   /** An argument may name the variable: `Bump(v) == v' = v + 1`. */
@@ -112,15 +114,14 @@ export class Steps {
     const searching = { isNext: scope.isNext, isSearching: true };
     if (named?.kind === 'operator') {
       const { operator } = named;
-      const { primes, applies, readsState } = analysis.needsOfOperator(operator);
-      if (!primes && !applies && !(scope.isNext && readsState))
-        return this.#test(term, scope, then);
+      const level = levelOf(analysis, analysis.needsOfOperator(operator), named.scope);
+      if (!speaksOfNext(level, scope)) return this.#test(term, scope, then);
       const within = { ...named.scope, ...searching };
       return code.block('', () =>
         this.#take(operator.body, calls.entered(operator, term.args, scope, within), then),
       );
     }
-    if (named?.of === undefined || !this.#speaksOfNext(named.of.term, scope))
+    if (named?.of === undefined || !this.#speaksOfNext(term, scope))
       return this.#test(term, scope, then);
     return this.#take(named.of.term, { ...named.of.scope, ...searching }, then);
   }
@@ -178,9 +179,8 @@ export class Steps {
     }
   }
 
-  #speaksOfNext(term: Term, { isNext }: Scope): boolean {
-    const { primes, applies, readsState } = this.#c.analysis.needs(term);
-    return primes || applies || (isNext && readsState);
+  #speaksOfNext(term: Term, scope: Scope): boolean {
+    return speaksOfNext(this.#c.level(term, scope), scope);
   }
 
   /** All elements, one after the other. */
@@ -323,6 +323,7 @@ export class Steps {
       named === undefined &&
       operator.params.every(({ arity }) => arity === 0) &&
       scope.given?.isLocal !== true &&
+      !calls.primesState(operator, args, scope) &&
       !args.some((arg) => this.#speaksOfNext(arg, scope)) &&
       !args.some((arg) => this.#wanted(arg, { ...scope, isNext: true }) !== undefined);
     if (

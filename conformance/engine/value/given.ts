@@ -1,6 +1,6 @@
 // The rest of what compiled specs call: what belongs to no one kind of value.
 
-import { NoValue, Refused } from '../refused.ts';
+import { isEndless, NoValue, Refused } from '../refused.ts';
 import { asFunction, fromPairs, Rule } from './functions.ts';
 import { spend } from './budget.ts';
 import { asSet, elements } from './sets.ts';
@@ -35,7 +35,7 @@ export function attempted(find: () => boolean): boolean {
   try {
     return find();
   } catch (error) {
-    if (error instanceof NoValue) return false;
+    if (error instanceof NoValue || isEndless(error)) return false;
     throw error;
   }
 }
@@ -98,6 +98,7 @@ export function permutations(value: Value): SetLike {
   const { domain } = asSet(value).made();
   const made: Value[] = [];
   const go = (chosen: readonly Value[]): void => {
+    spend(items.length);
     if (chosen.length === items.length) made.push(new Fcn(domain, chosen));
     for (const each of items) if (!chosen.includes(each)) go([...chosen, each]);
   };

@@ -51,6 +51,11 @@ const cases: readonly (readonly [what: string, expression: string, said: RegExp]
     String.raw`Cardinality({<<a, b>> : a \in 1..100000, b \in 1..100000})`,
     /more (time|memory)/,
   ],
+  [
+    'a function of functions',
+    String.raw`Len([i \in 1..100000 |-> [j \in 1..100000 |-> i]])`,
+    /more (time|memory)/,
+  ],
   ['a head of nothing', 'Head(<<>>)', /Head of the empty sequence/],
 ];
 
