@@ -129,6 +129,8 @@ export class Archive {
     if (first !== listed + 1) segments = (await this.#listed(group)).map(dated);
     const begins = segments.length === 0 && first > 1 && (await this.#reaches(group, first));
     if (first !== lastOf(segments) + 1 && !begins) return lastOf(segments);
+    // A second segment without any list would look as if that had been lost.
+    if (listed === 0 && segments.length > 0) await list.write(segments);
     const name = archivedName(group, first, last);
     await this.#store.put(name, bytes);
     const read = await this.#store.get(name);

@@ -117,6 +117,22 @@ describe('the archive', () => {
     }
   });
 
+  it('misses no manifest where whoever adds ends before it, and the next one too', async () => {
+    const store = diskStore(new SimulatedDisk());
+    for (const last of [1, 2]) {
+      let hasPut = false;
+      const put: ObjectStore['put'] = async (name, bytes) => {
+        if (hasPut) throw new Error('it has ended');
+        hasPut = name === archivedName(group, last, last);
+        await store.put(name, bytes);
+      };
+      const adding = new Archive({ ...store, put }).add(group, entriesOf(last, last));
+      await expect(adding).rejects.toThrow('it has ended');
+      expect(await new Archive(store).verify(group)).toEqual([]);
+    }
+    expect(await new Archive(store).through(group)).toBe(2);
+  });
+
   it('finds a hole that a lost manifest and a lost segment leave', async () => {
     const { disk, archive } = await filled();
     await disk.remove(manifestName(group));
