@@ -113,7 +113,11 @@ export class Calls {
     const known = this.#tokens;
     const stands = known.slotOf(token) !== undefined;
     const since = bornMs === undefined ? Infinity : this.#past.at(bornMs);
-    if (!stands && since < known.forgotten) return done(expired);
+    if (!stands && since < known.forgotten) {
+      // Its client begins anew. If all are refused the log stands still, and nothing else notes how far it is.
+      this.#past.note(this.#o.nowMs(), this.#o.state().commit);
+      return done(expired);
+    }
     this.#waiting.set(token, [done]);
     const { act } = this.#o;
     const isTaken = stands
