@@ -20,9 +20,21 @@ function harm(
   return () => region.start(node);
 }
 
-/** Some bytes of one file, other than they were written. */
-function damage({ disk }: Machine, random: SeededRandom, change: (bytes: Buffer) => void): void {
-  const names = [...disk.files.keys()].filter((name) => disk.files.get(name)!.cached.length > 0);
+type Change = (bytes: Buffer) => void;
+
+export const flipped =
+  (random: SeededRandom): Change =>
+  (bytes) => {
+    for (let flips = random.between(1, 3); flips > 0; flips -= 1) {
+      bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
+    }
+  };
+
+/** Some bytes of one file, other than they were written. `ending`: of its name. */
+export function damage({ disk }: Machine, random: SeededRandom, change: Change, ending = ''): void {
+  const names = [...disk.files.keys()].filter((name) => {
+    return name.endsWith(ending) && disk.files.get(name)!.cached.length > 0;
+  });
   if (names.length === 0) return;
   const content = disk.files.get(random.pick(names.sort()))!;
   change(content.cached);
@@ -140,13 +152,7 @@ export const diskDeeds = {
   },
   wipe: (region, _, node) => harm(region, node, (machine) => machine.wipe()),
   flipBits: (region, random, node) =>
-    harm(region, node, (machine) => {
-      damage(machine, random, (bytes) => {
-        for (let flips = random.between(1, 3); flips > 0; flips -= 1) {
-          bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
-        }
-      });
-    }),
+    harm(region, node, (machine) => damage(machine, random, flipped(random))),
   rotItems: (region, random, node) => harm(region, node, ({ tables }) => tables.rot(random)),
   /** What was written to one place is at another one, too. */
   misdirect: (region, random, node) =>
@@ -162,13 +168,9 @@ export const diskDeeds = {
     }),
   /** A copy of the disk of a while ago takes its place. */
   oldDisk: (region, _, node) => {
-    const { disk, tables } = region.machine(node);
-    const [oldDisk, oldTables] = [disk.copy(), tables.copy()];
+    const copy = region.machine(node).copy();
     return () => {
-      const end = harm(region, node, (machine) => {
-        machine.disk = oldDisk;
-        machine.tables = oldTables;
-      });
+      const end = harm(region, node, (machine) => machine.putBack(copy));
       end?.();
       return end !== undefined;
     };

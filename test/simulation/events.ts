@@ -37,6 +37,9 @@ const eventsOfTurn = 5_000;
 const isBefore = (a: Planned, b: Planned): boolean =>
   a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 
+/** Lets the world go on for a while, or until something is so. */
+export type Until = (forUs: number, isOver?: () => boolean) => Promise<void>;
+
 export class Events {
   /** Called after each event, with all that it set off. */
   after: () => void = () => undefined;

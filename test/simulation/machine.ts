@@ -2,11 +2,18 @@
 import { nodeHealth } from '../../src/services/node/nodeHealth.ts';
 import type { Around } from '../../src/services/node/nodeHealth.ts';
 import type { StorageNode } from '../../src/services/node/storageNode.ts';
+import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Log } from '../../src/storage/log/log.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { DiskState } from './processDisk.ts';
 import type { MachineClocks, ProcessLife } from './processLife.ts';
 import { Tables } from './tables.ts';
+
+/** All that a node keeps. */
+export interface Folder {
+  readonly disk: SimulatedDisk;
+  readonly tables: Tables;
+}
 
 export class Machine {
   readonly id: string;
@@ -14,6 +21,8 @@ export class Machine {
   readonly state: DiskState;
   disk = new SimulatedDisk();
   tables = new Tables();
+  /** What its next process reads; undefined: what the region began with. */
+  config: RegionConfig | undefined;
   life: ProcessLife | undefined;
   node: StorageNode | undefined;
   /** As its process has it open. */
@@ -58,6 +67,17 @@ export class Machine {
       return false;
     const { ready, notes } = nodeHealth(node, around);
     return ready && notes.length === 0;
+  }
+
+  /** As its file system shows it now. */
+  copy(): Folder {
+    return { disk: this.disk.copy(), tables: this.tables.copy() };
+  }
+
+  putBack({ disk, tables }: Folder): void {
+    this.disk = disk;
+    this.tables = tables;
+    this.hasBegun = true;
   }
 
   /** A disk with nothing on it takes the place of this one. */

@@ -1,6 +1,6 @@
 /**
- * `npm run storm:mutants -- [--seconds S] [--only NAME,…]`: whether simulated regions find the bugs that
- * specs/…/mutants.json plants in the code, and those that the store has had: pastBugs.json. Each is
+ * `npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]`: whether simulated regions find the
+ * bugs that specs/…/mutants.json plants in the code, and those that the store has had: pastBugs.json. Each is
  * planted in a copy of the compiled program; the seed that finds it has to pass without it. Those of
  * neverMet.json take away what no running region meets, since whoever calls has looked before: there it
  * is held that none of these guards ever decides anything. Exit code 1: one was not found, or a guard decided.
@@ -20,6 +20,8 @@ interface Planted {
 interface Mutant extends Planted {
   readonly id: string;
   readonly title: string;
+  /** Has found it: tried before any other one, unless `--first` is given. */
+  readonly seed?: number;
 }
 
 interface NeverMet {
@@ -48,7 +50,7 @@ function readArguments() {
         /** Of the processor, for each. */
         seconds: { type: 'string', default: '60' },
         only: { type: 'string' },
-        first: { type: 'string', default: '1' },
+        first: { type: 'string' },
       },
     }).values;
   } catch (error) {
@@ -70,6 +72,8 @@ const tables = {
   scrub: 'specs/scrub/mutants.json',
 };
 const copies = join(root, 'dist/mutants');
+/** Seconds in which no second seed is begun. */
+const oneSeed = 0.001;
 const fails = '(() => { throw new Error("a guard that is never met decides"); })()';
 
 const read = (path: string): unknown => JSON.parse(readFileSync(join(root, path), 'utf8'));
@@ -117,10 +121,16 @@ async function run(
   return JSON.parse(stdout) as Verdict;
 }
 
-async function runPlanted(name: string, all: readonly Planted[]): Promise<Verdict> {
+/** `known`: a seed that has found it before; any change of the world may have made it another one. */
+async function runPlanted(name: string, all: readonly Planted[], known?: number): Promise<Verdict> {
   const copy = plant(name, all);
   try {
-    const [first, seconds] = [Number(values.first), Number(values.seconds)];
+    if (known !== undefined && values.first === undefined) {
+      const verdict = await run(copy, { first: known, seconds: oneSeed, name });
+      if (verdict.failure !== undefined) return verdict;
+      say(`${name}: seed ${known} does not find it any more`);
+    }
+    const [first, seconds] = [Number(values.first ?? 1), Number(values.seconds)];
     return await run(copy, { first, seconds, name });
   } finally {
     rmSync(copy, { recursive: true, force: true });
@@ -137,10 +147,10 @@ const found: number[] = [];
 let [all, wrong] = [0, 0];
 
 async function tryOut(name: string, mutant: Mutant): Promise<string> {
-  const { seed, failure, seconds } = await runPlanted(name, [mutant]);
+  const { seed, failure, seconds } = await runPlanted(name, [mutant], mutant.seed);
   all += 1;
   if (failure === undefined) return `not found in ${seconds} s`;
-  const control = await run(join(root, 'dist'), { first: seed, seconds: 0.001, name });
+  const control = await run(join(root, 'dist'), { first: seed, seconds: oneSeed, name });
   const isClean = control.failure === undefined;
   if (isClean) found.push(seconds);
   else wrong += 1;

@@ -14,6 +14,10 @@ export class Objects {
   readonly #random: SeededRandom;
   readonly calm: ObjectTimes;
   times: ObjectTimes;
+  /** What is asked meanwhile is never answered. */
+  isSilent = false;
+  /** Told after each object. */
+  written: () => void = () => undefined;
 
   constructor(random: SeededRandom, times: ObjectTimes) {
     this.#random = random;
@@ -24,6 +28,7 @@ export class Objects {
   storeOf(life: ProcessLife): ObjectStore {
     const random = this.#random;
     const asked = async <T>(act: () => T): Promise<T> => {
+      if (this.isSilent) return new Promise(() => undefined);
       await life.wait(1 + random.around(this.times.answerUs));
       const fails = random.chance(this.times.failing);
       if (fails && random.chance(0.5)) throw new Error('503 Slow Down');
@@ -37,7 +42,10 @@ export class Objects {
         // One from Node's pool would keep all 8 KB of it.
         const given = Buffer.alloc(bytes.length);
         given.set(bytes);
-        return asked(() => void this.all.set(name, given));
+        return asked(() => {
+          this.all.set(name, given);
+          this.written();
+        });
       },
       get: (name) => asked(() => this.all.get(name) && Buffer.from(this.all.get(name)!)),
       list: (prefix, max = Infinity) =>

@@ -10,6 +10,7 @@ import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Limits } from '../../src/services/replica/limits.ts';
 import { Client } from '../../src/services/requests/client.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
+import { watchedStore } from '../../src/storage/archive/watchedStore.ts';
 import { LogInUse } from '../../src/storage/log/log.ts';
 import type { Log } from '../../src/storage/log/log.ts';
 import { drawFrom } from '../../src/world/random.ts';
@@ -51,7 +52,7 @@ export const hosts = [...storageNodes, 'l1'] as const;
 /** A storage node to which replicas may move; no fault befalls it. */
 const spareNode = 'n4';
 
-function configOf(
+export function configOf(
   { groups, leaseMs, driftShare }: RegionTimes,
   all: readonly string[],
 ): RegionConfig {
@@ -83,6 +84,7 @@ const lookUs = 1_000_000;
 
 export class SimulatedRegion {
   readonly config: RegionConfig;
+  readonly times: RegionTimes;
   readonly hosts: readonly string[];
   readonly events: Events;
   readonly network: Network;
@@ -98,7 +100,6 @@ export class SimulatedRegion {
   readonly #random: SeededRandom;
   readonly #lives: ProcessLife[] = [];
   readonly #restore: () => void;
-  readonly #times: RegionTimes;
 
   /** `isWide`: it has one storage node more than each group has members. `events`: shared with other regions. */
   constructor(seed: number, times: RegionTimes, isWide = false, events = new Events()) {
@@ -108,7 +109,7 @@ export class SimulatedRegion {
     this.#random = new SeededRandom(seed, 2);
     this.hosts = isWide ? [...hosts, spareNode] : hosts;
     this.config = configOf(times, this.hosts);
-    this.#times = times;
+    this.times = times;
     this.network = new Network(this.events, new SeededRandom(seed, 3), times.network);
     this.network.traps.nodes = new Set(this.hosts);
     this.objects = new Objects(new SeededRandom(seed, 4), times.objects);
@@ -160,7 +161,7 @@ export class SimulatedRegion {
   async #run(machine: Machine, life: ProcessLife): Promise<void> {
     const node = await this.#open(machine, life, !machine.hasBegun);
     machine.hasBegun = true;
-    const { config: region } = this;
+    const region = machine.config ?? this.config;
     const [wire, { clock }] = [this.network.wireOf(life), life];
     const about = { region, node: machine.id, replicas: node.replicas, wire, clock };
     const connected = () => node.connectedPeers;
@@ -184,7 +185,8 @@ export class SimulatedRegion {
     const { id, disk, tables } = machine;
     const wire = this.network.wireOf(life);
     const { clock, wallMs } = life;
-    const { config: region } = this;
+    const region = machine.config ?? this.config;
+    const store = watchedStore(this.objects.storeOf(life), clock);
     const random = this.#random;
     const own = diskOf(life, disk, state, random);
     whenOpen(own, (log) => this.#readBack(machine, log));
@@ -192,7 +194,7 @@ export class SimulatedRegion {
       ...{ region, node: id, fresh, wire, clock, wallMs },
       disk: own,
       itemsFolder: undefined,
-      limits: this.#times.limits,
+      limits: this.times.limits,
       engine: () => tables.open(life, state, random),
       stopped: (error) => this.#failed(machine, life, error),
       refused: (why) => this.say(`${id} does not hear another node: ${why}`),
@@ -200,7 +202,7 @@ export class SimulatedRegion {
         this.say(`${id}: group ${group} is damaged: ${error.message}`);
         machine.damaged.add(group);
       },
-      archive: { to: new Archive(this.objects.storeOf(life)), failing: () => undefined },
+      archive: { to: new Archive(store), failing: () => undefined, stalled: () => store.stalled },
     });
   }
 
@@ -347,7 +349,7 @@ export class SimulatedRegion {
 
   /** The part of each control plane that changes anything. */
   startHealers(): void {
-    for (const { failedMs } of this.#times.healers) this.#startHealer(failedMs);
+    for (const { failedMs } of this.times.healers) this.#startHealer(failedMs);
   }
 
   #startHealer(failedMs: number | undefined): void {
@@ -372,9 +374,10 @@ export class SimulatedRegion {
     return [...numbers];
   }
 
-  clientOn(host: string, timeoutMs: number): SimulatedClient {
+  /** `config`: what it was told of the region. */
+  clientOn(host: string, timeoutMs: number, config = this.config): SimulatedClient {
     const life = this.lifeOn(host);
-    const { nodes, groups, region } = this.config;
+    const { nodes, groups, region } = config;
     const wire = this.network.wireOf(life);
     const options = { region, timeoutMs, wire, clock: life.clock };
     return { client: new Client(nodes, groups.length, options), life, timeoutMs };

@@ -6,7 +6,7 @@ import { storm } from './storm.ts';
 
 const first = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
-const seeds = Array.from({ length: isLong ? 10_000 : 84 }, (_, i) => first + i);
+const seeds = Array.from({ length: isLong ? 10_000 : 79 }, (_, i) => first + i);
 const twice = isLong ? seeds.length : 10;
 /** Of so many seeds one has each step of its replicas held to the specs, which takes twice the time. */
 const heldEach = 8;
@@ -35,6 +35,12 @@ describe('a simulated region', () => {
       expect((await storm({ seed, splits: true })).failure).toBeUndefined();
     },
   );
+
+  it('takes writes again after more of them came at once than it remembers', async () => {
+    const { failure, said } = await storm({ seed: 204 });
+    expect(failure).toBeUndefined();
+    expect(said.map(({ what }) => what)).toContain('the drill lateRequests begins');
+  });
 
   it.each(isLong ? seeds.slice(0, 1_000) : [])(
     'takes no step that the specs refuse, with seed %i',

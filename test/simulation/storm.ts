@@ -3,12 +3,13 @@
  * within a bound. What must hold: no acknowledged write is lost, no strong read is stale, whatever the
  * faults were; the same seed gives the same digest.
  */
-import { nodeHealth } from '../../src/services/node/nodeHealth.ts';
 import { dayMs } from '../../src/services/scrub/scrubbing.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
 import { usualLimits } from '../../src/services/replica/limits.ts';
+import { watchArchive } from './archiveWatch.ts';
 import { isAtRest } from './atRest.ts';
 import { BankWorkload } from './bankWorkload.ts';
+import { drill } from './drills/drills.ts';
 import { clientHosts, deeds, drawFaults } from './faults.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import { holdSteps } from './heldSteps.ts';
@@ -17,9 +18,9 @@ import { InvariantWatch } from './invariantWatch.ts';
 import { SeededRandom } from './seededRandom.ts';
 import { drawTimes } from './drawTimes.ts';
 import { SimulatedRegion, storageNodes } from './simulatedRegion.ts';
-import type { Machine } from './machine.ts';
 import { goOnWithout } from './operator.ts';
 import { keysTable, PlacedKeys } from './placedKeys.ts';
+import { readyUs, whyUnready } from './readiness.ts';
 import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
 import type { StormOptions, StormResult } from './stormOptions.ts';
@@ -34,17 +35,12 @@ const busyUs = 5_000;
 const callsOfClient = 200;
 /** Once nothing is wrong any more, all keys are served within this time. */
 const servedUs = 10_000_000;
-/** And all nodes are ready within this one. */
-const readyUs = 30_000_000;
 /** A scrub that is asked for then is done within this one, and so is the last call of a client. */
 const doneUs = 120_000_000;
 /** While clients write, as long as it takes to scrub a few keys. */
 const scrubUs = 1_500_000;
 /** So many times it is looked whether replicas have come to rest. */
 const movesMax = 5;
-/** Between two looks at what no event tells. */
-const lookUs = 250_000;
-const none = { reasons: ['it does not run'], notes: [] };
 
 class Storm {
   readonly #region: SimulatedRegion;
@@ -109,6 +105,7 @@ class Storm {
     };
     process.on('unhandledRejection', unhandled);
     const watch = new InvariantWatch(region, ({ value }) => this.#workload.taken(value));
+    watchArchive(region);
     events.after = () =>
       this.#fail(
         region.wrong ??
@@ -195,6 +192,7 @@ class Storm {
     () => this.#evenTables(),
     () => this.#scrubbed(),
     () => this.#atRest(),
+    () => this.#drilled(),
     () => this.#withoutOne(),
     async () => this.#judge(),
   ];
@@ -281,29 +279,8 @@ class Storm {
     return open.size === 0 ? undefined : `${what} in ${withinUs / 1e6} s: ${[...open].join(', ')}`;
   }
 
-  /** All nodes say that they are. */
-  async #ready(): Promise<string | undefined> {
-    const machines = [...this.#region.machines.values()];
-    const unready = (): Machine[] => machines.filter(({ ready }) => !ready);
-    const wait = async (): Promise<void> => {
-      const endUs = this.#region.events.nowUs + readyUs;
-      while (
-        this.#failure === undefined &&
-        unready().length > 0 &&
-        this.#region.events.nowUs < endUs
-      )
-        await this.#until(lookUs);
-    };
-    await wait();
-    for (const { id } of unready().filter(({ harmed }) => harmed)) {
-      // What a disk forgot before anybody was told of it is for the operator to see, and to wipe.
-      this.#region.replaceDisk(id);
-      await wait();
-    }
-    const [one] = unready();
-    if (one === undefined) return undefined;
-    const { reasons, notes } = one.node && one.around ? nodeHealth(one.node, one.around) : none;
-    return `not ready in ${readyUs / 1e6} s: ${one.id}: ${[...reasons, ...notes].join('; ')}`;
+  #ready(): Promise<string | undefined> {
+    return whyUnready(this.#region, this.#until.bind(this));
   }
 
   /** Lets the world go on until some work is done; undefined: it takes too long. */
@@ -370,9 +347,15 @@ class Storm {
     return open === undefined ? open : `group ${open} does not come to rest`;
   }
 
+  /** Drills know of the groups of the config alone. */
+  async #drilled(): Promise<string | undefined> {
+    if (this.#tables !== undefined || this.#placed !== undefined) return undefined;
+    return drill(this.#region, this.#seed, this.#until.bind(this));
+  }
+
   /** Any one node may go: the others serve. */
   #withoutOne(): Promise<string | undefined> {
-    const node = storageNodes[this.#keys.length % storageNodes.length]!;
+    const node = this.#own.pick(storageNodes);
     this.#region.powerOff(node);
     // The others elect a leader, and once more when the one that is gone was replaced.
     const leasesUs = 5 * this.#region.config.leaseMs * 1_000;

@@ -60,6 +60,15 @@ export class Tables {
     return groupOf(key);
   }
 
+  /** The process that runs reads every item wrongly, as by a bug that all have; the disk is as it was. */
+  misread(): void {
+    for (const [text, stored] of this.#durable) {
+      const key = Buffer.from(text, 'latin1');
+      if (Buffer.compare(key, groupsUntil) >= 0)
+        void this.#level?.put(key, Buffer.from(stored).reverse());
+    }
+  }
+
   /** What was changed last stands there as it was changed, as far as all is synced. */
   get isRotten(): boolean {
     const { key = '', value } = this.#rotten ?? {};

@@ -1,0 +1,157 @@
+/** What docs/triad.md lets an operator do, and what it says that he may count on when things break. */
+import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
+import { stalledMs } from '../../../src/storage/archive/watchedStore.ts';
+import { segmentEnding } from '../../../src/storage/log/segment.ts';
+import { damage, flipped } from '../diskFaults.ts';
+import { clientHosts } from '../faults.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+import { perSecond, Shortfall } from './ground.ts';
+import type { Drill, Ground } from './ground.ts';
+
+/** A leader that ends in order is followed by another one within this time, whatever the lease is. */
+const handOverUs = 700_000;
+
+/** The storage nodes, whoever leads last. */
+function leaderLast({ region: { leader } }: Ground): readonly string[] {
+  return [...storageNodes.filter((node) => node !== leader), leader];
+}
+
+/** Ready means that the next one may go: writes hardly pause. */
+const rollingRestart: Drill = async (ground) => {
+  const { events } = ground.region;
+  for (const node of leaderLast(ground)) {
+    await ground.ready();
+    ground.restart(node);
+    const fromUs = events.nowUs;
+    await ground.write();
+    const tookUs = events.nowUs - fromUs;
+    if (tookUs > handOverUs) throw new Shortfall(`writes pause for ${tookUs / perSecond} s`);
+  }
+};
+
+/** Each node gets an empty disk as soon as all are ready again. */
+const wipedInTurn: Drill = async (ground) => {
+  const { region } = ground;
+  const values = await ground.write();
+  for (const node of storageNodes) {
+    await ground.reach(() => region.mayHarm(node), 'not all nodes are ready');
+    region.replaceDisk(node);
+  }
+  await ground.holds(values);
+};
+
+/** The leader is cut off when it alone has the old one. */
+async function changeLease(ground: Ground, leaseMs: number, forUs: number): Promise<void> {
+  const { region } = ground;
+  const driftMs = Math.ceil(leaseMs * region.times.driftShare);
+  const nodes = ['l1', ...leaderLast(ground)];
+  for (const node of nodes) {
+    if (node === nodes.at(-1)) {
+      ground.befall('isolate', region.leader, forUs);
+      await ground.pass(forUs);
+    }
+    region.machine(node).config = { ...region.config, leaseMs, driftMs };
+    ground.restart(node);
+    await ground.ready();
+  }
+}
+
+/** The lease is changed by a rolling restart, and changed back. */
+const otherLease: Drill = async (ground) => {
+  const { leaseMs } = ground.region.config;
+  const otherMs = leaseMs < 1_000 ? leaseMs * 3 : Math.round(leaseMs / 3);
+  const longerUs = Math.max(leaseMs, otherMs) * 1_000;
+  for (const each of [otherMs, leaseMs]) await changeLease(ground, each, longerUs);
+};
+
+/** A node's folder is put back as it was a moment ago: the node is found out, and its operator wipes it. */
+const broughtBack: Drill = async (ground) => {
+  const { region, random } = ground;
+  const machine = region.machine(random.pick(storageNodes));
+  const copy = machine.copy();
+  const values = await ground.write();
+  await ground.pass(perSecond);
+  await ground.reach(() => region.mayHarm(machine.id), 'not all nodes are ready');
+  region.kill(machine.id);
+  machine.putBack(copy);
+  region.start(machine.id);
+  await ground.reach(() => machine.disk !== copy.disk, 'an older folder is not found out');
+  await ground.holds(values);
+};
+
+/** Bits flip in the log of a storage node, and then in that of the host that has stood in for it. */
+const damagedLogs: Drill = async (ground) => {
+  const { region, random } = ground;
+  const values = await ground.write();
+  for (const node of [random.pick(storageNodes), 'l1']) {
+    await ground.reach(() => region.mayHarm(node), 'not all nodes are ready');
+    region.kill(node);
+    damage(region.machine(node), random, flipped(random), segmentEnding);
+    region.start(node);
+  }
+  await ground.holds(values);
+};
+
+/** All copies are found damaged at once, and are not: none may be given up, and a start brings them back. */
+const allMisread: Drill = async (ground) => {
+  const { region, keys } = ground;
+  const values = await ground.write();
+  await ground.pass(2 * region.times.limits.commitMs * 1_000);
+  const readers = region.config.nodes
+    .filter(({ role }) => role === 'storage')
+    .map((node) => {
+      region.machine(node.id).tables.misread();
+      return region.clientOn(clientHosts[0]!, 500, { ...region.config, nodes: [node] });
+    });
+  const reads = readers.flatMap(({ client }) => keys.map((key) => client.eventualGet(key)));
+  await ground.done(Promise.allSettled(reads), 'a read of what is damaged');
+  await ground.pass(2 * perSecond);
+  for (const node of storageNodes) ground.restart(node);
+  await ground.holds(values);
+};
+
+/** One disk after the other runs full: what is there can still be read. */
+const fullDisks: Drill = async (ground) => {
+  const { random } = ground;
+  let values = await ground.write();
+  const nodes = leaderLast(ground);
+  const full = ['l1', ...(random.chance(0.5) ? nodes : nodes.toReversed())];
+  const ends = [];
+  for (const node of full) {
+    ends.push(ground.befall('fullDisk', node, 60 * perSecond));
+    await ground.withClient(async ({ client }) => {
+      const puts = ground.keys.map((key) => client.put(`${key} more`, node, { timeoutMs: 300 }));
+      await ground.done(Promise.allSettled(puts), 'a write to a full disk');
+    });
+    // Reads stop where the next one is full at once, or before another write: see the limits in docs/triad.md.
+    await ground.pass(ground.leaseUs + perSecond);
+    if (node === full[1]) values = await ground.write();
+    await ground.holds(values);
+  }
+  for (const end of ends) end();
+};
+
+/** An archive that neither answers nor fails is told to whoever asks a node, and holds up no write. */
+const silentArchive: Drill = async (ground) => {
+  const { objects, machines } = ground.region;
+  objects.isSilent = true;
+  await ground.write();
+  const isTold = (): boolean =>
+    [...machines.values()].some(({ node, around }) => {
+      const reasons = node && around ? nodeHealth(node, around).reasons : [];
+      return reasons.some((reason) => reason.includes('the archive has taken nothing'));
+    });
+  await ground.pass(stalledMs * 1_000);
+  await ground.reach(isTold, 'a silent archive is not told');
+};
+
+export const operatorDrills = {
+  rollingRestart,
+  wipedInTurn,
+  otherLease,
+  broughtBack,
+  damagedLogs,
+  allMisread,
+  fullDisks,
+  silentArchive,
+};

@@ -1,0 +1,33 @@
+/** Once nothing is wrong any more all nodes say that they are ready, and mend by themselves what they have found damaged. */
+import { nodeHealth } from '../../src/services/node/nodeHealth.ts';
+import type { Until } from './events.ts';
+import type { Machine } from './machine.ts';
+import type { SimulatedRegion } from './simulatedRegion.ts';
+
+export const readyUs = 30_000_000;
+/** Between two looks: no event tells it. */
+const lookUs = 250_000;
+const none = { reasons: ['it does not run'], notes: [] };
+
+/** Waits for that; gives why one is not. */
+export async function whyUnready(
+  region: SimulatedRegion,
+  until: Until,
+): Promise<string | undefined> {
+  const unready = (): Machine[] => [...region.machines.values()].filter(({ ready }) => !ready);
+  const wait = async (): Promise<void> => {
+    for (let leftUs = readyUs; leftUs > 0 && unready().length > 0; leftUs -= lookUs)
+      await until(lookUs);
+  };
+  await wait();
+  for (const { id, harmed, node } of unready()) {
+    if (!harmed || (node?.damagedGroups.length ?? 0) > 0) continue;
+    // What a disk forgot before anybody was told of it is for the operator to see, and to wipe.
+    region.replaceDisk(id);
+    await wait();
+  }
+  const [one] = unready();
+  if (one === undefined) return undefined;
+  const { reasons, notes } = one.node && one.around ? nodeHealth(one.node, one.around) : none;
+  return `not ready in ${readyUs / 1e6} s: ${one.id}: ${[...reasons, ...notes].join('; ')}`;
+}
