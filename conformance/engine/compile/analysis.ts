@@ -161,6 +161,8 @@ export class Analysis {
       return all([this.needs(whole!), ...values]);
     }
     const needs = all(this.#each(args));
+    // Its next state is another one than that around it.
+    if (name === 'ENABLED') return { ...needs, primed: needs.free };
     if (!priming.has(name)) return needs;
     const primed = new Set([...needs.primed, ...this.needs(args.at(-1)!).free]);
     return { ...needs, readsState: true, primes: true, primed };
@@ -192,6 +194,7 @@ export class Analysis {
     }
     const { name, args } = term;
     const [first, second, third] = args;
+    if (name === 'ENABLED') return false;
     if (name === '$IfThenElse') return any([first]) || (any([second]) && any([third]));
     if (name === '$Case') return any([first?.kind === 'builtin' ? first.args[0] : undefined]);
     return lazyAfterFirst.has(name) ? any([first]) : any(args);

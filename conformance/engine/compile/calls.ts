@@ -65,7 +65,7 @@ export class Calls {
         ? this.#c.value(operator.body, inside)
         : this.#inline(operator, args, scope, inside);
     }
-    if (named.isNext !== scope.isNext && !named.isRigid) {
+    if (named.isStale === true || (named.isNext !== scope.isNext && !named.isRigid)) {
       if (named.of === undefined || named.kind === 'function')
         throw new Refused('a primed name whose value was found before');
       return this.#c.value(named.of.term, { ...named.of.scope, isNext: scope.isNext });

@@ -54,7 +54,7 @@ export class LeftAlone {
       case '$DisjList':
         return args.reduce((bits, each) => bits & this.by(each, at), -1);
       case '$IfThenElse':
-        return this.by(first, at) | (this.by(second, at) & this.by(third, at));
+        return (this.by(first, at) | this.by(second, at)) & this.by(third, at);
       case '$Case':
         return args.reduce((bits, each) => bits & this.by(valueOf(each), at), -1);
       default:

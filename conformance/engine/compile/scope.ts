@@ -8,6 +8,8 @@ interface Found {
   readonly isRigid: boolean;
   /** See level.ts. */
   readonly mayPrime?: boolean;
+  /** It was found outside of the ENABLED that asks for it, where states are others. */
+  readonly isStale?: boolean;
   /** What it is the value of, to find it for the other state. */
   readonly of?: { readonly term: Term; readonly scope: Scope };
 }
@@ -58,3 +60,29 @@ export const withNames = (scope: Scope, more: Iterable<readonly [string, Named]>
 
 /** Where only what is declared has a meaning: inside an operator. */
 export const bare = ({ given, isNext }: Scope): Scope => ({ ...outermost, given, isNext });
+
+/** Within ENABLED, whose next state is its own, and whose first one is the next one of a scope that speaks of that. */
+export function withinEnabled(around: Scope): Scope {
+  const done = new Map<Scope, Scope>();
+  const nameIn = (named: Named): Named => {
+    if (named.kind === 'operator') return { ...named, scope: scopeIn(named.scope) };
+    if (named.isRigid) return named;
+    const isStale =
+      named.isStale === true || around.isNext || named.isNext || named.mayPrime === true;
+    return {
+      ...named,
+      isStale,
+      ...(named.of && { of: { ...named.of, scope: scopeIn(named.of.scope) } }),
+    };
+  };
+  const scopeIn = (scope: Scope): Scope => {
+    const known = done.get(scope);
+    if (known !== undefined) return known;
+    const names = new Map([...scope.names].map(([id, named]) => [id, nameIn(named)]));
+    const given = scope.given && { ...scope.given, scope: scopeIn(scope.given.scope) };
+    const inside = { ...scope, names, given, isSearching: true };
+    done.set(scope, inside);
+    return inside;
+  };
+  return { ...scopeIn(around), isNext: false };
+}

@@ -8,7 +8,7 @@ import { domainOf, each, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
 import { levelOf, speaksOfNext } from './level.ts';
-import { bare, withNames, type Named, type Scope } from './scope.ts';
+import { bare, withinEnabled, withNames, type Named, type Scope } from './scope.ts';
 
 type Then = () => void;
 
@@ -21,9 +21,7 @@ export function enabled(c: Compiler, action: Term, scope: Scope): string {
   const [is, before] = [code.fresh('q'), code.fresh('h')];
   code.add(`let ${is} = false;`);
   code.add(`const ${before} = leave(${scope.isNext});`);
-  code.block('', () =>
-    new Steps(c, `${is} = true;`).all(action, { ...scope, isNext: false, isSearching: true }),
-  );
+  code.block('', () => new Steps(c, `${is} = true;`).all(action, withinEnabled(scope)));
   code.add(`comeBack(${before});`);
   return is;
 }

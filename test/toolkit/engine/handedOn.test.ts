@@ -46,6 +46,15 @@ Positive == x >= 0
 Stays == [][Same(x)]_<<x, y>>
 Steps(n) == [][x < n /\ Down]_<<x, y>>
 Hidden == Init /\ Steps(2)
+Can(A) == ENABLED A
+Asked == x' \in 0..1 /\ y' = IF Can(x' = 1) THEN 1 ELSE 0
+Branch == x' \in 0..1 /\ IF UNCHANGED x THEN y' = 0 ELSE y' = 1
+Either == Branch \/ Down
+Moves(v) == ENABLED <<Up>>_v
+Stuck == ~Moves(x)
+Grows == LET w == x + 0 IN w < 2 => ENABLED (Up /\ w' > w)
+Mark == Up \/ (x' = x /\ y' = 1)
+MarksLast == [][y' # y => ~Can(Up)]_<<x, y>>
 RECURSIVE Endless(_)
 Endless(n) == Endless(n + 1)
 Guarded == x' = 7 /\ y' = Endless(x)
@@ -69,6 +78,7 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
     ['InLet', ['0,0']],
     ['Primed', ['0,1', '1,2']],
     ['Subscript', ['0,0']],
+    ['Asked', ['0,1', '1,1']],
     ['Step', ['0,0', '0,1']],
   ])('gives the search and the oracle the steps of %s', async (action, steps) => {
     const program = await load(`INIT Init\nNEXT ${action}`);
@@ -81,6 +91,21 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
   it('is primed in a property, too', async () => {
     const program = await load('INIT Init\nNEXT Up\nPROPERTY Stays');
     expect(explore(program, { checkDeadlock: false }).verdict).toBe('violated');
+  });
+
+  it.each([
+    ['NEXT Up\nINVARIANT Stuck', 'violated'],
+    ['NEXT Up\nINVARIANT Grows', 'ok'],
+    ['NEXT Mark\nPROPERTY MarksLast', 'violated'],
+  ])('is of the states of an ENABLED in %j', async (cfg, verdict) => {
+    expect(explore(await load(`INIT Init\n${cfg}`), { checkDeadlock: false }).verdict).toBe(
+      verdict,
+    );
+  });
+
+  it('may change where a condition asks whether it does', async () => {
+    const program = await load('INIT Init\nNEXT Either');
+    expect(program.judge([0, 0], [1, 1])?.action).toBe('Branch');
   });
 
   it('is found anew in each state where a cfg gives it as an operator', async () => {
