@@ -151,7 +151,7 @@ export class Hosting {
     { isDoubtful = false, begun }: { readonly isDoubtful?: boolean; readonly begun?: Begun } = {},
   ): Replica {
     const { region, clock, storage, dirty, trace, holdBackMs, archivedOf, limits } = this.#o;
-    const { doubts } = this;
+    const [{ doubts }, { canElect }] = [this, this.#o];
     const { leaseMs, driftMs } = region;
     const { number, members } = group;
     const first: Configuration = {
@@ -161,7 +161,7 @@ export class Hosting {
     };
     const items = storage.itemsOf(number);
     const follow = this.births.follow(items, id);
-    const replica = new Replica({
+    const replica: Replica = new Replica({
       number,
       identity: { id, leaseMs, driftMs },
       longerMs: Math.max(0, (this.#o.earlierGrantMs ?? 0) - leaseMs - driftMs),
@@ -184,7 +184,10 @@ export class Hosting {
         for (const member of to) doubts.send(this.#nodeOf(group, member), number, message);
       },
       sendTo: (node, message) => doubts.send(node, number, message),
-      standing: (next) => doubts.standing(number, next),
+      standing: (next) =>
+        replica.serving && canElect?.(replica) === false
+          ? undefined
+          : doubts.standing(number, next),
       nodeOf: (member) => this.#nodeOf(group, member),
       log: storage.log,
       dirty,

@@ -24,6 +24,8 @@ export interface HostingOptions {
   readonly dirty: (replica: Replica) => void;
   /** How much later than others this node stands for election now. */
   readonly holdBackMs?: () => number;
+  /** Whether an election can be won in its group; see fullDisks.ts. */
+  readonly canElect?: (replica: Replica) => boolean;
   /** The last slot of a group that the archive lists, where this node leads it; see archiver.ts. */
   readonly archivedOf?: (group: number) => number;
   readonly trace?: RegionTrace;

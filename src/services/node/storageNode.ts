@@ -168,6 +168,7 @@ export class StorageNode {
       dirty: (replica: Replica) => this.#touch(replica),
       holdBackMs: () => this.#pace.holdBackMs,
       ...(archives && { archivedOf: (group: number) => this.archivedOf(group) }),
+      canElect: (replica: Replica) => canElect(this.#fullGroup(replica)),
       ...(trace !== undefined && { trace }),
       ...(damaged !== undefined && { damaged }),
       ...(limits !== undefined && { limits }),

@@ -113,7 +113,7 @@ const allMisread: Drill = async (ground) => {
 /** One disk after the other runs full: what is there can still be read. */
 const fullDisks: Drill = async (ground) => {
   const { random } = ground;
-  let values = await ground.write();
+  const values = await ground.write();
   const nodes = leaderLast(ground);
   const full = ['l1', ...(random.chance(0.5) ? nodes : nodes.toReversed())];
   const ends = [];
@@ -123,9 +123,8 @@ const fullDisks: Drill = async (ground) => {
       const puts = ground.keys.map((key) => client.put(`${key} more`, node, { timeoutMs: 300 }));
       await ground.done(Promise.allSettled(puts), 'a write to a full disk');
     });
-    // Reads stop where the next one is full at once, or before another write: see the limits in docs/triad.md.
+    // Reads stop where the next one is full at once: see the limits in docs/triad.md.
     await ground.pass(ground.leaseUs + perSecond);
-    if (node === full[1]) values = await ground.write();
     await ground.holds(values);
   }
   for (const end of ends) end();
