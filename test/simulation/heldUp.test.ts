@@ -143,3 +143,31 @@ it('leaves nothing of a backup that another one has made, and its client deleted
       [...region.objects.all.keys()].filter((name) => name.startsWith('table-backup')),
     ).toEqual([]);
   }));
+
+it('takes no transaction of a deleted table once those before it are ended', () =>
+  inCalmRegion(async (calm) => {
+    const { until } = await recoverableBank(calm);
+    const { first, second, seconds } = calm;
+    const write = () =>
+      first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
+    await write();
+    // The first endpoint goes on believing in the table, and leaves its end to the second.
+    const table = (await first.context.tables.find(bankTable))!;
+    vi.spyOn(first.context.tables, 'all').mockResolvedValue([]);
+    vi.spyOn(first.context.tables, 'get').mockResolvedValue(table);
+    const withId = first.context.tables.withId.bind(first.context.tables);
+    vi.spyOn(first.context.tables, 'withId').mockImplementation((name, id, isStale) =>
+      isStale ? withId(name, id, true) : Promise.resolve(table),
+    );
+    const { sweep } = second.context.transactions;
+    const endAllOf = sweep.endAllOf.bind(sweep);
+    let late: string | undefined = 'not asked';
+    vi.spyOn(sweep, 'endAllOf').mockImplementationOnce(async (id) => {
+      await endAllOf(id);
+      late = (await write()).error;
+    });
+    await second.ask('DeleteTable', { TableName: bankTable });
+    await seconds(10);
+    expect(late).toBe('ResourceNotFound');
+    await until('DescribeTable', { TableName: bankTable }, 'ResourceNotFound');
+  }));

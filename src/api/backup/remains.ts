@@ -16,6 +16,9 @@ const systemBackupMs = 35 * 86_400_000;
 export const hasRemains = ({ status, recovery, streams = [] }: Table): boolean =>
   status === 'DELETING' && (recovery !== undefined || streams.some(({ isKept }) => !isKept));
 
+/** Of a table that is deleted: only the ends of its transactions are written as of this one. */
+export const lastVersion = ({ version = 0 }: Table): number => version + 1;
+
 async function keepStreams(context: Context, table: Table): Promise<void> {
   const { name, partition, sort, streams = [] } = table;
   for (const stream of streams) {
@@ -41,7 +44,8 @@ async function systemBackup(context: Context, table: Table): Promise<Backup> {
 /** Gives the backups that are still to be made. */
 async function kept(context: Context, table: Table): Promise<readonly Backup[]> {
   try {
-    // What has committed in other tables has done so here, too.
+    // What has committed in other tables has done so here, too; and nothing is prepared any more.
+    await raiseFence(context.items, table.id, lastVersion(table));
     await context.transactions.sweep.endAllOf(table.id);
     await raiseFence(context.items, table.id, gone);
     await keepStreams(context, table);

@@ -1,5 +1,5 @@
 /** Every endpoint is a coordinator of transactions, and sweeps up after those that have gone. */
-import { tableOfKey } from '../../services/requests/itemClient.ts';
+import { fenceOf, tableOfKey } from '../../services/requests/itemClient.ts';
 import { Coordinator } from '../../services/transactions/coordinator.ts';
 import { Ledger } from '../../services/transactions/ledger.ts';
 import type { FindLedger } from '../../services/transactions/ledger.ts';
@@ -7,9 +7,10 @@ import { Stamps } from '../../services/transactions/stamps.ts';
 import { StepClient } from '../../services/transactions/stepClient.ts';
 import type { Part, Shape } from '../../services/transactions/steps.ts';
 import { Sweep } from '../../services/transactions/sweep.ts';
-import { hasRemains } from '../backup/remains.ts';
+import { hasRemains, lastVersion } from '../backup/remains.ts';
 import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
+import { gone } from '../fence.ts';
 import { isStrong } from '../global/replication.ts';
 import { indexingOf } from '../indexing.ts';
 import { pause } from '../pause.ts';
@@ -42,7 +43,9 @@ export function transactionsOf(
   /** One that is deleted, of which a backup or a stream is still to be kept. */
   const leaving = async (part: Part): Promise<Table | undefined> => {
     const table = await tables.find(part.table);
-    return table?.id === tableOfKey(part.key) && hasRemains(table) ? table : undefined;
+    if (table?.id !== tableOfKey(part.key) || !hasRemains(table)) return undefined;
+    const fence = await items.get(fenceOf(part.key), false, items.groupOf(part.key));
+    return Number(fence) === gone ? undefined : { ...table, version: lastVersion(table) };
   };
   const shapeIn = (table: Table, { key }: Part): Shape => ({
     version: table.version ?? 0,

@@ -55,7 +55,11 @@ export class PlacedTables {
       });
       if (!isKnown) placed.state = answer(placed.state, owner);
     }
-    for (const id of ids) this.#tables.set(id, placed);
+    for (const id of ids) {
+      this.#tables.set(id, placed);
+      // Those of other replicas come again with a global table that is made anew.
+      this.#gone.delete(id);
+    }
   }
 
   forget(ids: readonly string[]): void {
