@@ -123,7 +123,14 @@ function map(all: ReadonlyMap<TlaValue, TlaValue>, like: Value | undefined, dept
     if (at < 0 || value !== known!.values[at]) isSame = false;
     pairs.push([key, value]);
   }
-  return isSame ? known! : fromPairs(pairs);
+  if (isSame) return known!;
+  const made = fromPairs(pairs);
+  if (made.domain.size === pairs.length) return made;
+  throw new ValueError(
+    'duplicate-key',
+    'a function has the same argument twice',
+    'Give each key of a Map one value: equal values of TLA+ are one key.',
+  );
 }
 
 function record(fields: Fields, like: Value | undefined, was: unknown, depth: number): Value {

@@ -158,7 +158,7 @@ export function leavesOf(syntax: SpecSyntax, { cfg, bound }: BehaviourSource): r
 }
 
 const namesOf = (cfg: Cfg, bound: readonly string[] | undefined): Names => ({
-  replaced: new Set(cfg.constants.filter(({ kind }) => kind === '<-').map(({ name }) => name)),
+  replaced: new Set(cfg.constants.map(({ name }) => name)),
   bound: new Set(bound),
 });
 

@@ -118,7 +118,7 @@ const setOfAll: Write = (c, { binders, args }, scope) => {
 
 const subsetOf: Write = (c, { binders, args }, scope) => {
   const domain = binders[0]?.domain;
-  if (domain !== undefined && isEndless(domain)) {
+  if (domain !== undefined && isEndless(c, domain)) {
     const test = asFunction(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
     return `restricted(${c.value(domain, scope)}, ${test})`;
   }
@@ -166,14 +166,17 @@ export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope):
   return sets.length === 1 ? sets[0]! : `product([${sets.join(', ')}])`;
 }
 
-/** Functions over such a set are known by their rule. */
-const isEndless = (domain: Term): boolean =>
+/** Functions over such a set are known by their rule; not where a cfg puts another one in its place. */
+const isEndless = ({ declared }: Compiler, domain: Term): boolean =>
   (domain.kind === 'builtin' && domain.name === 'STRING') ||
-  (domain.kind === 'call' && isEndlessSet(domain.operator));
+  (domain.kind === 'call' &&
+    isEndlessSet(domain.operator) &&
+    !declared.operators.has(domain.operator.id) &&
+    !declared.values.has(domain.operator.id));
 
 const fcnConstructor: Write = (c, term, scope) => {
   const { binders, args } = term;
-  if (binders.some(({ domain }) => domain !== undefined && isEndless(domain)))
+  if (binders.some(({ domain }) => domain !== undefined && isEndless(c, domain)))
     return recursive(c, term, scope);
   const { code } = c;
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));

@@ -89,3 +89,10 @@ it.skipIf(!hasJava)('goes through no set whose element is given', async () => {
     found(program, (take) => program.act(0, [0], [setOf([n])], take));
   expect([after(7), after(-1)]).toEqual([['7'], []]);
 });
+
+it.skipIf(!hasJava)('takes no group apart that a cfg switches off', async () => {
+  const module = await specIn('Desk', desk);
+  const syntax = await loadSyntax({ module }, await contentKey({ module }));
+  const cfg = parseCfg(`${cfgText}CONSTANT Person = FALSE\n`);
+  expect(leavesOf(syntax, { module, cfg }).map(nameOf)).toContain('Person');
+});

@@ -58,3 +58,11 @@ it('gives back each part that is as it was', () => {
   const { values } = fromTla({ log: ['x', 'y'], msgs: new Set([three]) }, before) as never;
   expect(values).toContain((before as unknown as { values: readonly unknown[] }).values[0]);
 });
+
+it('refuses a Map of which two keys are one value', () => {
+  const twice = new Map<TlaValue, TlaValue>([
+    [[1, 2], 'bad'],
+    [[1, 2], 'good'],
+  ]);
+  expect(() => fromTla(twice)).toThrow('the same argument twice');
+});

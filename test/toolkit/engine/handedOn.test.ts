@@ -55,6 +55,9 @@ Stuck == ~Moves(x)
 Grows == LET w == x + 0 IN w < 2 => ENABLED (Up /\ w' > w)
 Mark == Up \/ (x' = x /\ y' = 1)
 MarksLast == [][y' # y => ~Can(Up)]_<<x, y>>
+Small == 0..3
+Kept == \/ x = 0 /\ x' = 1 /\ y' = {n \in Nat : n > x}
+        \/ x = 1 /\ 1 \in y /\ x' = -1 /\ y' = y
 RECURSIVE Endless(_)
 Endless(n) == Endless(n + 1)
 Guarded == x' = 7 /\ y' = Endless(x)
@@ -101,6 +104,11 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
     expect(explore(await load(`INIT Init\n${cfg}`), { checkDeadlock: false }).verdict).toBe(
       verdict,
     );
+  });
+
+  it('is a set of the state in which it was made, where a cfg puts one in the place of Nat', async () => {
+    const program = await load('INIT Init\nNEXT Kept\nINVARIANT Positive\nCONSTANT Nat <- Small');
+    expect(explore(program, { checkDeadlock: false }).verdict).toBe('violated');
   });
 
   it('may change where a condition asks whether it does', async () => {
