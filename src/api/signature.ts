@@ -2,7 +2,7 @@
  * Whether a request was signed by somebody who has a key. What must hold: what was signed is what came,
  * its body included; how long a comparison takes tells nothing of the right signature.
  */
-import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { Rights } from './authorization.ts';
 import type { Caller } from './context.ts';
 import {
@@ -12,6 +12,7 @@ import {
   unknownClient,
   wrongSignature,
 } from './errors.ts';
+import { SigningKey } from './signingKey.ts';
 
 export interface SignedRequest {
   readonly path: string;
@@ -33,6 +34,8 @@ interface Authorization {
   readonly region: string;
   readonly service: string;
   readonly headers: readonly string[];
+  /** The same, as they were written. */
+  readonly listed: string;
   readonly signature: string;
 }
 
@@ -64,7 +67,7 @@ function authorizationOf(header: string, hasDate: boolean): Authorization {
     throw wrongSignature(
       `Credential should be scoped with a valid terminator: '${terminator}', not '${end}'.`,
     );
-  return { keyId: id, region, service, headers: headers.split(';'), signature };
+  return { keyId: id, region, service, headers: headers.split(';'), listed: headers, signature };
 }
 
 const regionPattern = /Credential=[^/]{0,256}\/\d{8}\/([^/]+)/;
@@ -77,12 +80,15 @@ const datePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 const shownTime = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 
-function checkDate(text: string, nowMs: number): void {
+function timeOf(text: string): number {
   const parts = datePattern.exec(text);
   if (parts === null)
     throw incompleteSignature(`Date must be in ISO-8601 'basic format'. Got '${text}'.`);
   const [year = 0, month = 0, ...rest] = parts.slice(1).map(Number);
-  const dateMs = Date.UTC(year, month - 1, ...rest);
+  return Date.UTC(year, month - 1, ...rest);
+}
+
+function checkDate(text: string, dateMs: number, nowMs: number): void {
   if (Math.abs(dateMs - nowMs) <= skewMs) return;
   const [earliest, now, latest] = [-skewMs, 0, skewMs].map((skew) => shownTime(nowMs + skew));
   throw wrongSignature(
@@ -114,62 +120,93 @@ const trimmed = (value: string): string =>
   isSpaced.test(value) ? value.trim().replace(/\s+/g, ' ') : value;
 
 /** What the signature is of, beside its date and scope. */
-function canonicalOf({ path, headers }: SignedRequest, names: readonly string[], body: string) {
+function canonicalOf({ path, headers }: SignedRequest, by: Authorization, body: string): string {
   let lines = `POST\n${escaped(path)}\n\n`;
-  for (const name of names) lines += `${name}:${trimmed(String(headers[name] ?? ''))}\n`;
-  return `${lines}\n${names.join(';')}\n${body}`;
+  for (const name of by.headers) lines += `${name}:${trimmed(String(headers[name] ?? ''))}\n`;
+  return `${lines}\n${by.listed}\n${body}`;
 }
 
-const keyed = (key: string | Buffer, text: string): Buffer =>
-  createHmac('sha256', key).update(text).digest();
+/** What all requests have in common that a client signs in one second. */
+interface Signing {
+  readonly date: string;
+  readonly dateMs: number;
+  readonly secret: string;
+  readonly signedBy: Authorization;
+  readonly key: SigningKey;
+  /** What is signed, but for the request's hash. */
+  readonly beginning: string;
+}
 
-/** One client needs one a day. */
-const signingKeysMax = 1_000;
+/** Of keys, of which one client needs one a day, and of signings. */
+const keptMax = 1_000;
 const dayLength = 'YYYYMMDD'.length;
+const signatureMark = 'Signature=';
+const signatureLength = 64;
+const isHex = /^[0-9a-f]+$/;
+
+function keep<T>(all: Map<string, T>, name: string, one: T): T {
+  if (all.size >= keptMax) all.clear();
+  all.set(name, one);
+  return one;
+}
 
 export class Signatures {
   readonly #secrets: Secrets;
   /** By what they are made of: a secret and a scope. */
-  readonly #signingKeys = new Map<string, Buffer>();
+  readonly #signingKeys = new Map<string, SigningKey>();
+  /** Of requests that were right, by all that stands before the signature that their header ends with. */
+  readonly #signings = new Map<string, Signing>();
 
   constructor(secrets: Secrets) {
     this.#secrets = secrets;
   }
 
-  #signingKey(secret: string, scope: string): Buffer {
+  #secretOf(keyId: string): string {
+    if (this.#secrets.isBlind === true) throw unavailable();
+    const secret = this.#secrets.get(keyId);
+    if (secret === undefined) throw unknownClient();
+    return secret;
+  }
+
+  #signing(signedBy: Authorization, date: string, secret: string): Signing {
+    const dateMs = timeOf(date);
+    const scope = `${date.slice(0, dayLength)}/${signedBy.region}/${signedBy.service}/${terminator}`;
     const made = `${scope} ${secret}`;
-    let key = this.#signingKeys.get(made);
-    if (key === undefined) {
-      key = scope.split('/').reduce<string | Buffer>(keyed, `AWS4${secret}`) as Buffer;
-      if (this.#signingKeys.size >= signingKeysMax) this.#signingKeys.clear();
-      this.#signingKeys.set(made, key);
-    }
-    return key;
+    const key =
+      this.#signingKeys.get(made) ?? keep(this.#signingKeys, made, new SigningKey(secret, scope));
+    return { date, dateMs, secret, signedBy, key, beginning: `${algorithm}\n${date}\n${scope}\n` };
   }
 
   /** Gives whose key it is, and what that may do. Throws `ApiError`. */
   check(request: SignedRequest): Signer {
-    const { headers, body, nowMs } = request;
-    const { authorization } = headers;
+    const { authorization } = request.headers;
     if (typeof authorization !== 'string' || !authorization.startsWith(algorithm))
       throw missingToken();
-    const given = headers['x-amz-date'] ?? headers['date'];
-    const signedBy = authorizationOf(authorization, given !== undefined);
-    const { keyId, region, service, headers: names, signature } = signedBy;
-    if (this.#secrets.isBlind === true) throw unavailable();
-    const secret = this.#secrets.get(keyId);
-    if (secret === undefined) throw unknownClient();
-    const date = String(given);
-    checkDate(date, nowMs);
-    const bodyHash = hash('sha256', body);
-    const isBody = (headers['x-amz-content-sha256'] ?? bodyHash) === bodyHash;
-    if (!isBody || !signedAlways.every((name) => names.includes(name))) throw wrongSignature();
-    const scope = `${date.slice(0, dayLength)}/${region}/${service}/${terminator}`;
-    const canonical = hash('sha256', canonicalOf(request, names, bodyHash));
-    const signed = `${algorithm}\n${date}\n${scope}\n${canonical}`;
-    const right = keyed(this.#signingKey(secret, scope), signed).toString('hex');
-    const [a, b] = [Buffer.from(right), Buffer.from(signature)];
-    if (a.length !== b.length || !timingSafeEqual(a, b)) throw wrongSignature();
+    const given = request.headers['x-amz-date'] ?? request.headers['date'];
+    const before = authorization.slice(0, -signatureLength);
+    const last = authorization.slice(-signatureLength);
+    const known = given !== undefined && isHex.test(last) ? this.#signings.get(before) : undefined;
+    const signedBy = known?.signedBy ?? authorizationOf(authorization, given !== undefined);
+    const { keyId } = signedBy;
+    const [date, secret] = [String(given), this.#secretOf(keyId)];
+    const isSame = known?.date === date && known.secret === secret;
+    const signing = isSame ? known : this.#signing(signedBy, date, secret);
+    checkSignature(request, signing, known === undefined ? signedBy.signature : last);
+    // Only where the header tells of a signature once is that surely the one at its end.
+    if (!isSame && before.endsWith(signatureMark) && before.split(signatureMark).length === 2)
+      keep(this.#signings, before, signing);
     return { keyId, rights: this.#secrets.rightsOf?.(keyId) };
   }
+}
+
+function checkSignature(request: SignedRequest, signing: Signing, signature: string): void {
+  const { date, dateMs, signedBy, key, beginning } = signing;
+  checkDate(date, dateMs, request.nowMs);
+  const bodyHash = hash('sha256', request.body);
+  const isBody = (request.headers['x-amz-content-sha256'] ?? bodyHash) === bodyHash;
+  if (!isBody || !signedAlways.every((name) => signedBy.headers.includes(name)))
+    throw wrongSignature();
+  const right = key.sign(beginning + hash('sha256', canonicalOf(request, signedBy, bodyHash)));
+  const [a, b] = [Buffer.from(right), Buffer.from(signature)];
+  if (a.length !== b.length || !timingSafeEqual(a, b)) throw wrongSignature();
 }

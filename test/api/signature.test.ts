@@ -1,0 +1,82 @@
+/** Signatures of AWS's own signer, and what is kept from one request to the next. */
+import { createHmac } from 'node:crypto';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { Signatures } from '../../src/api/signature.ts';
+import type { SignedRequest } from '../../src/api/signature.ts';
+import { SigningKey } from '../../src/api/signingKey.ts';
+import { signerOf } from './signer.ts';
+
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const nowMs = Date.UTC(2026, 0, 1, 23, 59, 59);
+
+it('signs as HMAC does, whatever it signed before', () => {
+  const text = fc.string({ unit: 'grapheme', maxLength: 300, size: 'max' });
+  const alike = fc.property(fc.string(), fc.array(text, { maxLength: 4 }), (secret, texts) => {
+    const key = new SigningKey(secret, 'scope');
+    const bytes = createHmac('sha256', `AWS4${secret}`).update('scope').digest();
+    for (const each of texts)
+      expect(key.sign(each)).toBe(createHmac('sha256', bytes).update(each).digest('hex'));
+  });
+  fc.assert(alike, { seed });
+});
+
+async function signed(secret: string, body: string, atMs = nowMs): Promise<SignedRequest> {
+  const headers = { host: 'here', 'x-amz-target': 'DynamoDB_20120810.ListTables' };
+  const request = { method: 'POST', protocol: 'http:', hostname: 'here', path: '/', headers, body };
+  const made = await signerOf('app', secret).sign(request, { signingDate: new Date(atMs) });
+  return { path: '/', headers: made.headers, body: Buffer.from(body), nowMs };
+}
+
+function verdictOf(signatures: Signatures, request: SignedRequest): string {
+  try {
+    return `signed by ${signatures.check(request).keyId}`;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+const withHeaders = (request: SignedRequest, headers: SignedRequest['headers']): SignedRequest => ({
+  ...request,
+  headers: { ...request.headers, ...headers },
+});
+
+it('judges each request as if it were the first', async () => {
+  const requests = await Promise.all([
+    ...['{}', '{"Limit":1}'].map((body) => signed('old', body)),
+    ...[-1_000, 1_000].map((ms) => signed('old', '{}', nowMs + ms)),
+    signed('new', '{}'),
+  ]);
+  const zeros = '0'.repeat(64);
+  const changes: readonly ((request: SignedRequest, header: string) => SignedRequest)[] = [
+    (request) => ({ ...request, body: Buffer.from('[]') }),
+    (request) => ({ ...request, nowMs: nowMs + 600_000 }),
+    (request) => withHeaders(request, { 'x-amz-date': undefined }),
+    (request) => withHeaders(request, { 'x-amz-date': '20260101T235957Z' }),
+    (request) => withHeaders(request, { 'x-amz-target': 'DynamoDB_20120810.DeleteTable' }),
+    (request, header) => withHeaders(request, { authorization: header.slice(0, -64) + zeros }),
+    (request, header) => withHeaders(request, { authorization: `${header}, Signature=${zeros}` }),
+    (request, header) => withHeaders(request, { authorization: `${header.slice(0, -1)},` }),
+  ];
+  const changed = requests.flatMap((request) =>
+    changes.map((change) => change(request, String(request.headers['authorization']))),
+  );
+  const step = fc.tuple(
+    fc.oneof(fc.constantFrom(...requests), fc.constantFrom(...changed)),
+    fc.constantFrom('old', 'old', 'old', 'new', undefined),
+  );
+  const verdicts = new Set<string>();
+  const asFirst = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
+    const secrets = new Map<string, string | undefined>();
+    const signatures = new Signatures(secrets);
+    for (const [request, secret] of steps) {
+      secrets.set('app', secret);
+      const verdict = verdictOf(signatures, request);
+      expect(verdict).toBe(verdictOf(new Signatures(secrets), request));
+      verdicts.add(verdict);
+    }
+  });
+  fc.assert(asFirst, { seed });
+  expect(verdicts).toContain('signed by app');
+  expect(verdicts.size).toBeGreaterThan(4);
+});
