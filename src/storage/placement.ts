@@ -68,6 +68,17 @@ export const hasPlace = (key: string): boolean =>
 /** The place of such a key, or as much of it as there is. */
 export const placeOfKey = (key: string): string => key.slice(idLength, prefixLength);
 
+/** What the places of all keys from one to the other begin with; undefined: nothing. */
+export function commonPlace(from: string, until: string): string | undefined {
+  let length = 0;
+  while (length < prefixLength && length < from.length && from[length] === until[length])
+    length += 1;
+  return length > idLength && hasPlace(from) ? from.slice(idLength, length) : undefined;
+}
+
+/** Whether its place begins so, of whatever table or index it is. */
+export const isAtPlace = (key: string, place: string): boolean => key.startsWith(place, idLength);
+
 /** Ids of tables are hexadecimal: none begins with one of these. */
 const guardLetters = 'GHIJKLMNOPQRSTUV';
 

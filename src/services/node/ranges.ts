@@ -2,7 +2,9 @@
  * Ranges of a group's items, read from what stands on the disk and in memory as it was at one moment.
  * What must hold: an answer is no longer than one page; no more copies are held than `openMax`.
  */
+import { latin1Of } from '../../storage/items/itemCodec.ts';
 import type { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
+import { commonPlace } from '../../storage/placement.ts';
 import { pageText } from '../requests/itemRequests.ts';
 import type { RangeOp } from '../requests/itemRequests.ts';
 
@@ -12,6 +14,13 @@ const openMax = 256;
 
 /** An entry of a local index has the key of its item as its value, and all of those begin so. */
 const entryMark = 0;
+
+/**
+ * A busy group has thousands of writes that are not stored yet, and a query needs those of its partition key
+ * alone: an entry of a local index stands at the place of its item.
+ */
+export const placeRead = (key: string, { until }: RangeOp): string | undefined =>
+  commonPlace(latin1Of(key), latin1Of(until));
 
 export class Ranges {
   #open = 0;
@@ -24,18 +33,21 @@ export class Ranges {
   async read(snapshot: ItemSnapshot, key: string, op: RangeOp): Promise<string> {
     this.#open += 1;
     try {
-      const range = { from: Buffer.from(key), until: Buffer.from(op.until), reverse: op.isReverse };
+      const [from, until] = [Buffer.from(key), Buffer.from(op.until)];
+      // One more tells whether the page is cut.
+      const range = { from, until, reverse: op.isReverse, atOnce: op.itemsMax + 1 };
       const items: string[] = [];
       let bytes = 0;
-      for await (const { value } of snapshot.items(range)) {
-        if (items.length >= op.itemsMax || bytes >= pageBytesMax)
-          return pageText({ items, isCut: true });
-        const item = value[0] === entryMark ? await snapshot.get(value) : value;
-        // Whoever writes past the endpoint may have put there what is no entry.
-        if (item === undefined) continue;
-        items.push(Buffer.from(item.buffer, item.byteOffset, item.byteLength).toString());
-        bytes += item.length;
-      }
+      for await (const batch of snapshot.batches(range))
+        for (const { value } of batch) {
+          if (items.length >= op.itemsMax || bytes >= pageBytesMax)
+            return pageText({ items, isCut: true });
+          const item = value[0] === entryMark ? await snapshot.get(value) : value;
+          // Whoever writes past the endpoint may have put there what is no entry.
+          if (item === undefined) continue;
+          items.push(Buffer.from(item.buffer, item.byteOffset, item.byteLength).toString());
+          bytes += item.length;
+        }
       return pageText({ items, isCut: false });
     } finally {
       this.#open -= 1;

@@ -32,7 +32,7 @@ import type {
   Without,
 } from '../requests/requestCodec.ts';
 import { hasKey, hasKeys } from './owned.ts';
-import { Ranges } from './ranges.ts';
+import { placeRead, Ranges } from './ranges.ts';
 import { isCall, RequestTimes } from './requestTimes.ts';
 import { answerScrub } from './scrubAnswers.ts';
 import { isForked, splitGroup } from './splitting.ts';
@@ -219,7 +219,7 @@ export class Requests {
 
   #range({ calls, group }: Replica, key: string, op: RangeOp, done: Done): void {
     if (this.#ranges.isBusy) return this.#turnAway(done);
-    const snapshot = calls.snapshot(op.isEventual);
+    const snapshot = calls.snapshot(op.isEventual, placeRead(key, op));
     if (snapshot === undefined) return done({ status: 'notLeader', value: null });
     this.#ranges.read(snapshot, key, op).then(
       (value) => done({ status: 'ok', value }),

@@ -161,10 +161,10 @@ export class Calls {
    * All items as they are now, for a read of many: of the serving leader, or of any storage replica.
    * Undefined: this one does not answer. It must be closed.
    */
-  snapshot(eventual: boolean): ItemSnapshot | undefined {
+  snapshot(eventual: boolean, place?: string): ItemSnapshot | undefined {
     const { state, items, isOut, nowMs } = this.#o;
     const answers = eventual ? applies(state()) && !isOut() : serving(state(), nowMs());
-    return answers ? items.snapshot() : undefined;
+    return answers ? items.snapshot(place) : undefined;
   }
 
   reply({ call, status, value }: ReplyOutput): void {

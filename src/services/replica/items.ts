@@ -20,11 +20,15 @@ const writeOf = ({ key, value }: KeyValue): ItemWrite<string> => ({
   value: value ?? undefined,
 });
 
-const writesOf = (command: Command): readonly ItemWrite<string>[] => {
-  if (command.kind !== 'write') return [];
-  const own = writeOf(command);
-  return command.also === undefined ? [own] : [own, ...command.also.map(writeOf)];
-};
+function writesOf(commands: readonly Command[]): readonly ItemWrite<string>[] {
+  const writes: ItemWrite<string>[] = [];
+  for (const command of commands) {
+    if (command.kind !== 'write') continue;
+    writes.push(writeOf(command));
+    for (const each of command.also ?? []) writes.push(writeOf(each));
+  }
+  return writes;
+}
 
 /** A split of the group: it is applied, and its upper items are given away in the same turn. */
 export interface Forked {
@@ -159,7 +163,7 @@ export class Items {
   #writeAll(commands: readonly Command[]): void {
     if (commands.length === 0) return;
     const { applied } = this;
-    const writes = commands.flatMap(writesOf);
+    const writes = writesOf(commands);
     this.#store.apply(this.#group, { first: applied + 1, last: applied + commands.length, writes });
   }
 
@@ -169,7 +173,7 @@ export class Items {
     const child = before && after && born(before, after, this.applied);
     if (child === undefined) return;
     // What the split wrote beside the range both have.
-    const [, ...shared] = writesOf(command);
+    const [, ...shared] = writesOf([command]);
     const own = [writeOf({ key: rangeKey, value: rangeText(child) }), ...shared];
     this.forked({
       slot: child.base,
@@ -184,9 +188,9 @@ export class Items {
     return this.#store.size(this.#group, enough);
   }
 
-  /** As they are now; it must be closed. */
-  snapshot(): ItemSnapshot {
-    return this.#store.snapshot(this.#group);
+  /** As they are now; it must be closed. `place`: see `ItemSnapshot`. */
+  snapshot(place?: string): ItemSnapshot {
+    return this.#store.snapshot(this.#group, place);
   }
 
   /** What another replica has at a slot takes the place of what is here; nothing where it fails. */

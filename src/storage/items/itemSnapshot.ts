@@ -3,16 +3,16 @@
  * was applied and is not stored yet. What must hold: it stays as it was when it was taken.
  */
 import { createHash } from 'node:crypto';
+import { isAtPlace } from '../placement.ts';
 import { isWithin, segmentsOf, storedKey } from './extent.ts';
-import type { Extent, Segment } from './extent.ts';
+import type { Extent } from './extent.ts';
 import { asDamage, bytesOf, keyOf, latin1Of, openItem } from './itemCodec.ts';
 import type { ItemValue } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
+import { Overlay } from './overlay.ts';
+import type { Item, Written } from './overlay.ts';
 
-export interface Item {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
+export type { Item };
 
 export interface ItemChecksum {
   readonly slot: number;
@@ -26,16 +26,15 @@ interface ItemRange {
   readonly from?: Uint8Array;
   readonly until?: Uint8Array;
   readonly reverse?: boolean;
+  /** So many are wanted, most likely: no more are read ahead. */
+  readonly atOnce?: number;
 }
 
 type Writes = ReadonlyMap<string, ItemValue | undefined>;
-interface Written {
-  readonly stored: Buffer;
-  readonly value: ItemValue | undefined;
-}
 
 /** Read ahead from the disk at once; what is read at once is also dealt with in one go. */
 const readBytesMax = 256 << 10;
+const readItemsMax = 1_000;
 
 export class ItemSnapshot {
   readonly slot: number;
@@ -52,6 +51,8 @@ export class ItemSnapshot {
       readonly extent?: Extent | undefined;
       readonly slot: number;
       readonly layers: readonly (Writes | undefined)[];
+      /** Only keys whose place begins so will be read. */
+      readonly place?: string | undefined;
     },
   ) {
     this.slot = o.slot;
@@ -60,7 +61,10 @@ export class ItemSnapshot {
     this.#engine = engine;
     this.#stored = engine.snapshot();
     // The newer layer comes last, and wins.
-    for (const layer of o.layers) layer?.forEach((value, key) => this.#writes.set(key, value));
+    for (const layer of o.layers)
+      layer?.forEach((value, key) => {
+        if (o.place === undefined || isAtPlace(key, o.place)) this.#writes.set(key, value);
+      });
   }
 
   /** One item; throws where it is damaged. */
@@ -82,41 +86,30 @@ export class ItemSnapshot {
 
   /** In the order of their keys, or against it; throws where one is damaged. */
   async *items(range: ItemRange = {}): AsyncGenerator<Item> {
+    for await (const batch of this.batches(range)) for (const item of batch) yield item;
+  }
+
+  /** The same, as many together as one look at the disk brings. Each is to be gone through before the next. */
+  async *batches(range: ItemRange = {}): AsyncGenerator<Iterable<Item>> {
+    const { from, until, reverse = false, atOnce = readItemsMax } = range;
+    const [group, extent, snapshot] = [this.#group, this.#extent, this.#stored];
+    const size = Math.min(atOnce, readItemsMax);
     try {
-      yield* this.#items(range);
+      const ask = { group, extent, snapshot, written: this.#writes.keys(), from, until };
+      const segments = await segmentsOf(this.#engine, ask);
+      for (const { gte, lt } of reverse ? segments.toReversed() : segments) {
+        const overlay = new Overlay(this.#writtenWithin(gte, lt), reverse);
+        const options = { gte, lt, reverse, snapshot, highWaterMarkBytes: readBytesMax };
+        const iterator = this.#engine.iterator(options);
+        try {
+          for (let read; (read = await iterator.nextv(size)).length > 0;) yield overlay.over(read);
+        } finally {
+          await iterator.close();
+        }
+        yield overlay.rest();
+      }
     } catch (error) {
       throw asDamage(error, 'a group is read');
-    }
-  }
-
-  async *#items({ from, until, reverse = false }: ItemRange): AsyncGenerator<Item> {
-    const segments = await segmentsOf(this.#engine, {
-      ...{ group: this.#group, extent: this.#extent, snapshot: this.#stored },
-      ...{ written: this.#writes.keys(), from, until },
-    });
-    for (const segment of reverse ? [...segments].reverse() : segments)
-      yield* this.#within(segment, reverse);
-  }
-
-  async *#within({ gte, lt }: Segment, reverse: boolean): AsyncGenerator<Item> {
-    const order = reverse ? -1 : 1;
-    const written = this.#writtenWithin(gte, lt).sort(
-      (a, b) => order * Buffer.compare(a.stored, b.stored),
-    );
-    const options = { gte, lt, reverse, snapshot: this.#stored, highWaterMarkBytes: readBytesMax };
-    let next = 0;
-    for await (const [stored, value] of this.#engine.iterator(options)) {
-      let isReplaced = false;
-      for (let one = written[next]; one !== undefined; one = written[(next += 1)]) {
-        const before = order * Buffer.compare(one.stored, stored);
-        if (before > 0) break;
-        isReplaced ||= before === 0;
-        if (one.value !== undefined) yield { key: keyOf(one.stored), value: bytesOf(one.value) };
-      }
-      if (!isReplaced) yield { key: keyOf(stored), value: openItem(stored, value) };
-    }
-    for (const { stored, value } of written.slice(next)) {
-      if (value !== undefined) yield { key: keyOf(stored), value: bytesOf(value) };
     }
   }
 
@@ -137,6 +130,7 @@ export class ItemSnapshot {
 
   #writtenWithin(gte: Buffer, lt: Buffer): Written[] {
     const written: Written[] = [];
+    if (this.#writes.size === 0) return written;
     // A busy group has thousands, and a range wants few: most are passed over without making their bytes.
     const [from, until] = [latin1Of(keyOf(gte)), latin1Of(keyOf(lt))];
     for (const [text, value] of this.#writes) {

@@ -206,11 +206,12 @@ export class ItemStore {
     }
   }
 
-  /** A group as it is now, however much is applied while it is read; it must be closed. */
-  snapshot(group: number): ItemSnapshot {
+  /** A group as it is now, however much is applied while it is read; it must be closed. `place`: see there. */
+  snapshot(group: number, place?: string): ItemSnapshot {
     const layers = [this.#committing, this.#pending].map((layer) => layer.get(group)?.writes);
     const extent = this.#extents.of(group, this.#applied);
-    return new ItemSnapshot(this.#engine, { group, extent, slot: this.applied(group), layers });
+    const slot = this.applied(group);
+    return new ItemSnapshot(this.#engine, { group, extent, slot, layers, place });
   }
 
   /** Of what a group holds at its slot, read from where it is stored. */

@@ -1,0 +1,83 @@
+/** Pages of a group's items: what they hold, and what is looked at to make them. */
+import fc from 'fast-check';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { placeRead, Ranges } from '../../../src/services/node/ranges.ts';
+import { readPage } from '../../../src/services/requests/itemRequests.ts';
+import type { ItemsPage, RangeOp } from '../../../src/services/requests/itemRequests.ts';
+import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import { partitionPrefix } from '../../../src/storage/placement.ts';
+
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const [table, index] = ['a'.repeat(16), 'b'.repeat(16)];
+const group = 1;
+const options = { pendingBytesMax: Infinity };
+
+function write(store: ItemStore, key: string, value: string | undefined): void {
+  const slot = store.applied(group) + 1;
+  store.apply(group, { first: slot, last: slot, writes: [{ key, value }] });
+}
+
+async function pageOf(store: ItemStore, from: string, ask: Partial<RangeOp>): Promise<ItemsPage> {
+  const usual = { isEventual: false, isReverse: false, itemsMax: 100, until: `${from}~` };
+  const op: RangeOp = { kind: 'range', ...usual, ...ask };
+  return readPage(await new Ranges().read(store.snapshot(group, placeRead(from, op)), from, op));
+}
+
+const keyIn = (id: string): fc.Arbitrary<string> =>
+  fc
+    .tuple(fc.constantFrom('p', 'q', 'r'), fc.constantFrom('', '1', '2', '3', 'é'))
+    .map(([partition, sort]) => partitionPrefix(id, partition) + sort);
+
+it('has what is stored under what is not yet, from any key to any other', async () => {
+  const step = fc.oneof(
+    { weight: 8, arbitrary: fc.tuple(keyIn(table), fc.option(fc.nat(99).map(String))) },
+    { weight: 1, arbitrary: fc.constant('commit' as const) },
+  );
+  const ask = fc.record({ isReverse: fc.boolean(), itemsMax: fc.integer({ min: 1, max: 5 }) });
+  const steps = fc.array(step, { maxLength: 40, size: 'max' });
+  const bounds = fc.tuple(keyIn(table), keyIn(table)).map((both) => both.toSorted());
+  const asModel = fc.asyncProperty(steps, bounds, ask, async (all, [from = '', until = ''], o) => {
+    const store = await ItemStore.open(await memoryEngine(), options);
+    const model = new Map<string, string | null>();
+    for (const each of all) {
+      if (each === 'commit') await store.commit();
+      else {
+        model.set(each[0], each[1]);
+        write(store, each[0], each[1] ?? undefined);
+      }
+    }
+    const keys = [...model.keys()].filter((key) => key >= from && key < until).sort();
+    const items = (o.isReverse ? keys.reverse() : keys).flatMap((key) => model.get(key) ?? []);
+    expect(await pageOf(store, from, { until, ...o })).toEqual({
+      items: items.slice(0, o.itemsMax),
+      isCut: items.length > o.itemsMax,
+    });
+    await store.close();
+  });
+  await fc.assert(asModel, { seed, numRuns: 200 });
+});
+
+it('finds by an entry of a local index the item as it was written last', async () => {
+  const store = await ItemStore.open(await memoryEngine(), options);
+  onTestFinished(() => store.close());
+  const [item, entries] = [`${partitionPrefix(table, 'p')}1`, partitionPrefix(index, 'p')];
+  write(store, item, 'old');
+  write(store, `${entries}1`, item);
+  await store.commit();
+  write(store, item, 'new');
+  expect((await pageOf(store, entries, {})).items).toEqual(['new']);
+});
+
+it('reads no more of a long partition than a short page needs', async () => {
+  const engine = await memoryEngine();
+  const store = await ItemStore.open(engine, options);
+  onTestFinished(() => store.close());
+  const partition = partitionPrefix(table, 'p');
+  for (let sort = 100; sort < 200; sort += 1) write(store, partition + sort, String(sort));
+  await store.commit();
+  const opened = vi.spyOn(engine, 'iterator');
+  const page = await pageOf(store, partition, { isReverse: true, itemsMax: 1 });
+  expect(page).toEqual({ items: ['199'], isCut: true });
+  expect(opened.mock.results.map(({ value }) => (value as { count: number }).count)).toEqual([2]);
+});
