@@ -75,7 +75,7 @@ export interface Context {
 /** Who has sent a request. */
 export interface Caller {
   /** Undefined: the endpoint serves anybody, and nobody has a name. */
-  readonly keyId?: string;
+  readonly keyId?: string | undefined;
   /** Undefined: it may do all. */
   readonly rights?: Rights | undefined;
   /** The one that it has signed for. */

@@ -161,7 +161,8 @@ class Door {
     if (this.#isEnding) this.#refuse(request.headers, unavailable());
     this.#answering += 1;
     try {
-      return await this.service.answer(operation, json, { ...signer, region, isSecure });
+      const caller = { keyId: signer?.keyId, rights: signer?.rights, region, isSecure };
+      return await this.service.answer(operation, json, caller);
     } finally {
       this.#answering -= 1;
     }
@@ -196,11 +197,12 @@ class Door {
     });
   }
 
-  takeWhole({ headers, body }: WholeRequest): Promise<string> | undefined {
+  takeWhole({ headers, body }: WholeRequest): Promise<Buffer> | undefined {
     if (!isOfClient(headers['content-type'])) return undefined;
-    const shown = (status: number, json: Json): string =>
+    const shown = (status: number, json: Json): Buffer =>
       wholeAnswer(status, json, {
-        ...{ nowMs: this.#o.nowMs(), reason: STATUS_CODES[status]! },
+        nowMs: this.#o.nowMs(),
+        reason: STATUS_CODES[status]!,
         idleMs: this.#o.limits?.idleMs ?? usual.idleMs,
       });
     return this.#answer({ headers, path: '/', body }).then(

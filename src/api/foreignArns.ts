@@ -29,9 +29,9 @@ function tablesOf(statement: string): readonly string[] {
 
 /** All that may be such an ARN. */
 function* namesIn({ members }: Structure, json: Json): Generator<string> {
-  for (const { name, shape } of members.values()) {
-    const given = json[name];
-    if (given === undefined || given === null) continue;
+  for (const name in json) {
+    const [given, shape] = [json[name], members.get(name)?.shape];
+    if (shape === undefined || given === undefined || given === null) continue;
     if (typeof given === 'string') {
       if (name === 'Statement') yield* tablesOf(given);
       else if (given.startsWith('arn:') && naming.test(name)) yield given;

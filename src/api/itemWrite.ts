@@ -124,7 +124,7 @@ export async function writeItem(context: Context, o: WriteOptions): Promise<Writ
   const isCharging = o.isExpiry !== true && chargesIndexes(context, o.table);
   const { version } = o.table;
   const indexing = indexingOf(o.table, o.key, context.nowMs(), o.isExpiry);
-  const change = indexed({ ...o.change, version }, indexing);
+  const change = indexed(Object.assign({}, o.change, { version }), indexing);
   // What local indexes have of an item is paid by its table.
   const isMetered =
     isTold(o.wanted) ||

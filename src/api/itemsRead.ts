@@ -104,7 +104,7 @@ export function checkShown(
 /** `olderFilter`: the parameter that `FilterExpression` took the place of. */
 export function shownIn(given: Parameters, all: GivenExpressions, olderFilter: OlderFilter): Shown {
   const filter = conditionIn(given, all, ['FilterExpression', olderFilter]);
-  return { ...all, filter, paths: pathsIn(given, all) };
+  return { filter, paths: pathsIn(given, all), ...all };
 }
 
 /** Where items are read, one part after the other. */
@@ -175,7 +175,7 @@ async function pageOf(
 }
 
 export async function readItems(context: Context, o: ReadParameters, r: Reading): Promise<Json> {
-  const payer = { ...r.source.payer, kind: 'read', key: r.key } as const;
+  const payer = { kind: 'read', key: r.key, ...r.source.payer } as const;
   const meter = new RangeMeter(context, payer, readUnits(0, o.isConsistent));
   const { items, scanned, bytes, fetchedBytes, last } = await pageOf(context, o, r, meter);
   const { paths } = r.shown;
@@ -188,8 +188,8 @@ export async function readItems(context: Context, o: ReadParameters, r: Reading)
   const shown = (item: Attributes): Json =>
     attributesJson(paths === undefined ? held(item) : projected(item, paths));
   return {
-    ...(o.select !== 'COUNT' && { Items: items.map(shown) }),
     Count: items.length,
+    ...(o.select !== 'COUNT' && { Items: items.map(shown) }),
     ScannedCount: scanned,
     ...(last && { LastEvaluatedKey: attributesJson(r.source.keyOf(last)) }),
     ...consumed(o.wanted, o.name, r.source.units(units(bytes), ofItems)),

@@ -150,7 +150,7 @@ export class Meter {
   /** For a request that is sent later: the table pays now. Throws as `pay` does. */
   toll(asked: Asked): Promise<Toll | undefined> {
     return this.pay(asked, (toll) => {
-      this.#later = toll && { ...asked, toll };
+      this.#later = toll && { toll, ...asked };
       return Promise.resolve(toll);
     });
   }
@@ -203,13 +203,13 @@ export class RangeMeter {
     this.#least = least;
   }
 
-  range(asked: ItemsAsk): Promise<ItemsPage> {
+  range(asked: Omit<ItemsAsk, 'toll'>): Promise<ItemsPage> {
     const isFirst = this.#group === undefined;
     const group = asked.group ?? this.#items.groupOf(asked.from);
     this.#group = group;
     if (!isFirst) return this.#items.range(asked);
     return this.#meter.pay({ group, units: this.#least }, (toll) =>
-      this.#items.range({ ...asked, toll }),
+      this.#items.range({ toll, ...asked }),
     );
   }
 

@@ -19,12 +19,13 @@ const olderOf = new Map([
   ['ConditionExpression', ['Expected', 'ConditionalOperator']],
   ['KeyConditionExpression', ['KeyConditions']],
 ]);
+const allOlder = [...new Set([...olderOf.values()].flat())];
 
 /** `names`: of the parameters that may hold an expression. */
 export function refuseBoth(all: readonly Parameters[], names: readonly string[]): void {
   const isGiven = (name: string): boolean => all.some((given) => given.has(name));
   const expressions = names.filter(isGiven);
-  if (expressions.length === 0) return;
+  if (expressions.length === 0 || !allOlder.some(isGiven)) return;
   const older = [...olderOf]
     .filter(([name]) => names.includes(name))
     .flatMap(([, each]) => each)

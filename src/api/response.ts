@@ -20,9 +20,11 @@ const textOf = (json: object): string => (json === nothing ? '' : JSON.stringify
 
 const newId = (): string => randomName().toUpperCase() + idEnd;
 
-const headersOf = (body: Buffer | string, type?: string) => ({
-  ...{ server: 'Server', 'x-amzn-requestid': newId(), 'x-amz-crc32': crc32(body) },
-  'content-length': Buffer.byteLength(body),
+const headersOf = (body: Buffer, type?: string) => ({
+  server: 'Server',
+  'x-amzn-requestid': newId(),
+  'x-amz-crc32': crc32(body),
+  'content-length': body.length,
   ...(type !== undefined && { 'content-type': type }),
 });
 
@@ -37,19 +39,27 @@ function send(
   return body.length;
 }
 
-/** The same as text, with what Node's server says of a connection that stays. */
+/** The head tells of the body, which is therefore written first, behind so much room. */
+const headBytesMax = 384;
+
+/** The same as bytes, with what Node's server says of a connection that stays. */
 export function wholeAnswer(
   status: number,
   json: object,
   o: { readonly nowMs: number; readonly idleMs: number; readonly reason: string },
-): string {
+): Buffer {
   const text = textOf(json);
-  const headers = Object.entries(headersOf(text, jsonType));
-  const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
-  return (
-    `HTTP/1.1 ${status} ${o.reason}\r\n${lines}Date: ${dateAt(o.nowMs)}\r\n` +
-    `Connection: keep-alive\r\nKeep-Alive: timeout=${o.idleMs / 1_000}\r\n\r\n${text}`
-  );
+  const length = Buffer.byteLength(text);
+  const bytes = Buffer.allocUnsafe(headBytesMax + length);
+  bytes.write(text, headBytesMax, length === text.length ? 'latin1' : 'utf8');
+  const head =
+    `HTTP/1.1 ${status} ${o.reason}\r\nserver: Server\r\nx-amzn-requestid: ${newId()}\r\n` +
+    `x-amz-crc32: ${crc32(bytes.subarray(headBytesMax))}\r\ncontent-length: ${length}\r\n` +
+    `content-type: ${jsonType}\r\nDate: ${dateAt(o.nowMs)}\r\n` +
+    `Connection: keep-alive\r\nKeep-Alive: timeout=${o.idleMs / 1_000}\r\n\r\n`;
+  const whole = bytes.subarray(headBytesMax - head.length);
+  whole.write(head, 'latin1');
+  return whole;
 }
 
 /** Gives the bytes of its body. */

@@ -15,7 +15,7 @@ export interface WholeRequest {
 
 export interface WholeRequestsOptions {
   /** Gives the whole answer, and never rejects. Undefined: it is for the server. */
-  readonly take: (request: WholeRequest) => Promise<string> | undefined;
+  readonly take: (request: WholeRequest) => Promise<Buffer> | undefined;
   /** See unreadAnswers.ts. */
   readonly hold?: (socket: Socket, bytes: number) => (() => void) | undefined;
 }
@@ -42,7 +42,7 @@ export function wholeRequest(bytes: Buffer): WholeRequest | undefined {
     next = lines.indexOf(lineEnd, at);
     const colon = lines.indexOf(':', at);
     const name = lines.slice(at, colon).toLowerCase();
-    if (name in headers) return undefined;
+    if (headers[name] !== undefined) return undefined;
     headers[name] = lines.slice(colon + 1, next).trim();
   }
   const { host, connection = 'keep-alive', 'content-length': length = '' } = headers;
@@ -105,7 +105,7 @@ class Connection {
     answer.then(this.#answered, this.#end);
   };
 
-  readonly #answered = (answer: string): void => {
+  readonly #answered = (answer: Buffer): void => {
     const socket = this.#socket;
     if (socket.destroyed) return;
     this.#isAnswering = false;

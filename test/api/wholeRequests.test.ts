@@ -139,7 +139,7 @@ it('tells in both ways the same of an answer', async () => {
 it('ends a connection that is idle, and none that waits for its answer', async () => {
   const server = createServer();
   server.headersTimeout = 2_000;
-  const answer = 'HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n';
+  const answer = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
   let end = (): void => undefined;
   const idle = new Promise<void>((done) => {
     end = takeWholeRequests(server, { take: () => idle.then(() => answer) });
@@ -154,14 +154,14 @@ it('ends a connection that is idle, and none that waits for its answer', async (
     socket.on('data', (chunk) => (text += chunk.toString()));
     socket.once('close', () => done(text));
   });
-  expect(told).toBe(answer);
+  expect(told).toBe(answer.toString());
   end();
   await new Promise((done) => server.close(done));
 });
 
 it('has an answer held until it has left', async () => {
   const server = createServer();
-  const answer = 'HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n';
+  const answer = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
   let end = (): void => undefined;
   const left = new Promise<number>((done) => {
     const hold = (_: Socket, bytes: number) => () => done(bytes);

@@ -13,11 +13,19 @@ function lengthFaults(length: number, { min = 0, max = Infinity }: Bounds): stri
 
 const ofArns = { min: 1, max: 1_024 };
 
+/** They are those of our own shapes, and few. */
+const compiled = new Map<string, RegExp>();
+
+function wholly(pattern: string): RegExp {
+  if (!compiled.has(pattern)) compiled.set(pattern, new RegExp(`^${pattern}$`));
+  return compiled.get(pattern)!;
+}
+
 function textFaults(text: string, shape: Text): string[] {
   const { pattern, oneOf, orArn = false } = shape;
   if (orArn && (text === '' || text.startsWith('arn:'))) return lengthFaults(text.length, ofArns);
   const faults: string[] = [];
-  if (pattern !== undefined && !new RegExp(`^${pattern}$`).test(text))
+  if (pattern !== undefined && !wholly(pattern).test(text))
     faults.push(`Member must satisfy regular expression pattern: ${pattern}`);
   faults.push(...lengthFaults(text.length, shape));
   if (oneOf?.includes(text) === false)
@@ -119,8 +127,9 @@ export function* faultsOf({ members }: Structure, json: Json, beginning = ''): G
   for (const { name, shape, isNeeded } of members.values()) {
     const member = json[name];
     if (isGiven(member)) {
-      const place = beginning + lowered(name);
       const own = ownFaults(shape, member);
+      if (own.length === 0 && !hasParts(shape)) continue;
+      const place = beginning + lowered(name);
       const shown = own.length === 0 ? '' : `'${cut(shownAs(shape, member))}'`;
       for (const fault of own) yield faultText(shown, place, fault);
       if (hasParts(shape)) yield* faultsIn(shape, member, place);

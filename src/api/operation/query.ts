@@ -153,7 +153,7 @@ export const query: Operation = async (given, context) => {
   shown.expressions.finish();
   const reads = [keyTests(read, shown.values)];
   const check = (source: Source): void => refuseKeys(given, source, shown);
-  return queryItems(context, { ...parameters, startKey }, { reads, shown, isReverse, check });
+  return queryItems(context, { startKey, ...parameters }, { reads, shown, isReverse, check });
 };
 
 interface Query {

@@ -43,7 +43,7 @@ function allOrCancelled<T>(all: readonly (T | ApiError)[]): readonly T[] {
 
 function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | ApiError {
   try {
-    return { ...asked.in(table), name: asked.name, table };
+    return { name: asked.name, table, ...asked.in(table) };
   } catch (thrown) {
     const error = thrown instanceof Refused ? validation(thrown.message) : thrown;
     // An empty key is no key of any table.
@@ -98,7 +98,7 @@ export async function payFor<M extends Member>(
     const [group, least] = [context.items.groupOf(member.key), leastOf(member)];
     const toll = await meter.toll({ group, units: least });
     const settle = (units: number): void => meter.owe(group, Math.max(0, units - least));
-    return { ...member, meter, toll, settle, unpaid: () => meter.unpaid() };
+    return { meter, toll, settle, unpaid: () => meter.unpaid(), ...member };
   };
   const all = await Promise.all(members.map((member) => pay(member).catch(unlessThrottled)));
   // Kept, it would be paid again at each retry, and a large transaction might never have enough.

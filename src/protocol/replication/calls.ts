@@ -92,7 +92,7 @@ export function put(state: State, args: PutArgs): Step | undefined {
   }
   const { value, also = [] } = decided;
   const own = { kind: 'write', call, key, value } as const;
-  const command = also.length === 0 ? own : { ...own, also };
+  const command = also.length === 0 ? own : { also, ...own };
   const taken: Waiting = { call, slot, ok: true, value: decided.answer };
   const message: Accept = { type: 'accept', ballot: state.ballot, slot, command };
   return write(

@@ -177,14 +177,16 @@ export class OtherLogs {
   }
 
   get #place(): Place {
-    return { ...this.#o.own(), run: this.#run };
+    return { run: this.#run, ...this.#o.own() };
   }
 
   #tell(node: string): void {
     this.#number += 1;
     const isUnheard = this.#behind.has(node);
     const told: Told = {
-      ...{ ...this.#place, known: this.#known.get(node), number: this.#number },
+      known: this.#known.get(node),
+      number: this.#number,
+      ...this.#place,
       ...(isUnheard && { isUnheard }),
     };
     this.#o.peers.send(node, aboutLogs, {

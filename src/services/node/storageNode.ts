@@ -152,7 +152,7 @@ export class StorageNode {
     await this.#own.keep(storage);
     const { peers } = this.#links;
     this.#others = await OtherLogs.open({
-      ...{ ...this.#o, peers, own: () => ({ ...storage.position, starts: this.#own.starts }) },
+      ...{ ...this.#o, peers, own: () => ({ starts: this.#own.starts, ...storage.position }) },
       behind: (error) => this.#stop(error),
       mayHaveLost: () => this.#mayHaveLost(),
     });

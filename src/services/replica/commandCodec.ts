@@ -56,6 +56,7 @@ export function readCommand(from: ByteReader): Command {
   if (kind !== 1 && kind !== 3) throw new Malformed(`no command: ${kind}`);
   const call = from.text();
   const keyValue = (): KeyValue => ({ key: from.text(), value: from.optional() });
-  const write = { kind: 'write', call, ...keyValue() } as const;
-  return kind === 1 ? write : { ...write, also: from.list(keyValue) };
+  const { key, value } = keyValue();
+  if (kind === 1) return { kind: 'write', call, key, value };
+  return { kind: 'write', call, key, value, also: from.list(keyValue) };
 }

@@ -265,9 +265,8 @@ export class ItemClient {
       const begins = prefix + owner.from;
       const ends = owner.until === null ? until : prefix + owner.until;
       const part = { from: from > begins ? from : begins, until: until < ends ? until : ends };
-      const page = await this.#rangeIn(owner.group, {
-        ...{ ...o, ...part, itemsMax: o.itemsMax - items.length },
-      });
+      const itemsMax = o.itemsMax - items.length;
+      const page = await this.#rangeIn(owner.group, { ...o, ...part, itemsMax });
       if (page === undefined) continue;
       for (const item of page.items) {
         items.push(item);

@@ -41,7 +41,7 @@ function begin(
 ): Answers['begin'] {
   const begun = transaction.begin(entry, stamp, timeIn(draft));
   if (begun === undefined) return { is: 'found', entry: entry! };
-  draft.set(runningPrefix + token, JSON.stringify({ ...begun, token, digest, parts }));
+  draft.set(runningPrefix + token, JSON.stringify({ token, digest, parts, ...begun }));
   const latest = draft.get(latestKey) ?? '';
   if (stamp > latest) draft.set(latestKey, stamp);
   return { is: 'begun', latest };

@@ -113,7 +113,7 @@ export class Inbox implements LinkEvents {
     const { type, round } = came;
     const node = guest.hello.from;
     const sentAtMs = type === 'grant' ? guest.countedMs(came.sentAtMs) : came.sentAtMs;
-    const all = { ...came, node };
+    const all = { node, ...came };
     if (hears(node) && leases.again(all, sentAtMs, clock.nowMs())) return;
     leases.each(all, () => each((group, message) => heard(group, message, round)));
   }
