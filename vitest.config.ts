@@ -30,10 +30,20 @@ const apart = [
 /** Tests that load modules anew, or in place of others: vitest can do that with sources alone. */
 const anew = ['test/storage/log/plantedBugs.test.ts', 'test/services/local/freePorts.test.ts'];
 
+/**
+ * A Node that is given these reads all certificates it knows as it starts: 0.2 CPU s, in each of the
+ * thousands of processes that tests start. Only a test that installs packages takes them back.
+ */
+const env = {
+  NODE_EXTRA_CA_CERTS: '',
+  BISIM_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+};
+
 // The JSON report is what `.ci/run` counts; the reporters are named so that no
 // environment (a CI variable, say) changes what is printed or written.
 export default defineConfig({
   test: {
+    env,
     server: { deps: { external: [join(root, 'dist')] } },
     testTimeout: 180_000,
     hookTimeout: 180_000,

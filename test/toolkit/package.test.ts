@@ -40,10 +40,13 @@ interface Ran {
   readonly err: string;
 }
 
+/** For what may ask a registry; see vitest.config.ts. */
+const online = { NODE_EXTRA_CA_CERTS: process.env['BISIM_EXTRA_CA_CERTS'] };
+
 function run(command: string, args: readonly string[], cwd: string): Ran {
   const { status, stdout, stderr } = spawnSync(command, args, {
     cwd,
-    env: { ...process.env, ...quiet },
+    env: { ...process.env, ...quiet, ...(!command.endsWith('bisim') && online) },
     encoding: 'utf8',
   });
   return { exit: status, out: stdout, err: stderr };
