@@ -3,11 +3,12 @@
  * almost right, or of another kind. What must hold: each is answered by the rules, and harms nobody.
  */
 import fc from 'fast-check';
+import { Client } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { inputs } from '../../src/api/input/inputs.ts';
 import type { Shape, Structure } from '../../src/api/input/shape.ts';
 import { shared } from './cases/tables.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { ask, headersFor, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -158,40 +159,46 @@ function structureOf({ name: called, members }: Structure, isWrong: boolean): fc
   const some = ['WriteRequest', 'TransactWriteItem'].includes(called)
     ? one
     : { maxLength: Math.min(3, others.length) };
+  const made = new Map(all.map(({ name, shape }) => [name, of(shape, name, isWrong)]));
   return fc
     .subarray(others, some)
     .chain((chosen) =>
       fc.record(
-        Object.fromEntries(
-          [...needed, ...chosen].map((member) => [
-            member.name,
-            of(member.shape, member.name, isWrong),
-          ]),
-        ),
+        Object.fromEntries([...needed, ...chosen].map(({ name }) => [name, made.get(name)!])),
       ),
     );
 }
 
 describe('an endpoint', () => {
   let endpoint: StartedEndpoint;
+  let connection: Client;
   beforeAll(async () => {
     endpoint = await startedEndpoint();
+    connection = new Client(endpoint.url);
     for (const table of shared) await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
   });
-  afterAll(() => endpoint.close());
+  afterAll(async () => {
+    await connection.close();
+    await endpoint.close();
+  });
+
+  /** `fetch` would take longer than the endpoint does. */
+  async function answerTo(operation: string, request: object): Promise<[number, string]> {
+    const sent = { headers: headersFor(operation), body: JSON.stringify(request) };
+    const { statusCode, body } = await connection.request({ method: 'POST', path: '/', ...sent });
+    const json = JSON.parse((await body.text()) || '{}') as { readonly __type?: string };
+    return [statusCode, json.__type ?? ''];
+  }
 
   // Tables that are gone would answer nothing else.
   const operations = [...inputs].filter(([operation]) => operation !== 'DeleteTable');
   it.each(operations)(
     'answers whatever %s is asked',
     async (operation, input) => {
-      const any = fc.boolean().chain((isWrong) => structureOf(input, isWrong));
+      const any = fc.oneof(structureOf(input, false), structureOf(input, true));
       const requests = fc.asyncProperty(any, async (request) => {
-        const { status, json } = await ask(endpoint.url, operation, JSON.stringify(request));
-        expect([status, json['__type'] ?? '']).toEqual([
-          status === 200 ? 200 : 400,
-          status === 200 ? '' : (expect.stringMatching(/#[A-Z][A-Za-z]+Exception$/) as string),
-        ]);
+        const answer = await answerTo(operation, request);
+        expect(answer.join(' ')).toMatch(/^(200 |400 .*#[A-Z][A-Za-z]+Exception)$/);
       });
       await fc.assert(requests, { seed, numRuns });
       expect(endpoint.warned).toEqual([]);

@@ -104,7 +104,7 @@ export interface Answered {
   readonly bytes: Buffer;
 }
 
-const headersFor = (operation: string): Readonly<Record<string, string>> => ({
+export const headersFor = (operation: string): Readonly<Record<string, string>> => ({
   'x-amz-target': `DynamoDB${streamOperations.includes(operation) ? 'Streams' : ''}_20120810.${operation}`,
   'content-type': 'application/x-amz-json-1.0',
 });

@@ -31,7 +31,7 @@ const keyIn = (id: string): fc.Arbitrary<string> =>
 
 it('has what is stored under what is not yet, from any key to any other', async () => {
   const step = fc.oneof(
-    { weight: 8, arbitrary: fc.tuple(keyIn(table), fc.option(fc.nat(99).map(String))) },
+    { weight: 8, arbitrary: fc.tuple(keyIn(table), fc.option<string>(fc.nat(99).map(String))) },
     { weight: 1, arbitrary: fc.constant('commit' as const) },
   );
   const ask = fc.record({ isReverse: fc.boolean(), itemsMax: fc.integer({ min: 1, max: 5 }) });
