@@ -1,6 +1,8 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin } from 'vitest/config';
+import { cacheFolder } from './conformance/sources/cacheFolder.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -30,14 +32,15 @@ const apart = [
 /** Tests that load modules anew, or in place of others: vitest can do that with sources alone. */
 const anew = ['test/storage/log/plantedBugs.test.ts', 'test/services/local/freePorts.test.ts'];
 
+const jars = cacheFolder('jar');
+const hasJar = existsSync(jars) && readdirSync(jars).some((name) => name.endsWith('.jar'));
+const certificates = process.env['NODE_EXTRA_CA_CERTS'] ?? '';
+
 /**
- * A Node that is given these reads all certificates it knows as it starts: 0.2 CPU s, in each of the
- * thousands of processes that tests start. Only a test that installs packages takes them back.
+ * A Node that is given extra certificates reads all that it knows as it starts: 0.2 CPU s, in each process that
+ * a test starts. Once TLC is downloaded, only the test that installs packages needs them, and takes them back.
  */
-const env = {
-  NODE_EXTRA_CA_CERTS: '',
-  BISIM_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
-};
+const env = { NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates, BISIM_EXTRA_CA_CERTS: certificates };
 
 // The JSON report is what `.ci/run` counts; the reporters are named so that no
 // environment (a CI variable, say) changes what is printed or written.
