@@ -39,9 +39,11 @@ export class Ranges {
       const items: string[] = [];
       let bytes = 0;
       for await (const batch of snapshot.batches(range))
-        for (const { value } of batch) {
-          if (items.length >= op.itemsMax || bytes >= pageBytesMax)
+        for (const { key: next, value } of batch) {
+          if (items.length >= op.itemsMax || bytes >= pageBytesMax) {
+            await snapshot.confirm(op.isReverse ? { from: next, until } : { from, until: next });
             return pageText({ items, isCut: true });
+          }
           const item = value[0] === entryMark ? await snapshot.get(value) : value;
           // Whoever writes past the endpoint may have put there what is no entry.
           if (item === undefined) continue;

@@ -113,6 +113,18 @@ export async function segmentsOf(engine: Engine, o: SegmentsAsk): Promise<readon
   });
 }
 
+/**
+ * Throws where a block of a segment cannot be read. The store passes over such a block, and tells of it only
+ * to whoever gets to the end of his range.
+ */
+export async function readThrough(
+  engine: Engine,
+  { gte, lt }: Segment,
+  snapshot: SegmentsAsk['snapshot'],
+): Promise<void> {
+  await engine.keys({ gte, lt, ...(snapshot && { snapshot }) }).all();
+}
+
 /** Of all tables and indexes of which the group may have something: they are few. */
 async function prefixesOf(
   engine: Engine,
@@ -126,6 +138,7 @@ async function prefixesOf(
     for (let gte = itemsFrom(number); ;) {
       const [next] = await engine.keys({ gte, lt, limit: 1, ...(snapshot && { snapshot }) }).all();
       if (next === undefined) break;
+      await readThrough(engine, { gte, lt: next }, snapshot);
       const prefix = tablePrefixOf(latin1Of(keyOf(next)));
       // Under either number there may be what is another group's.
       if (number === (hasPlace(prefix) ? space : group)) found.add(prefix);

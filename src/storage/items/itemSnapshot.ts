@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { isAtPlace } from '../placement.ts';
-import { isWithin, segmentsOf, storedKey } from './extent.ts';
-import type { Extent } from './extent.ts';
+import { isWithin, readThrough, segmentsOf, storedKey } from './extent.ts';
+import type { Extent, Segment } from './extent.ts';
 import { asDamage, bytesOf, keyOf, latin1Of, openItem } from './itemCodec.ts';
 import type { ItemValue } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
@@ -89,14 +89,21 @@ export class ItemSnapshot {
     for await (const batch of this.batches(range)) for (const item of batch) yield item;
   }
 
-  /** The same, as many together as one look at the disk brings. Each is to be gone through before the next. */
-  async *batches(range: ItemRange = {}): AsyncGenerator<Iterable<Item>> {
-    const { from, until, reverse = false, atOnce = readItemsMax } = range;
+  #segments({ from, until }: ItemRange): Promise<readonly Segment[]> {
     const [group, extent, snapshot] = [this.#group, this.#extent, this.#stored];
-    const size = Math.min(atOnce, readItemsMax);
+    const written = this.#writes.keys();
+    return segmentsOf(this.#engine, { group, extent, snapshot, written, from, until });
+  }
+
+  /**
+   * The same, as many together as one look at the disk brings. Each is to be gone through before the next.
+   * Who stops before the end, and relies on what he has read, calls `confirm`.
+   */
+  async *batches(range: ItemRange = {}): AsyncGenerator<Iterable<Item>> {
+    const { reverse = false, atOnce = readItemsMax } = range;
+    const [snapshot, size] = [this.#stored, Math.min(atOnce, readItemsMax)];
     try {
-      const ask = { group, extent, snapshot, written: this.#writes.keys(), from, until };
-      const segments = await segmentsOf(this.#engine, ask);
+      const segments = await this.#segments(range);
       for (const { gte, lt } of reverse ? segments.toReversed() : segments) {
         const overlay = new Overlay(this.#writtenWithin(gte, lt), reverse);
         const options = { gte, lt, reverse, snapshot, highWaterMarkBytes: readBytesMax };
@@ -108,6 +115,16 @@ export class ItemSnapshot {
         }
         yield overlay.rest();
       }
+    } catch (error) {
+      throw asDamage(error, 'a group is read');
+    }
+  }
+
+  /** Throws where something is missing in what was read of a range: see `readThrough`. */
+  async confirm(range: ItemRange): Promise<void> {
+    try {
+      for (const segment of await this.#segments(range))
+        await readThrough(this.#engine, segment, this.#stored);
     } catch (error) {
       throw asDamage(error, 'a group is read');
     }

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { Ranges } from '../../../src/services/node/ranges.ts';
+import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreDamaged } from '../../../src/storage/items/storeFailure.ts';
@@ -63,3 +65,26 @@ it('ends where a group cannot be removed, and begins another store at its next s
   await next.close();
   expect(failures).toHaveLength(1);
 });
+
+it.each([false, true])(
+  'gives no page that lacks a damaged block (reversed: %s)',
+  async (isReverse) => {
+    await damageOneBlock();
+    const engine = await diskEngine(await realDisk(root), folder);
+    const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 20 });
+    const keys = Array.from({ length: 300 }, (_, i) => `k${i}`).sort();
+    const isLost = (key: string): boolean => {
+      try {
+        return store.value(1, key) === undefined;
+      } catch {
+        return true;
+      }
+    };
+    const lost = keys.filter(isLost);
+    expect(lost.length).toBeGreaterThan(0);
+    const [from, until] = isReverse ? ['k', `${lost.at(-1)!}\0`] : [lost[0]!, 'l'];
+    const op = { kind: 'range', until, isReverse, isEventual: false, itemsMax: 1 } as const;
+    await expect(new Ranges().read(store.snapshot(1), from, op)).rejects.toThrow(ItemsDamaged);
+    await store.close();
+  },
+);
