@@ -1,4 +1,4 @@
-# Rules for Prometheus: the pages /metrics of all nodes and of the control plane are scraped.
+# Rules for a Prometheus that scrapes one region: /metrics of its nodes, metadata instances and control plane.
 groups:
   - name: triad
     rules:
@@ -123,11 +123,12 @@ groups:
           summary: More than one request in a hundred is not served
           next: triad status tells whether nodes are down; else there is more to do than the region can
       - alert: TriadWritesSlow
-        expr: histogram_quantile(0.99, sum by (le) (rate(triad_request_seconds_bucket{op=~"put|putIf|change"}[5m]))) > 0.25
+        # The limit is the bound of a bucket: between two, the quantile is a guess.
+        expr: histogram_quantile(0.99, sum by (le) (rate(triad_request_seconds_bucket{op=~"put|putIf|change"}[5m]))) > 0.2
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: One write in a hundred takes longer than a quarter of a second
+          summary: One write in a hundred takes longer than a fifth of a second
           next: Look for triad_disk_slow, and for the load of the machines
       - alert: TriadCertificateEnds
         expr: triad_certificate_left_seconds < 30 * 86400

@@ -1,12 +1,11 @@
 /**
- * What is shipped for operators fits the program: alert rules name metrics that there are, units pass
- * systemd's own check, and the commands of units and container start what they say.
+ * What is shipped for operators fits the program: units pass systemd's own check, and the commands of
+ * units and container start what they say.
  */
-import { execFile, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { execa } from 'execa';
 import pino from 'pino';
 import { describe, expect, it } from 'vitest';
@@ -20,59 +19,6 @@ const main = join(repository, 'dist/src/main.js');
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 const units = readdirSync(folder).filter((name) => name.endsWith('.service'));
 const canVerify = spawnSync('systemd-analyze', ['--version']).status === 0;
-
-describe('the alert rules, and the dashboard', () => {
-  const rules = read('alerts.yml')
-    .split(/^ {6}- alert: /m)
-    .slice(1);
-
-  it(
-    'name metrics that a region has, which is found by its folder',
-    { timeout: 60_000 },
-    async () => {
-      const data = mkdtempSync(join(tmpdir(), 'triad-alerts-'));
-      const [controlPort = 0] = await freePorts(1, '127.0.0.1');
-      const layout = { folder: data, groups: 1, inMemory: false, controlPort };
-      const { region, close } = await startInProcessRegion({
-        ...layout,
-        logger: pino({ level: 'silent' }),
-      });
-      const client = connect(region.nodes, 1, { timeoutMs: 30_000 });
-      await client.put('k', 'v');
-      client.close();
-      const doors = [region.control, ...region.nodes.map(({ http }) => http)];
-      const pages = await Promise.all(
-        doors.map(async ({ host, port }) => (await fetch(`http://${host}:${port}/metrics`)).text()),
-      );
-      const env = { ...process.env, TRIAD_DATA: data };
-      const status = await promisify(execFile)(process.execPath, [main, 'status'], { env });
-      await close();
-      expect(status.stdout).toMatch(/^region local\n/);
-      rmSync(data, { recursive: true });
-      const known = new Set(pages.join('\n').match(/(?<=^|^# TYPE )triad_\w+/gm));
-      const named = rules.flatMap(
-        (rule) => /expr:[^]*?(?=\n {8}\w)/.exec(rule)?.[0].match(/triad_\w+/g) ?? [],
-      );
-      expect(named.length).toBeGreaterThanOrEqual(rules.length);
-      const { panels } = JSON.parse(read('dashboard.json')) as {
-        readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
-      };
-      const shown = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
-      expect(shown.every((expr) => expr.includes('triad_'))).toBe(true);
-      named.push(...shown.flatMap((expr) => expr.match(/triad_\w+/g) ?? []));
-      expect(named.filter((name) => !known.has(name))).toEqual([]);
-      expect(pages.join('\n')).toMatch(/^triad_requests_total\{op="put",status="ok"\} [1-9]/m);
-    },
-  );
-
-  it('each say what is wrong, how grave it is, and what to do', () => {
-    for (const rule of rules) {
-      expect(rule).toMatch(
-        /severity: (page|ticket) \}\n {8}annotations:\n {10}summary: .+\n {10}next: .+/,
-      );
-    }
-  });
-});
 
 describe('the units of systemd', () => {
   it.skipIf(!canVerify)('pass its own check (skipped without it)', () => {

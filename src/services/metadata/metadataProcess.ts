@@ -3,7 +3,7 @@
  * open, and keeps nothing that is not told again.
  */
 import type { Logger } from 'pino';
-import { Gauge } from 'prom-client';
+import { Counter, Gauge } from 'prom-client';
 import { certificateLeftMs, keysHealth } from '../region/certificates.ts';
 import { program } from '../region/formats.ts';
 import { realClock } from '../../world/clock.ts';
@@ -41,6 +41,9 @@ const statusOf = (node: string, { routes, asked, news, nodes }: RouteServer): Me
 const gauges = {
   triad_routes: ['Partitions of which it knows who has them', 'partitions'],
   triad_routes_bytes: ['What that takes of memory', 'bytes'],
+} as const;
+
+const counters = {
   triad_routes_asked_total: ['Requests for which endpoints have asked', 'asked'],
   triad_routes_news_total: ['Changes that nodes have told', 'news'],
 } as const;
@@ -52,6 +55,13 @@ function metricsOf(status: () => MetadataStatus, keys: KeyRing | undefined): () 
       this.set(status()[field]);
     };
     new Gauge({ name, help, registers: [registry], collect });
+  }
+  for (const [name, [help, field]] of Object.entries(counters)) {
+    const collect = function (this: Counter): void {
+      this.reset();
+      this.inc(status()[field]);
+    };
+    new Counter({ name, help, registers: [registry], collect });
   }
   new Gauge({
     name: 'triad_certificate_left_seconds',

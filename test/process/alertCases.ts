@@ -1,0 +1,112 @@
+/** For each rule of docs/operating/alerts.yml a trouble that raises it, and the nearest thing that does not. */
+import type { Rule } from '../../src/services/availability/alarms.ts';
+import { RequestTimes } from '../../src/services/node/requestTimes.ts';
+import type { CallKind } from '../../src/services/node/requestTimes.ts';
+import type { Response } from '../../src/services/requests/requestCodec.ts';
+
+/** By their names and labels; a value for each minute, in promtool's notation. */
+export type Series = Readonly<Record<string, string>>;
+
+export interface AlertCase {
+  /** It fires after so many minutes of its trouble, and no sooner. */
+  readonly minutes: number;
+  readonly trouble: Series;
+  readonly harmless: Series;
+}
+
+/** The longest that any rule waits. */
+const minutesMax = 120;
+const stays = (value: number): string => `${value}x${minutesMax}`;
+const never = `_x${minutesMax}`;
+const daySeconds = 86_400;
+const canary = 'triad_canary_silent_seconds{zone="z1"}';
+
+type Answers = readonly [count: number, kind: CallKind, status: Response['status'], tookMs: number];
+
+/** What a node's own page says where it gives these answers each minute. */
+function answering(...all: readonly Answers[]): Series {
+  const times = new RequestTimes();
+  for (const [count, ...answer] of all) for (let i = 0; i < count; i += 1) times.note(...answer);
+  const samples = [...times.text.matchAll(/^(triad_\S+) (\S+)$/gm)];
+  const counted = samples.filter(
+    ([, name = '', value]) => value !== '0' || name.includes('change'),
+  );
+  return Object.fromEntries(counted.map(([, name = '', value]) => [name, `0+${value}x20`]));
+}
+
+/** Each case changes some of these. */
+export const wellRegion: Series = {
+  triad_nodes: stays(4),
+  triad_nodes_up: stays(4),
+  triad_region_groups: stays(8),
+  triad_groups_serving: stays(8),
+  triad_table_partitions: stays(3),
+  [canary]: stays(1),
+  triad_disk_size_bytes: stays(1_000),
+};
+
+const gauge = (name: string, bad: number, good: number, minutes = 0): AlertCase => ({
+  minutes,
+  trouble: { [name]: stays(bad) },
+  harmless: { [name]: stays(good) },
+});
+
+/** An alarm that has ended is no longer told. */
+function alarm(rule: Rule): AlertCase {
+  const name = `triad_alarm{rule="${rule}",subject="orders",op="read"}`;
+  return { minutes: 0, trouble: { [name]: stays(1) }, harmless: { [name]: '1 stale' } };
+}
+
+export const alertCases: Readonly<Record<string, AlertCase>> = {
+  TriadServiceUnavailable: alarm('service'),
+  TriadTableUnavailable: alarm('table'),
+  TriadCanaryFails: alarm('canary'),
+  TriadClientsFail: alarm('clients'),
+  TriadCanarySilent: alarm('silent'),
+  TriadNoCanary: {
+    minutes: 15,
+    trouble: { [canary]: never },
+    harmless: { [canary]: never, triad_table_partitions: stays(0) },
+  },
+  TriadGroupsWithoutLeader: gauge('triad_groups_serving', 7, 8, 1),
+  TriadControlPlaneAway: {
+    minutes: 5,
+    trouble: { triad_nodes_up: never },
+    harmless: { triad_nodes_up: `_x4 ${stays(4)}` },
+  },
+  TriadNodeDown: gauge('triad_nodes_up', 3, 4, 5),
+  TriadNodeUnwell: gauge('triad_nodes_degraded', 1, 0, 15),
+  TriadDiskFilling: gauge('triad_disk_free_bytes', 99, 101, 10),
+  TriadDiskFull: gauge('triad_replicas_read_only', 1, 0),
+  TriadDamaged: gauge('triad_groups_quarantined', 1, 0, 15),
+  TriadCopiesDiffer: gauge('triad_scrub_groups_differing', 1, 0),
+  TriadScrubLate: gauge('triad_scrub_oldest_age_seconds', 1.1 * daySeconds, daySeconds),
+  TriadScrubLacks: gauge('triad_scrub_groups_lacking', 1, 0, 120),
+  TriadArchiveFailing: gauge('triad_archive_failing', 1, 0, 10),
+  // A rate needs two samples: these two wait a minute longer than their rules say.
+  TriadRequestsFail: {
+    minutes: 6,
+    trouble: answering(
+      [988, 'change', 'ok', 1],
+      [6, 'change', 'busy', 1],
+      [6, 'change', 'unknown', 1],
+    ),
+    harmless: answering(
+      [691, 'change', 'ok', 1],
+      [9, 'change', 'busy', 1],
+      [100, 'change', 'failed', 1],
+      [100, 'change', 'throttled', 1],
+      [100, 'change', 'notLeader', 1],
+    ),
+  },
+  TriadWritesSlow: {
+    minutes: 11,
+    trouble: answering([989, 'change', 'ok', 1], [11, 'change', 'ok', 490]),
+    harmless: answering(
+      [991, 'change', 'ok', 190],
+      [9, 'change', 'ok', 900],
+      [100, 'range', 'ok', 900],
+    ),
+  },
+  TriadCertificateEnds: gauge('triad_certificate_left_seconds', 29 * daySeconds, 31 * daySeconds),
+};

@@ -1,0 +1,140 @@
+/**
+ * The alert rules and the dashboard fit the program: they name metrics that there are, and Prometheus's own tool
+ * reads the pages, and fires each rule for its trouble alone.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import pino from 'pino';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePorts } from '../../src/services/local/freePorts.ts';
+import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
+import { connect } from '../../src/services/requests/client.ts';
+import { alertCases, wellRegion } from './alertCases.ts';
+import type { AlertCase, Series } from './alertCases.ts';
+import { main } from './endpointProcess.ts';
+
+const shipped = join(import.meta.dirname, '../../docs/operating');
+const rulesFile = join(shipped, 'alerts.yml');
+const rules = readFileSync(rulesFile, 'utf8')
+  .split(/^ {6}- alert: /m)
+  .slice(1);
+const { panels } = JSON.parse(readFileSync(join(shipped, 'dashboard.json'), 'utf8')) as {
+  readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
+};
+const drawn = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
+
+const data = mkdtempSync(join(tmpdir(), 'triad-alerts-'));
+/** Of the control plane, a metadata instance, and the nodes. */
+let pages: readonly string[];
+let status: string;
+
+beforeAll(async () => {
+  const [controlPort = 0] = await freePorts(1, '127.0.0.1');
+  const layout = { folder: data, groups: 1, inMemory: false, hasMetadata: true, controlPort };
+  const logger = pino({ level: 'silent' });
+  const { region, close } = await startInProcessRegion({ ...layout, logger });
+  const client = connect(region.nodes, 1, { timeoutMs: 30_000 });
+  await client.put('k', 'v');
+  client.close();
+  const doors = [region.control, ...[...region.metadata!, ...region.nodes].map(({ http }) => http)];
+  pages = await Promise.all(
+    doors.map(async ({ host, port }) => (await fetch(`http://${host}:${port}/metrics`)).text()),
+  );
+  status = (await execa(process.execPath, [main, 'status'], { env: { TRIAD_DATA: data } })).stdout;
+  await close();
+});
+afterAll(() => rmSync(data, { recursive: true }));
+
+describe('the alert rules, and the dashboard', () => {
+  it('name metrics that a region has, which is found by its folder', () => {
+    expect(status).toMatch(/^region local\n/);
+    const known = new Set(pages.join('\n').match(/(?<=^|^# TYPE )triad_\w+/gm));
+    const named = rules.flatMap(
+      (rule) => /expr:[^]*?(?=\n {8}\w)/.exec(rule)?.[0].match(/triad_\w+/g) ?? [],
+    );
+    expect(named.length).toBeGreaterThanOrEqual(rules.length);
+    expect(drawn.every((expr) => expr.includes('triad_'))).toBe(true);
+    named.push(...drawn.flatMap((expr) => expr.match(/triad_\w+/g) ?? []));
+    expect(named.filter((name) => !known.has(name))).toEqual([]);
+    expect(pages.join('\n')).toMatch(/^triad_requests_total\{op="put",status="ok"\} [1-9]/m);
+  });
+
+  it('each say what is wrong, how grave it is, and what to do', () => {
+    for (const rule of rules) {
+      expect(rule).toMatch(
+        /severity: (page|ticket) \}\n {8}annotations:\n {10}summary: .+\n {10}next: .+/,
+      );
+    }
+  });
+
+  it('each have a case', () => {
+    expect(Object.keys(alertCases)).toEqual(rules.map((rule) => rule.split('\n')[0]));
+  });
+});
+
+/** These alerts fire at that minute, and no others. */
+const firing = (minute: number, ...alerts: readonly string[]): object => ({
+  expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+  eval_time: `${minute}m`,
+  exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+});
+
+const group = (name: string, changed: Series, checks: readonly object[]): object => ({
+  name,
+  interval: '1m',
+  input_series: Object.entries({ ...wellRegion, ...changed }).map(([series, values]) => {
+    return { series, values };
+  }),
+  promql_expr_test: checks,
+});
+
+function groupsOf([alert, { minutes, trouble, harmless }]: [string, AlertCase]): readonly object[] {
+  const before = minutes > 0 ? [firing(minutes - 1)] : [];
+  return [
+    group(`${alert} fires`, trouble, [...before, firing(minutes, alert)]),
+    group(`${alert} does not fire`, harmless, [firing(Math.max(minutes, 1))]),
+  ];
+}
+
+/** JSON is YAML. */
+function written(name: string, content: object): string {
+  writeFileSync(join(data, name), JSON.stringify(content));
+  return join(data, name);
+}
+
+const promtool = (args: readonly string[], input = '') =>
+  execa('promtool', args, { input, reject: false, all: true });
+
+describe.skipIf(!hasPromtool)('promtool (skipped without it; Debian: prometheus)', () => {
+  it('takes the rules, and the queries of the dashboard', async () => {
+    const recorded = drawn.map((expr, i) => ({ record: `panel_${i}`, expr }));
+    const dashboard = written('drawn.yml', { groups: [{ name: 'drawn', rules: recorded }] });
+    const { exitCode, all } = await promtool(['check', 'rules', rulesFile, dashboard]);
+    expect(exitCode, all).toBe(0);
+  });
+
+  it('takes the page of each kind of process', async () => {
+    const told = await Promise.all(
+      pages.slice(0, 3).map((page) => promtool(['check', 'metrics'], page)),
+    );
+    // prom-client names three gauges so, and dashboards for Node know them by these names.
+    const known = /^nodejs_active_\w+_total non-counter metrics should not have "_total" suffix$/;
+    const faults = told.flatMap(({ all }) => all.split('\n')).filter((line) => line !== '');
+    expect(faults.filter((line) => !known.test(line))).toEqual([]);
+  });
+
+  it('fires each rule for its trouble alone, and not before its time', async () => {
+    const tests = Object.entries(alertCases).flatMap(groupsOf);
+    const file = written('cases.yml', {
+      rule_files: [rulesFile],
+      evaluation_interval: '1m',
+      tests,
+    });
+    const { exitCode, all } = await promtool(['test', 'rules', file]);
+    expect(exitCode, all).toBe(0);
+  });
+});
