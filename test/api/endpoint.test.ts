@@ -3,6 +3,7 @@ import { request } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Signatures } from '../../src/api/signature.ts';
+import { officialClient } from './officialClient.ts';
 import { signerOf } from './signer.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -24,6 +25,13 @@ describe('an endpoint', () => {
     const { status, headers, bytes } = await ask(endpoint.url, 'ListTables', '{}');
     expect([status, headers.get('x-amz-crc32')]).toEqual([200, String(crc32(bytes))]);
     expect(headers.get('content-type')).toBe('application/x-amz-json-1.0');
+  });
+
+  it('names itself to a client that looks for endpoints', async () => {
+    const { Endpoints } = await officialClient(endpoint.url).describeEndpoints();
+    expect(Endpoints).toEqual([
+      { Address: new URL(endpoint.url).host, CachePeriodInMinutes: 1_440 },
+    ]);
   });
 
   const deep = `{"TableName":"abc","Item":{"k":${'{"L":['.repeat(100_000)}`;

@@ -112,6 +112,18 @@ it.concurrent(
   },
 );
 
+it.concurrent('restores a table from the same archive, as it is now', { timeout }, async () => {
+  const TableName = 'music-restored';
+  await client.restoreTableToPointInTime({
+    SourceTableName: 'music',
+    TargetTableName: TableName,
+    UseLatestRestorableTime: true,
+  });
+  const status = async () => (await client.describeTable({ TableName })).Table?.TableStatus;
+  await expect.poll(status, patience).toBe('ACTIVE');
+  expect(new Set(await scan(TableName))).toEqual(new Set(await scan('music')));
+});
+
 it.concurrent('exports what a filter selects, once for a token', { timeout }, async () => {
   const FilterSpecification = {
     FilterExpression: 'n > :n',

@@ -61,6 +61,8 @@ it('makes the backup of a table that is deleted meanwhile, by endpoints that are
     await calm.seconds(1);
     await ask('UpdateItem', booking('later', 1, 1));
     await ask('DeleteTable', { TableName });
+    const late = { TableName, BackupName: 'late' };
+    expect((await calm.first.ask('CreateBackup', late)).error).toBe('TableInUse');
     expect((await calm.first.ask('DeleteBackup', backup)).error).toBe('BackupInUse');
     expect((await calm.first.ask('Scan', { TableName: 'latest' })).error).toBe('ResourceNotFound');
     await calm.seconds(1);

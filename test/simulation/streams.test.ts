@@ -8,7 +8,8 @@ import { inCalmRegion } from './calmRegion.ts';
 import type { Calm } from './calmRegion.ts';
 import { StreamReader } from './streamReader.ts';
 
-const hourMs = 3_600_000;
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
 const killsEvery = process.env['BISIM_LONG'] === '1' ? 1 : 5;
 
 async function streamed({ endpoints }: Calm) {
@@ -90,6 +91,15 @@ it('keeps records for a day, iterators for 15 minutes, and tells who comes later
     await calm.seconds(61);
     expect(await readAll()).toMatchObject([{ eventName: 'MODIFY' }]);
     expect((await calm.first.ask('GetRecords', iterator)).error).toBe('TrimmedDataAccess');
+    const latest = await ask('GetShardIterator', {
+      StreamArn,
+      ...shard,
+      ShardIteratorType: 'LATEST',
+    });
+    setClocks(24 * hourMs + 14.9 * minuteMs);
+    expect(await ask('GetRecords', latest)).toMatchObject({ Records: [] });
+    setClocks(24 * hourMs + 15.1 * minuteMs);
+    expect((await calm.first.ask('GetRecords', latest)).error).toBe('ExpiredIterator');
     await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
     setClocks(49 * hourMs);
     expect((await calm.first.ask('GetRecords', iterator)).error).toBe('ExpiredIterator');
