@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { survey } from '../../src/services/deployment/survey.ts';
 import { endpointCalls } from '../../src/services/gameday/endpointCalls.ts';
+import type { Call } from '../../src/services/gameday/endpointCalls.ts';
 import { Findings } from '../../src/services/gameday/findings.ts';
 import { Machines } from '../../src/services/gameday/machines.ts';
 import { Tally } from '../../src/services/gameday/tally.ts';
@@ -109,7 +110,21 @@ interface Loaded {
   readonly tally: Tally;
   readonly restart: Rolling['restart'];
   readonly served: Rolling['served'];
+  /** Resolves once each transaction that was cut off has told its client how it ended. */
+  readonly settled: () => Promise<void>;
 }
+
+/** Keeps in `open` the tokens of transactions whose last answer did not tell their outcome. */
+const notingOpen =
+  (call: Call, open: Set<string>): Call =>
+  async (operation, input) => {
+    const answer = await call(operation, input);
+    const { ClientRequestToken: token } = input as { readonly ClientRequestToken?: string };
+    if (token === undefined) return answer;
+    if (answer.is === 'unknown') open.add(token);
+    else open.delete(token);
+    return answer;
+  };
 
 /** Under the traffic of a game day, and verified as there. `isEarlier`: a role begins in the earlier program. */
 async function withTables(
@@ -129,7 +144,9 @@ async function withTables(
   const endpoint = endpointCalls(machines.endpoint);
   try {
     const waiting = new Waiting(realClock, signal, 300_000);
-    const traffic = new Traffic({ call: endpoint.call, seed: 1, clients: 3, waiting, findings });
+    const open = new Set<string>();
+    const call = notingOpen(endpoint.call, open);
+    const traffic = new Traffic({ call, seed: 1, clients: 3, waiting, findings });
     await traffic.prepare();
     const tally = new Tally(realClock);
     traffic.start(tally);
@@ -145,6 +162,7 @@ async function withTables(
         const before = tally.writes;
         return waiting.until(() => (tally.writes > before ? undefined : 'nothing is written'));
       },
+      settled: () => waiting.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
     });
     await traffic.end();
     const parts = { folder, region, machines, traffic, rules, waiting, findings, signal };
@@ -177,7 +195,7 @@ it.runIf(isLong)(
   () =>
     withTables(
       () => true,
-      async ({ machines, tally, restart, served }) => {
+      async ({ machines, tally, restart, served, settled }) => {
         const { region, endpoint } = machines;
         const order = [
           ...ids,
@@ -189,19 +207,16 @@ it.runIf(isLong)(
           const asked = { region, keys: undefined, folder: undefined, endpoints: [endpoint] };
           return (await survey(asked)).processes.every(({ state }) => state === 'ready');
         };
-        const waits = (): number => tally.errors['TransactionInProgressException'] ?? 0;
         for (const isLater of [true, false]) {
           for (const role of isLater ? order : order.toReversed()) {
-            const waitsBefore = waits();
             await restart(role, isLater);
             await expect.poll(allAnswer, { timeout: 120_000, interval: 250 }).toBe(true);
             await served();
-            // The one endpoint has no stand-in.
+            // The one endpoint has no stand-in, and what it cuts off is in progress until a sweep ends it.
+            if (role === 'endpoint') await settled();
             const { errors } = tally.take();
             const step = `${role} goes ${isLater ? 'up' : 'down'}; so far ${JSON.stringify(tally.errors)}`;
-            // The earlier one cuts transactions off: their clients are told to wait, for seconds into the next step.
-            const cutOff = role === 'control' && isLater ? waits() - waitsBefore : 0;
-            if (role !== 'endpoint') expect(errors - cutOff, step).toBe(0);
+            if (role !== 'endpoint') expect(errors, step).toBe(0);
           }
         }
       },
