@@ -41,11 +41,19 @@ interface Here {
   readonly status: GroupStatus;
 }
 
+/** A replica that may have to end; what remains of one has no name, and is in no epoch. */
+interface Retiring {
+  readonly node: string;
+  readonly status: Pick<GroupStatus, 'replica' | 'epoch'>;
+}
+
 export class Healing {
   readonly #region: RegionConfig;
   readonly #seen: ReadonlyMap<string, SeenNode>;
   readonly #afterMs: number;
   readonly #replicas = new Map<number, Here[]>();
+  /** What is damaged or in doubt on a node, and counts for nothing in its group. */
+  readonly #remains = new Map<number, Retiring[]>();
   #whole = true;
 
   /** Whether all groups have a leader that serves and the members they should, as far as was seen. */
@@ -63,6 +71,11 @@ export class Healing {
         const others = this.#replicas.get(each.group);
         if (others === undefined) this.#replicas.set(each.group, [here]);
         else others.push(here);
+      }
+      const nameless = status?.remains?.map((group) => ({ group, replica: '', epoch: 0 })) ?? [];
+      for (const each of [...nameless, ...(status?.overdue ?? [])]) {
+        const others = this.#remains.get(each.group) ?? [];
+        this.#remains.set(each.group, [...others, { node, status: each }]);
       }
     }
   }
@@ -129,7 +142,11 @@ export class Healing {
           ? undefined
           : move?.to
         : this.#target(group, leader.status, lacking, failed !== undefined);
-    const retired = all.filter(({ node, status }) => {
+    // A member's may be all that is left of what it has promised.
+    const remains = (this.#remains.get(group.number) ?? []).filter(({ node }) => {
+      return !members.some((member) => nodeOf(group, member) === node);
+    });
+    const retired = [...all, ...remains].filter(({ node, status }) => {
       if (members.includes(status.replica)) return false;
       if (status.epoch > 0) return status.epoch <= epoch;
       // What has copied items goes on while another member fails and comes back: it is needed then.

@@ -13,6 +13,7 @@ import { reserveChild } from '../metadata/children.ts';
 import type { Placement, Placements } from '../metadata/placements.ts';
 import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
 import { replicaOn } from '../region/replicaNames.ts';
+import { membersOfGroup } from './members.ts';
 import type { NodeAsks } from './nodeAsks.ts';
 
 type Seen = readonly (NodeStatus | undefined)[];
@@ -36,6 +37,8 @@ interface Stray {
   readonly number: number;
   /** That of the newest epoch first. */
   readonly copies: readonly Copy[];
+  /** The nodes that keep something damaged of it, and no replica. */
+  readonly remains: readonly string[];
   readonly range: Said;
   /** Of the table that it names. */
   readonly record: Placement | undefined;
@@ -47,9 +50,13 @@ const dropMs = 1_000;
 /** At the first look the nodes may have been seen before a deletion, and the records after it. */
 const toldAfterLooks = 2;
 
+/** Also those that are in doubt for long. */
+const replicasOf = (status: NodeStatus | undefined): readonly GroupStatus[] =>
+  status?.overdue === undefined ? (status?.groups ?? []) : [...status.groups, ...status.overdue];
+
 function copiesOf(seen: Seen, number: number): readonly Copy[] {
   const copies = seen.flatMap((each): Copy[] => {
-    const status = each?.groups.find(({ group }) => group === number);
+    const status = replicasOf(each).find(({ group }) => group === number);
     return each === undefined || status === undefined ? [] : [{ node: each.node, status }];
   });
   return copies.sort((a, b) => b.status.epoch - a.status.epoch);
@@ -66,15 +73,19 @@ function hasMostMembers({ copies }: Stray): boolean {
  * Whether it may be the last copy of a group that was made just before the other members' disks were lost. The first
  * members of a group that did not split from another one are named by their disks: one that is there has dropped it.
  */
-function mayBeLastCopy({ copies, range }: Stray, seen: Seen): boolean {
+function mayBeLastCopy({ copies, remains, range }: Stray, seen: Seen): boolean {
   const { epoch, members } = copies[0]!.status;
   const hasDropped = ({ node, disk = '' }: NodeStatus): boolean =>
-    members.includes(replicaOn(node, disk)) && copies.every((copy) => copy.node !== node);
+    members.includes(replicaOn(node, disk)) &&
+    !remains.includes(node) &&
+    copies.every((copy) => copy.node !== node);
   return epoch === 1 && range?.base === undefined && !seen.some((each) => each && hasDropped(each));
 }
 
 function mayBeAlive(stray: Stray, seen: Seen): boolean {
   if (stray.range === undefined || stray.record !== undefined) return true;
+  // Nothing tells who its members are: these may be most of them.
+  if (stray.copies.length === 0) return isQuorum(stray.remains.length, membersOfGroup);
   return hasMostMembers(stray) || mayBeLastCopy(stray, seen);
 }
 
@@ -108,27 +119,32 @@ export class StrayGroups {
     await Promise.all(strays.filter((stray) => !isKept(stray)).map((stray) => this.#drop(stray)));
     const unrecorded: Stray[] = [];
     for (const stray of alive) if (!(await this.#record(stray, seen))) unrecorded.push(stray);
-    this.#tell(unrecorded.filter(hasMostMembers));
+    this.#tell(unrecorded.filter((stray) => stray.copies.length === 0 || hasMostMembers(stray)));
   }
 
   #find(records: readonly Placement[], seen: Seen): Promise<readonly Stray[]> {
     const groups = records.flatMap((record) => record.groups);
     const known = new Set(groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)));
-    const held = new Set(seen.flatMap((status) => status?.groups.map(({ group }) => group) ?? []));
+    const held = new Set([
+      ...seen.flatMap(replicasOf).map(({ group }) => group),
+      ...seen.flatMap((status) => status?.remains ?? []),
+    ]);
     const unknown = [...held].filter((number) => number > placedAfter && !known.has(number));
     return Promise.all(
       unknown.map(async (number): Promise<Stray> => {
         const range = await this.rangeOf(number, seen);
         const record = records.find(({ id }) => id === range?.table);
         const isEnded = record?.table === 'deleting' || groups.some((one) => one.number === number);
-        return { number, copies: copiesOf(seen, number), range, record, isEnded };
+        const remains = seen.flatMap((each) => (each?.remains?.includes(number) ? each.node : []));
+        return { number, copies: copiesOf(seen, number), remains, range, record, isEnded };
       }),
     );
   }
 
-  async #drop({ number, copies }: Stray): Promise<void> {
+  async #drop({ number, copies, remains }: Stray): Promise<void> {
     const { nodes } = this.#o;
-    await Promise.all(copies.map(({ node }) => nodes.ask(node, number, { kind: 'drop' }, dropMs)));
+    const holders = [...copies.map(({ node }) => node), ...remains];
+    await Promise.all(holders.map((node) => nodes.ask(node, number, { kind: 'drop' }, dropMs)));
   }
 
   /** It is reserved anew: who makes tables, or ends splits, then finds that it is there. False: that cannot be. */

@@ -37,12 +37,11 @@ export interface BirthsOptions {
   readonly lost: (group: number) => void;
 }
 
-/** Whether a part of a log that is not applied yet makes this group. */
-function makes({ log }: Pick<State, 'log'>, applied: number, group: number): boolean {
-  return log.slice(Math.max(applied, log.base) + 1).some((command) => {
-    if (command.kind !== 'write' || command.key !== rangeKey || command.value === null)
-      return false;
-    return readRange(command.value).child?.group === group;
+/** The groups that are made by the part of a log that is not applied yet. */
+function childrenIn({ log }: Pick<State, 'log'>, applied: number): readonly number[] {
+  return log.slice(Math.max(applied, log.base) + 1).flatMap((command) => {
+    if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return [];
+    return readRange(command.value).child?.group ?? [];
   });
 }
 
@@ -64,15 +63,20 @@ export class Births {
   await(group: number, begun: Pick<Begun, 'id' | 'isDoubtful'>): boolean {
     const { storage, replicas, doubtful } = this.#o;
     const image = storage.imageOf(group);
-    const isMade =
-      [...replicas.values(), ...doubtful()].some((parent) => {
-        return makes(parent.state, storage.itemsOf(parent.group).applied, group);
-      }) ||
-      // Its parent may wait for one itself.
-      [...this.#awaited.values()].some(({ image }) => makes(image, image.log.base, group));
-    if (image === undefined || !isMade) return false;
+    if (image === undefined || !this.coming([...replicas.values(), ...doubtful()]).has(group))
+      return false;
     this.#awaited.set(group, { ...begun, image });
     return true;
+  }
+
+  /** The groups that these replicas are yet to make. */
+  coming(parents: readonly Replica[]): ReadonlySet<number> {
+    const { storage } = this.#o;
+    return new Set([
+      ...parents.flatMap(({ state, group }) => childrenIn(state, storage.itemsOf(group).applied)),
+      // A parent may wait for one itself.
+      ...[...this.#awaited.values()].flatMap(({ image }) => childrenIn(image, image.log.base)),
+    ]);
   }
 
   /** As a process before this one left it. */

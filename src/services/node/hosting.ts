@@ -17,6 +17,7 @@ import type { HostingOptions } from './hostingOptions.ts';
 import { Births } from './births.ts';
 import type { Begun } from './births.ts';
 import { ByGroup } from './byGroup.ts';
+import { DamagedGroups } from './damagedGroups.ts';
 import { Doubts } from './doubts.ts';
 import { electionTimes } from './electionTimes.ts';
 import { KnownGroups } from './knownGroups.ts';
@@ -46,7 +47,7 @@ export class Hosting {
   readonly #beginning = new Map<number, GroupRecord>();
   readonly #groups: KnownGroups;
   readonly copies: Copies = { made: new Turns(copiesMax), served: new Turns(copiesMax) };
-  readonly #damaged = new Set<number>();
+  readonly #damaged: DamagedGroups;
   /** Of the damaged: their logs may be all that any node has left of them. */
   readonly #itemless = new Set<number>();
   readonly #nodeOf: ReturnType<typeof nodesOf>;
@@ -84,6 +85,9 @@ export class Hosting {
         this.#host(this.#groups.all.get(number)!, begun.id, { ...begun, begun }),
       lost: (number) => this.#lost(number, new ItemsLost(`its items are not those of its log`)),
     });
+    const { doubts, births } = this;
+    const { storage, damaged: tell } = o;
+    this.#damaged = new DamagedGroups({ storage, replicas, doubts, births, tell });
   }
 
   /** `fresh`: the region begins, and this node with it. */
@@ -119,7 +123,7 @@ export class Hosting {
   /** As in quarantine: its fellows have what it lost, and another one is built here. */
   #lost(number: number, error: ItemsLost): void {
     this.#itemless.add(number);
-    this.#tell(number, error);
+    this.#damaged.add(number, error);
   }
 
   /** A process may end after its replica and before the items: nobody would ask for them again. */
@@ -279,10 +283,8 @@ export class Hosting {
   drop(number: number): Promise<boolean> {
     return this.#changing.inTurn(number, async () => {
       if (number <= placedAfter) return false;
-      if (this.#groups.drop(number)) {
-        this.births.forget(number);
+      if (this.#groups.drop(number) || this.#o.storage.modeOf(number) === 'quarantined')
         await this.#end(number);
-      }
       // Also of a replica that ended before: its items may be there still.
       await this.#o.storage.forget(number);
       this.#groups.forget(number);
@@ -301,6 +303,7 @@ export class Hosting {
     const here = this.replicas.get(number);
     this.replicas.delete(number);
     this.#elections.leave(number);
+    this.births.forget(number);
     await this.doubts.end(number);
     await here?.close();
     await this.#o.storage.begin(number, replicaRecord(''));
@@ -308,28 +311,33 @@ export class Hosting {
 
   /**
    * A replica that is in no epoch any more ends, or one whose copy is given up, and what it would
-   * serve with it; not one that has entered another epoch than the asker saw.
+   * serve with it; not one that has entered another epoch than the asker saw. Without a name: what
+   * remains of one.
    */
   retire(number: number, replica: string, epoch: number): Promise<boolean> {
     return this.#changing.inTurn(number, async () => {
       const here = this.replicas.get(number) ?? this.doubts.replicaOf(number);
-      if (here?.state.group.id !== replica || here.state.epoch !== epoch) return false;
+      const isMeant = here?.state.group.id === replica && here.state.epoch === epoch;
+      if (!isMeant && !(replica === '' && this.remains.includes(number))) return false;
+      // Its number may be known by nothing but the record that was lost.
+      this.#groups.join(number);
       await this.#end(number);
       // To remove what is damaged may end the whole store: that waits until its place is needed.
       if (!this.#damaged.has(number)) this.#forgetSoon(number);
+      this.#itemless.delete(number);
+      if (!isMeant) this.#damaged.delete(number);
       return true;
     });
   }
 
   /** The groups whose records or items here were found damaged, and that are not built anew. */
   get damagedGroups(): readonly number[] {
-    const { storage } = this.#o;
-    // Asked for several times a second: where all is well no group is looked at.
-    if (storage.mode !== 'quarantined') return [...this.#damaged];
-    return [...this.#groups.all.keys()].filter((group) => {
-      const isLost = storage.modeOf(group) === 'quarantined' && !this.doubts.isWaiting(group);
-      return isLost || this.#damaged.has(group);
-    });
+    return this.#damaged.among(this.#groups.all.keys());
+  }
+
+  /** See damagedGroups.ts. */
+  get remains(): readonly number[] {
+    return this.#damaged.remains;
   }
 
   /**
@@ -339,7 +347,7 @@ export class Hosting {
    * nobody has it else. Tells whether it has stopped.
    */
   damaged(number: number, error: ItemsDamaged): boolean {
-    this.#tell(number, error);
+    this.#damaged.add(number, error);
     const replica = this.replicas.get(number);
     if (replica === undefined || replica.state.group.storage.length <= 1) return false;
     replica.withhold();
@@ -348,7 +356,7 @@ export class Hosting {
 
   /** Groups whose replicas here have stopped, and keep all they have. */
   get stoppedGroups(): readonly number[] {
-    return [...this.#damaged].filter((group) => this.replicas.has(group));
+    return this.#damaged.stopped;
   }
 
   /** The name of the node's disk, '' where it bears no groups. */
@@ -359,11 +367,6 @@ export class Hosting {
   /** Groups with a replica here in which a log replica has taken the place of a copy. */
   get shortGroups(): readonly number[] {
     return this.#short();
-  }
-
-  #tell(number: number, error: Error): void {
-    if (!this.#damaged.has(number)) this.#o.damaged?.(number, error);
-    this.#damaged.add(number);
   }
 
   /** What truncation writes again: an image of each replica, and the end of each group that is no more. */

@@ -55,6 +55,8 @@ export interface NodeStatus {
   readonly doubtful?: readonly number[];
   /** Such replicas that have waited for their fellows in vain: they are told as damaged, and not in `groups`. */
   readonly overdue?: readonly GroupStatus[];
+  /** Groups of which it keeps something damaged, and no replica: until that is built anew, or given up. */
+  readonly remains?: readonly number[];
   /** The name of its disk, by which groups get members there; earlier versions bear none. */
   readonly disk?: string;
 }
@@ -103,7 +105,9 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
   const overdue = (node.hosting?.doubts.overdue ?? []).map(groupStatus);
   const inVain = overdue.length > 0 && { overdue };
-  return { ...about, disk, groups, reasons, damaged, ...inDoubt, ...inVain, terms };
+  const remains = node.hosting?.remains ?? [];
+  const left = remains.length > 0 && { remains };
+  return { ...about, disk, groups, reasons, damaged, ...inDoubt, ...inVain, ...left, terms };
 }
 
 /** Of all nodes, as far as they answer. */

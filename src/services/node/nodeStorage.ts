@@ -85,6 +85,8 @@ export class NodeStorage {
   readonly #kept = new Map<number, number>();
   readonly #images: Map<number, ImageReader>;
   readonly #toEnd: number[];
+  /** Of which the log held something on opening, whole or not, while it had damage. */
+  readonly #suspects: readonly number[];
   readonly #timer: Timer;
   /** What was appended last: promises of the log are kept in order. */
   #logged: Promise<unknown> = Promise.resolve();
@@ -97,6 +99,7 @@ export class NodeStorage {
     this.#items = opened.items;
     this.#images = opened.images;
     this.#toEnd = opened.ended;
+    this.#suspects = this.mode === 'up' ? [] : [...opened.images.keys(), ...opened.log.named];
     for (const [group, { kept }] of opened.images) this.#kept.set(group, kept);
     const { commitMs } = o.limits ?? usualLimits;
     this.#timer = o.clock.every(commitMs, () => {
@@ -197,6 +200,12 @@ export class NodeStorage {
   /** Of a group: whether its records may be trusted. */
   modeOf(group: number): LogMode {
     return this.#log.modeOf(group);
+  }
+
+  /** Those that the log holds something of. Where it has lost records of nobody knows whom, all others are, too. */
+  get quarantined(): readonly number[] {
+    if (this.mode === 'up') return [];
+    return this.#suspects.filter((group) => this.modeOf(group) === 'quarantined');
   }
 
   holds(group: number): boolean {

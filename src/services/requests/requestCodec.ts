@@ -19,6 +19,7 @@ export type Change =
       readonly members: readonly string[];
       readonly storage: readonly string[];
     }
+  /** Without a name, and of epoch 0: what remains of a damaged one. */
   | { readonly kind: 'retire'; readonly replica: string; readonly epoch: number }
   /** A group is made, or goes for good: see protocol/placement.ts. */
   | { readonly kind: 'bear'; readonly members: readonly string[] }

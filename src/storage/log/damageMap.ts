@@ -51,6 +51,11 @@ export class DamageMap {
     return this.#open.size === 0 && this.#doubts.size === 0;
   }
 
+  /** The groups whose damage it is for certain, and those in doubt. */
+  get named(): readonly number[] {
+    return [...this.#known, ...this.#doubts.keys()];
+  }
+
   concerns(group: number): boolean {
     if (this.isEmpty) return false;
     if (this.#known.has(group) || this.#doubts.has(group)) return true;

@@ -114,6 +114,11 @@ export class LogFile implements Log {
     return this.#damage.list;
   }
 
+  /** The groups that its damage, or a doubt, names. */
+  get named(): readonly number[] {
+    return this.#damage.named;
+  }
+
   modeOf(group: number): LogMode {
     const { mode } = this;
     // Also where the disk is full: what can write nothing may still grant a lease.

@@ -58,6 +58,7 @@ function deeds(
   within = region,
   damagedAt: readonly string[] = [],
   doubtfulAt: readonly string[] = [],
+  remainsAt: readonly string[] = [],
 ): unknown {
   const all = new Map<string, SeenNode>(
     within.nodes.map(({ id, zone }) => {
@@ -67,7 +68,13 @@ function deeds(
       const damaged = damagedAt.includes(id) ? [1] : [];
       const doubtful = doubtfulAt.includes(id) ? [1] : [];
       const about = { node: id, zone, region: 'local', mode, peers: [] };
-      const status = { ...about, groups, damaged, doubtful };
+      const status = {
+        ...about,
+        groups,
+        damaged,
+        doubtful,
+        remains: remainsAt.includes(id) ? [1] : [],
+      };
       return [id, { status, downMs: 0 }];
     }),
   );
@@ -316,5 +323,24 @@ describe('the name of a replica', () => {
     const [one, other] = [newReplica('n2-x'), newReplica('n2-x')];
     expect([nodeOf(group, one), one === other]).toEqual(['n2-x', false]);
     expect([nodeOf(group, 'n3-1'), nodeOf(undefined, '')]).toEqual(['n3', '']);
+  });
+});
+
+describe('what remains of a damaged replica', () => {
+  const whole = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
+  const left = (seen: Parameters<typeof deeds>[0], node: string): unknown =>
+    deeds(seen, {}, region, [], [], [node]);
+
+  it('is given up where a leader serves without a member on that node', () => {
+    const retire = ['l1', { kind: 'retire', replica: '', epoch: 0 }];
+    expect(left(whole, 'l1')).toMatchObject({ found: [retire] });
+    expect(left({ ...whole, n1: [replica('n1-1')] }, 'l1')).toMatchObject({ found: [] });
+  });
+
+  it('is kept while it may be a member', () => {
+    const members = ['n1-1', 'l1-a', 'n3-1'];
+    const next = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
+    const seen = { n1: [{ ...leader, ...next }], n3: [{ ...follower, ...next }] };
+    expect(JSON.stringify(left(seen, 'l1'))).not.toContain('retire');
   });
 });

@@ -99,3 +99,24 @@ it('keeps a child whose parent has lost the split, and leaves its places to the 
 it('drops nothing of which it cannot ask whose it is', async () => {
   expect(await looked([], oneHolds, true)).toEqual(nothing);
 });
+
+it('drops what remains of a group on one node, and keeps what may be of most members', async () => {
+  const left = (id: string): NodeStatus => ({ ...node(id, []), remains: [root] });
+  const one = [left('n1'), node('n2', []), node('n3', [])];
+  const two = [left('n1'), left('n2'), node('n3', [])];
+  expect(await looked([], one)).toEqual({ dropped: [root], told: [] });
+  expect(await looked([record('active', 'made')], one)).toEqual(nothing);
+  expect(await looked([], two)).toMatchObject({ dropped: [], told: [{ group: root }] });
+  expect((await looked([record('deleting', 'ended')], two)).dropped).toEqual([root]);
+  // A member that is damaged has not dropped it.
+  expect(await looked([], [node('n1', [root]), left('n2')])).toEqual(nothing);
+});
+
+it('takes a member that has long been in doubt for a copy', async () => {
+  const overdue = (id: string): NodeStatus => ({
+    ...node(id, []),
+    overdue: node(id, [root]).groups,
+  });
+  expect((await looked([], [overdue('n1'), node('n2', [])])).dropped).toEqual([root]);
+  expect((await looked([], [overdue('n1'), overdue('n2'), node('n3', [])])).dropped).toEqual([]);
+});

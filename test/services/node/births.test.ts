@@ -271,6 +271,13 @@ describe('a group that splits', () => {
     for (const { disk } of before) await tear(disk);
     const after = (await newNodes()).map(({ engine }, i) => ({ disk: before[i]!.disk, engine }));
     await run(after, async (o) => {
+      // The child is in quarantine and has no replica yet: nobody may have it given up.
+      const left = o.nodes.map(({ storage, hosting }) => [
+        storage.quarantined.includes(child),
+        hosting.replicas.has(child) || hosting.doubts.replicaOf(child) !== undefined,
+        hosting.remains,
+      ]);
+      expect(left).toContainEqual([true, false, []]);
       await o.put(parent, keyOf('c'), 'c');
       await o.put(child, keyOf('q'), 'q');
       const read = ['m', 'q'].map((place) => o.get(child, keyOf(place)));

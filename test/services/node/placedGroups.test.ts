@@ -224,3 +224,35 @@ describe('a group whose replica has ended, in a log that is damaged', () => {
     }
   });
 });
+
+describe('what remains of a replica', () => {
+  it('is given up when the node is told to, and its number is never borne again', async () => {
+    const disk = memoryDisk();
+    await run(disk, (hosting) => hosting.bear(number, members));
+    await tear(disk, ({ position }) => position === 1, 'body');
+    await run(disk, async (hosting, { storage }) => {
+      expect([storage.mode, hosting.remains]).toEqual(['quarantined', [number]]);
+      expect(await hosting.retire(number, '', 0)).toBe(true);
+      expect([storage.modeOf(number), hosting.remains]).toEqual(['up', []]);
+      expect(await hosting.bear(number, members)).toBe(false);
+    });
+    expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(false);
+  });
+
+  it('counts as damaged until then, where its items were', async () => {
+    await run(memoryDisk(), async (hosting, running) => {
+      await writeAndEnd(hosting, running);
+      expect([hosting.damagedGroups, hosting.remains]).toEqual([[number], [number]]);
+      expect(await hosting.retire(number, '', 0)).toBe(true);
+      expect([hosting.damagedGroups, hosting.remains]).toEqual([[], []]);
+    });
+  });
+
+  it('is not one that is here, damaged or not', async () => {
+    await run(memoryDisk(), async (hosting) => {
+      await hosting.bear(number, members);
+      hosting.damaged(number, new ItemsDamaged('a bit of it has flipped'));
+      expect([hosting.remains, await hosting.retire(number, '', 0)]).toEqual([[], false]);
+    });
+  });
+});

@@ -1,5 +1,5 @@
 /** Logs that a power failure left without their ends. */
-import { recordBytes } from '../../../src/storage/log/record.ts';
+import { headerBytes, recordBytes } from '../../../src/storage/log/record.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
 import { decodeSegmentHeader, scanSegment } from '../../../src/storage/log/segment.ts';
 import { readWhole, writeFully } from '../../../src/storage/wholeFile.ts';
@@ -9,6 +9,8 @@ import type { Disk } from '../../../src/world/disk.ts';
 export async function tear(
   disk: Disk,
   isMeant: (header: RecordHeader, last: RecordHeader) => boolean = (one, last) => one === last,
+  /** A header that is whole tells whose the record was. */
+  part: 'header' | 'body' = 'header',
 ): Promise<void> {
   const name = (await disk.list()).filter((one) => one.endsWith('.wal')).at(-1)!;
   const bytes = (await readWhole(disk, name))!;
@@ -17,6 +19,8 @@ export async function tear(
   const last = records.at(-1)!.header!;
   const { header, end } = records.findLast((one) => one.header && isMeant(one.header, last))!;
   const file = await disk.open(name, 'existing');
-  await writeFully(file, Buffer.alloc(8), end - recordBytes(header!.bodyLength));
+  const begin = end - recordBytes(header!.bodyLength);
+  if (part === 'header') await writeFully(file, Buffer.alloc(8), begin);
+  else await writeFully(file, Buffer.of(~bytes[begin + headerBytes]!), begin + headerBytes);
   await file.close();
 }
