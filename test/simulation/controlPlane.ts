@@ -34,6 +34,8 @@ export class ControlPlane {
   readonly #logger: Logger;
   /** So many groups have split for it. */
   splits = 0;
+  /** There once it looks for groups that are due. */
+  splitting: Splitting | undefined;
   #placing: Placing | undefined;
   #items: ItemClient | undefined;
   #splitter: Splitter | undefined;
@@ -97,7 +99,13 @@ export class ControlPlane {
   /** From now on it looks for groups that are due, as a real one does. */
   beginSplitting(enough: number): Splitter {
     const [items, splitter] = [this.#items!, this.#splitter!];
-    new Splitting({ items, splitter, enough, clock: this.life.clock, logger: this.#logger });
+    this.splitting = new Splitting({
+      items,
+      splitter,
+      enough,
+      clock: this.life.clock,
+      logger: this.#logger,
+    });
     return splitter;
   }
 

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { SplitRefused } from '../../src/services/control/splitter.ts';
 import type { PlacedRecord } from '../../src/services/metadata/tableRecords.ts';
 import { middlePlace } from '../../src/storage/placement.ts';
-import { createBank } from './bankCalls.ts';
+import { booking, createBank } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
 import type { Calm } from './calmRegion.ts';
 
@@ -41,4 +41,17 @@ it('measures the other groups of a table where one has no leader, and splits non
     await splitter.splitMeasured(table, range, middle);
     const late = splitter.splitMeasured(table, range, middlePlace(range.from, middle)!);
     await expect(late).rejects.toThrow(SplitRefused);
+  }));
+
+it('shows the partitions of a table that it has split before it looks again', () =>
+  inCalmRegion(async ({ region, endpoints, seconds }) => {
+    await endpoints.insist('CreateTable', createBank);
+    for (let id = 0; id < 20; id += 1)
+      await endpoints.insist('UpdateItem', booking(`a${id}`, id, 0));
+    const control = region.controls[0]!;
+    const split = vi.spyOn(control.beginSplitting(1), 'splitMeasured');
+    await seconds(9);
+    const [{ parts, owners }] = control.splitting!.tables as [PlacedRecord];
+    expect(split).toHaveBeenCalled();
+    expect(owners).toHaveLength(parts!.length + split.mock.calls.length);
   }));

@@ -37,6 +37,8 @@ export class Splitting {
   #timer: Timer | undefined;
   #last: Promise<void> = Promise.resolve();
   #isTroubled = false;
+  /** Since the tables were read. */
+  #hasSplit = false;
   #closed = false;
   /** As they were when they were looked at last. */
   tables: readonly PlacedRecord[] = [];
@@ -70,13 +72,18 @@ export class Splitting {
     this.#o.logger.warn({ err }, 'groups of tables wait to be split');
   }
 
-  async #look(): Promise<void> {
-    if (!(await this.#metadata.find())) return;
+  async #read(): Promise<void> {
     const before = this.tables;
     this.tables = await this.#tables.all();
+    this.#hasSplit = false;
     const ids = new Set(this.tables.map(({ id }) => id));
     this.#due.keep([...ids]);
     this.#o.items.forget(before.map(({ id }) => id).filter((id) => !ids.has(id)));
+  }
+
+  async #look(): Promise<void> {
+    if (!(await this.#metadata.find())) return;
+    await this.#read();
     const placed = this.tables.filter(({ status, parts }) => status === 'ACTIVE' && parts);
     if (placed.length === 0) return;
     // Once for all: it waits for each node that is silent.
@@ -88,6 +95,8 @@ export class Splitting {
       if (this.#closed) return;
       await this.#splitWhere(table, seen, failed).catch(failed);
     }
+    // Operators are shown them, and the rest after a look that has split is long.
+    if (this.#hasSplit) await this.#read();
     if (errors.length > 0) throw errors[0];
   }
 
@@ -101,9 +110,10 @@ export class Splitting {
     const loads = await splitter.loads(table, enough, seen);
     for (const { range, at, why } of this.#due.of(table.id, loads, clock.nowMs())) {
       if (this.#closed) return;
-      await splitter
-        .splitMeasured(table, range, at)
-        .then((done) => logger.info({ ...done, why }, 'a group has split'), failed);
+      await splitter.splitMeasured(table, range, at).then((done) => {
+        this.#hasSplit = true;
+        logger.info({ ...done, why }, 'a group has split');
+      }, failed);
     }
   }
 
