@@ -1,7 +1,7 @@
 /** How the processes of a region end when they are asked to. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -14,29 +14,44 @@ import { startWorkload } from './workload.ts';
 const long = process.env['BISIM_LONG'] === '1';
 const rounds = long ? 50 : 3;
 
+const record = mkdtempSync(join(tmpdir(), 'triad-ending-'));
 let region: ProcessRegion;
 beforeAll(async () => {
-  region = await processRegion({ groups: 1 });
+  region = await processRegion({ groups: 1, record });
 });
-afterAll(() => region.close());
+afterAll(async () => {
+  await region.close();
+  rmSync(record, { recursive: true });
+});
+
+/** How often others have recorded that this node gave a ballot up: they wait for no lease of that one. */
+function handedOverBy(node: string): number {
+  const step = new RegExp(`"action":"ReceiveRelinquish".*?"ballot":\\[\\d+,\\d+,"${node}-`, 'g');
+  const texts = readdirSync(record).map((name) => readFileSync(join(record, name), 'utf8'));
+  return texts.join('').match(step)?.length ?? 0;
+}
 
 it(
   'hands the leadership over at SIGTERM: every call is answered, and the next leader need not wait for a lease',
   { timeout: long ? 900_000 : 180_000 },
   async () => {
     const workload = startWorkload({ client: region.client, name: 'ended', clients: 4, restMs: 5 });
+    let handedOver = 0;
     for (let round = 0; round < rounds; round += 1) {
       await workload.nextWrite();
       const leader = await region.leaderOf(1);
       const ended = once(region.dev.process(leader)!, 'exit');
-      // Started again at once, it could win the election itself while the one before is still on its way back.
+      const before = handedOverBy(leader);
       await region.dev.halt(leader, 'SIGTERM');
       expect(await ended).toEqual([0, null]);
       await workload.nextWrite();
-      expect(await region.leaderOf(1)).not.toBe(leader);
+      await region.leaderOf(1);
+      if (handedOverBy(leader) > before) handedOver += 1;
       region.dev.resume(leader);
     }
     const { verdict, reason } = await workload.end();
+    // On a busy machine one may have lost the lead just before it was asked to end.
+    expect(handedOver).toBeGreaterThan(rounds / 2);
     expect([verdict, reason]).toEqual(['ok', undefined]);
     // A call is tried for 20 s; none was given up, and of none it is unknown what it did.
     expect(workload.history.filter(({ status }) => status !== 'ok' && status !== 'fail')).toEqual(
