@@ -1,4 +1,5 @@
 /** What the commands have in common: how their arguments are read, and how they end. */
+import { roleVariable } from '../services/local/roleVariable.ts';
 import {
   DiskFailed,
   diskFailedCode,
@@ -9,10 +10,23 @@ import { BadConfig } from '../services/region/regionConfig.ts';
 
 export const portMax = 65_535;
 
+/** npx passes a Ctrl-C on that the terminal has sent here too: what comes so soon is the same one. */
+const echoMs = 200;
+
+/** The second one ends the process at once. */
+function atFirstCtrlC(work: () => void): void {
+  const heard = (): void => {
+    setTimeout(() => process.off('SIGINT', heard), echoMs).unref();
+    work();
+  };
+  process.on('SIGINT', heard);
+}
+
 /** Settled by the first Ctrl-C or SIGTERM, and when the process that started this one is gone. */
 export function asked(): Promise<void> {
   return new Promise<void>((done) => {
-    process.once('SIGINT', () => done());
+    const isRole = process.env[roleVariable] !== undefined && process.send !== undefined;
+    atFirstCtrlC(isRole ? () => undefined : done);
     process.once('SIGTERM', () => done());
     if (process.send === undefined) return;
     process.once('disconnect', () => done());

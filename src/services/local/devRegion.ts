@@ -10,6 +10,7 @@ import { regionFile } from './devLayout.ts';
 import type { DevLayout } from './devLayout.ts';
 import { inRegionFolder } from './regionFolder.ts';
 import type { Taken } from './regionFolder.ts';
+import { roleVariable } from './roleVariable.ts';
 import { diskFailedCode } from '../node/diskFailed.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import { makeFolder } from '../../world/makeFolder.ts';
@@ -94,7 +95,12 @@ class Role {
     const [program, ...before] = this.#o.program;
     return spawn(program, [...before, ...this.#args()], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      env: { TRIAD_LOG: 'warn', ...process.env, ...this.#o.environment },
+      env: {
+        TRIAD_LOG: 'warn',
+        ...process.env,
+        ...this.#o.environment,
+        [roleVariable]: this.#name,
+      },
     });
   }
 
@@ -174,6 +180,8 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
     roles.set(name, new Role(name, () => args, o));
   const end = (): Promise<unknown> => Promise.all([...roles.values()].map((role) => role.close()));
   const close = async (): Promise<void> => {
+    // The requests that it has begun need all the others.
+    await roles.get('endpoint')?.close();
     await end();
     await release();
   };
