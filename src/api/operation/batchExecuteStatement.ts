@@ -4,12 +4,13 @@ import { apiErrorOf } from '../apiErrorOf.ts';
 import { wantedCapacity } from '../capacity.ts';
 import type { Wanted } from '../capacity.ts';
 import type { Context, Operation } from '../context.ts';
-import { reasonOf, validation } from '../errors.ts';
-import type { ApiError, Json } from '../errors.ts';
+import { ApiError, reasonOf, validation } from '../errors.ts';
+import type { Json } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
 import { execute, oneItemIn, writeOf } from '../statements.ts';
 import { parametersIn, tellsFailedIn } from '../statementParameters.ts';
 import { beginning } from '../statementToken.ts';
+import type { Table } from '../table.ts';
 
 interface Asked {
   readonly text: string;
@@ -35,14 +36,25 @@ function failed(error: ApiError, table?: string): Json {
   return { Error: reasonOf(error), ...(table !== undefined && { TableName: table }) };
 }
 
+/** A statement that can be read, and its table, or why that is not to be had. */
+interface Found {
+  readonly statement: Statement;
+  readonly table: Table | ApiError;
+}
+
+/** Whoever has waited in vain for a table that is being made, or for its record, does not wait again. */
+async function withTable({ tables }: Context, statement: Statement): Promise<Found> {
+  return { statement, table: await tables.get(statement.table).catch(errorOf) };
+}
+
 async function run(
   context: Context,
-  statement: Statement,
+  { statement, table }: Found,
   { isConsistent, tellsFailed }: Asked,
   wanted: Wanted,
 ): Promise<Json> {
+  if (table instanceof ApiError) throw table;
   if (statement.is === 'select') {
-    const table = await context.tables.get(statement.table);
     if (statement.index !== undefined || oneItemIn(table, statement) === undefined)
       throw validation(
         'Select statements within BatchExecuteStatement must specify the primary key in the where clause.',
@@ -53,13 +65,10 @@ async function run(
 }
 
 /** Undefined: it writes nothing. What is wrong with it is told when it is run. */
-async function keyWritten(
-  context: Context,
-  statement: Statement | ApiError,
-): Promise<string | undefined> {
-  if (!('is' in statement) || statement.is === 'select') return undefined;
+function keyWritten({ statement, table }: Found): string | undefined {
+  if (table instanceof ApiError || statement.is === 'select') return undefined;
   try {
-    return writeOf(await context.tables.get(statement.table), statement).key;
+    return writeOf(table, statement).key;
   } catch (error) {
     errorOf(error);
     return undefined;
@@ -67,12 +76,8 @@ async function keyWritten(
 }
 
 /** The statements are run at once, so two writes of one item would have no order. */
-async function refuseDuplicates(
-  context: Context,
-  statements: readonly (Statement | ApiError)[],
-): Promise<void> {
-  const all = await Promise.all(statements.map((each) => keyWritten(context, each)));
-  const keys = all.filter((key) => key !== undefined);
+function refuseDuplicates(all: readonly (Found | ApiError)[]): void {
+  const keys = all.flatMap((each) => (each instanceof ApiError ? [] : (keyWritten(each) ?? [])));
   if (new Set(keys).size < keys.length)
     throw validation('Provided list of item keys contains duplicates');
 }
@@ -90,14 +95,17 @@ export const batchExecuteStatement: Operation = async (given, context) => {
   const kinds = statements.flatMap((each) => ('is' in each ? [each.is === 'select'] : []));
   if (new Set(kinds).size > 1)
     throw validation('A batch must consist of either read statements or write statements');
-  await refuseDuplicates(context, statements);
+  const all = await Promise.all(
+    statements.map(async (each) => ('is' in each ? withTable(context, each) : each)),
+  );
+  refuseDuplicates(all);
   const capacity: unknown[] = [];
   const responses = await Promise.all(
-    statements.map(async (statement, i): Promise<Json> => {
-      if (!('is' in statement)) return failed(statement);
-      const { table } = statement;
+    all.map(async (found, i): Promise<Json> => {
+      if (found instanceof ApiError) return failed(found);
+      const { table } = found.statement;
       try {
-        const { Items, ConsumedCapacity } = await run(context, statement, asked[i]!, wanted);
+        const { Items, ConsumedCapacity } = await run(context, found, asked[i]!, wanted);
         capacity[i] = ConsumedCapacity;
         const [item] = Items as readonly Json[];
         return { TableName: table, ...(item && { Item: item }) };
