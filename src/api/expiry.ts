@@ -13,6 +13,7 @@ import { ExpiryTurns } from './expiryTurns.ts';
 import { itemPages, partitionsOf } from './itemPages.ts';
 import type { PagesAsked } from './itemPages.ts';
 import { writeItem } from './itemWrite.ts';
+import { pause } from './pause.ts';
 import type { Table } from './table.ts';
 import { forEachTable } from './tableRounds.ts';
 
@@ -20,6 +21,8 @@ import { forEachTable } from './tableRounds.ts';
 const tablesMs = 1_000;
 /** After each page, so that clients come first: 5,000 items a second at most. */
 const restMs = 20;
+/** More looks at once go no faster together than so many do. */
+const fullLooksMax = 4;
 /** AWS takes what is older for a mistake, and leaves it. */
 const eldestSeconds = 5 * 365 * 24 * 60 * 60;
 
@@ -65,11 +68,23 @@ async function agreedMs({ nowMs, regionMs }: Context): Promise<number> {
   return Math.min((await regionMs?.()) ?? Infinity, nowMs());
 }
 
+interface Looks {
+  /** The ids of the tables that this endpoint looks through now. */
+  readonly underWay: ReadonlySet<string>;
+  readonly signal: AbortSignal;
+}
+
+async function giveWay({ clock }: Context, { underWay, signal }: Looks): Promise<void> {
+  const moreMs = restMs * (underWay.size / fullLooksMax - 1);
+  if (moreMs > 0) await pause(clock, moreMs, signal);
+}
+
 /** False: the table has this time to live no more. */
-async function expireIn(context: Context, asked: PagesAsked): Promise<boolean> {
+async function expireIn(context: Context, asked: PagesAsked & Looks): Promise<boolean> {
   const { table } = asked;
   const { attribute } = table.timeToLive!;
   for await (const { items, keys } of itemPages(context, asked)) {
+    await giveWay(context, asked);
     const change = removalOf(attribute, await agreedMs(context));
     const isOver = (item: Attributes): boolean =>
       holds(change.condition, { item, values: change.values });
@@ -83,16 +98,16 @@ async function expireIn(context: Context, asked: PagesAsked): Promise<boolean> {
   return true;
 }
 
-async function expire(context: Context, table: Table, signal: AbortSignal): Promise<void> {
+async function expire(context: Context, table: Table, looks: Looks): Promise<void> {
   for (const within of partitionsOf(context.items, table.id)) {
     try {
-      const goesOn = await expireIn(context, { table, within, isEventual: true, restMs, signal });
+      const goesOn = await expireIn(context, { table, within, isEventual: true, restMs, ...looks });
       if (!goesOn) return;
     } catch (error) {
       // Every look begins at the first key: those behind a partition that is away would never be come to.
       context.failed(error);
     }
-    if (signal.aborted) return;
+    if (looks.signal.aborted) return;
   }
 }
 
@@ -113,10 +128,12 @@ async function begin({ tables, nowMs }: Context, seen: Table): Promise<Table | u
 /** Until the endpoint ends. */
 export function goOnExpiring(context: Context, signal: AbortSignal): Promise<void> {
   const turns = new ExpiryTurns();
+  const underWay = new Set<string>();
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (seen) => {
     const table = turns.isDue(seen, context.nowMs()) && (await begin(context, seen));
     if (!table) return;
     turns.begun(table.id, table.timeToLive!.lookedMs);
-    await expire(context, table, signal);
+    underWay.add(table.id);
+    await expire(context, table, { underWay, signal }).finally(() => underWay.delete(table.id));
   });
 }

@@ -16,6 +16,8 @@ import { trimStream } from './stream/streamWork.ts';
 const restMs = 1;
 /** Between two looks whether groups are gone. */
 const goneMs = 50;
+/** All deleted tables wait together for a control plane that is down: after so many looks they slow down. */
+const quickLooksMax = 100;
 /** The tables are looked at so often. */
 const tablesMs = 1_000;
 
@@ -58,8 +60,8 @@ async function removeGroups(
   signal: AbortSignal,
 ): Promise<void> {
   const forgotten = pause(clock, knownMs, signal);
-  while (!signal.aborted && (await groups?.drop(table.id)) !== true)
-    await pause(clock, goneMs, signal);
+  for (let looks = 1; !signal.aborted && (await groups?.drop(table.id)) !== true; looks += 1)
+    await pause(clock, looks < quickLooksMax ? goneMs : tablesMs, signal);
   await forgotten;
   if (!signal.aborted) await tables.endDeletion(table);
 }

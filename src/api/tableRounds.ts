@@ -1,6 +1,6 @@
 /**
- * What an endpoint does for each table again and again, beside requests. What must hold: a table whose
- * groups are away, or that takes long, takes one of four places, and the others have the rest.
+ * What an endpoint does for each table again and again, beside requests. What must hold: every table
+ * gets its turn, however many others have groups that are away, or work that never ends.
  */
 import type { Context } from './context.ts';
 import { pause } from './pause.ts';
@@ -13,6 +13,8 @@ interface Rounds {
 }
 
 const tablesAtOnce = 4;
+/** Work that has kept another table waiting for so long goes on without a place. */
+const waitMsMax = 1_000;
 
 /** Until the signal ends it. A table at which the work of an earlier round is still going on is left out. */
 export async function forEachTable(
@@ -21,20 +23,33 @@ export async function forEachTable(
   work: (table: Table) => Promise<void>,
 ): Promise<void> {
   const underWay = new Set<string>();
+  const placed = new Set<string>();
   let freed = (): void => undefined;
+  const untilFree = (): Promise<void> =>
+    new Promise((done) => {
+      const timer = context.clock.after(waitMsMax, () => {
+        placed.clear();
+        done();
+      });
+      freed = () => {
+        timer.cancel();
+        done();
+      };
+    });
   const begin = (table: Table): void => {
     underWay.add(table.id);
+    placed.add(table.id);
     work(table)
       .catch(context.failed)
       .finally(() => {
         underWay.delete(table.id);
-        freed();
+        if (placed.delete(table.id)) freed();
       });
   };
   const round = async (): Promise<void> => {
     for (const table of await context.tables.all()) {
       if (underWay.has(table.id)) continue;
-      if (underWay.size >= tablesAtOnce) await new Promise<void>((done) => (freed = done));
+      if (placed.size >= tablesAtOnce) await untilFree();
       if (signal.aborted) return;
       begin(table);
     }

@@ -6,11 +6,14 @@ import { Events } from '../simulation/events.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
 
-it('gives each table its turn beside one that fails, and one that never ends', async () => {
+/** The tables whose work was begun in that time, and how much of it has failed. */
+async function turnsOf(
+  ids: readonly string[],
+  seconds: number,
+): Promise<readonly [readonly string[], number]> {
   const events = new Events();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
   const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
-  const ids = ['failing', 'endless', 'a', 'b', 'c', 'd'];
   const [turns, failures]: [string[], unknown[]] = [[], []];
   const context = {
     clock,
@@ -21,9 +24,19 @@ it('gives each table its turn beside one that fails, and one that never ends', a
   void forEachTable(context as unknown as Context, rounds, async ({ id }) => {
     turns.push(id);
     if (id === 'failing') throw new Error('away');
-    if (id === 'endless') await new Promise(() => undefined);
+    if (id.startsWith('endless')) await new Promise(() => undefined);
   });
-  await events.until(1_500_000);
-  expect(turns).toEqual([...ids, ...ids.filter((id) => id !== 'endless')]);
-  expect(failures).toHaveLength(2);
+  await events.until(seconds * 1_000_000);
+  return [turns, failures.length];
+}
+
+it('gives each table its turn beside one that fails, and one that never ends', async () => {
+  const ids = ['failing', 'endless', 'a', 'b', 'c', 'd'];
+  expect(await turnsOf(ids, 1.5)).toEqual([[...ids, ...ids.filter((id) => id !== 'endless')], 2]);
+});
+
+it('begins four a second of those that never end, and then comes to the others in every round', async () => {
+  const endless = Array.from({ length: 9 }, (_, i) => `endless ${i}`);
+  expect(await turnsOf([...endless, 'a'], 1.5)).toEqual([endless.slice(0, 8), 0]);
+  expect(await turnsOf([...endless, 'a'], 3.5)).toEqual([[...endless, 'a', 'a'], 0]);
 });

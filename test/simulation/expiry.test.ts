@@ -7,14 +7,21 @@ import type { Calm } from './calmRegion.ts';
 const TableName = 'sessions';
 const hourMs = 3_600_000;
 
+const plain = (name: string): object => ({
+  TableName: name,
+  BillingMode: 'PAY_PER_REQUEST',
+  AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+  KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+});
+
+const living = (name: string): object => ({
+  TableName: name,
+  TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' },
+});
+
 /** Each item has so long to live, by the clock of the second endpoint. */
 async function fill({ endpoints, second }: Calm, livesMs: readonly number[]): Promise<void> {
-  await endpoints.insist('CreateTable', {
-    TableName,
-    BillingMode: 'PAY_PER_REQUEST',
-    AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
-    KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-  });
+  await endpoints.insist('CreateTable', plain(TableName));
   for (const [i, lifeMs] of livesMs.entries()) {
     const until = { N: String(Math.floor((second.context.nowMs() + lifeMs) / 1_000)) };
     await endpoints.insist('PutItem', { TableName, Item: { k: { S: `${i}` }, until } });
@@ -22,10 +29,7 @@ async function fill({ endpoints, second }: Calm, livesMs: readonly number[]): Pr
 }
 
 const switchOn = ({ endpoints }: Calm): Promise<unknown> =>
-  endpoints.insist('UpdateTimeToLive', {
-    TableName,
-    TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' },
-  });
+  endpoints.insist('UpdateTimeToLive', living(TableName));
 
 const count = async ({ endpoints }: Calm): Promise<unknown> =>
   (await endpoints.insist('Scan', { TableName, ConsistentRead: true }))['Count'];
@@ -80,4 +84,25 @@ it('deletes those behind a partition that is away', () =>
     expect(left).toBeLessThan(livesMs.length);
     await calm.seconds(60);
     expect(await count(calm)).toBe(0);
+  }));
+
+it('looks through every table though no look ends, and no faster than through four', () =>
+  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+    second.kill();
+    const names = Array.from({ length: 6 }, (_, i) => `endless${i}`);
+    const { items } = first.context;
+    const range = items.range.bind(items);
+    const pages: string[] = [];
+    vi.spyOn(items, 'range').mockImplementation(async (asked) => {
+      if (!asked.isEventual) return range(asked);
+      pages.push(asked.from);
+      return { items: [], isCut: true };
+    });
+    for (const name of names) await endpoints.insist('CreateTable', plain(name));
+    for (const name of names) await endpoints.insist('UpdateTimeToLive', living(name));
+    await seconds(3);
+    pages.length = 0;
+    await seconds(1);
+    expect(new Set(pages).size).toBe(names.length);
+    expect(pages.length).toBeLessThan(210);
   }));
