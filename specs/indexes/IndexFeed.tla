@@ -55,10 +55,11 @@ Write(k) ==
   /\ marks' = marks \cup {[write |-> item.write + 1, keys |-> {item.key, k} \ {None}]}
   /\ UNCHANGED <<index, count, feeder, sent, crashes>>
 
+(* Any of them, in any order: those that wait for a group that is away are passed. *)
 Take(f) ==
   /\ feeder[f].phase = "idle"
-  /\ marks # {}
-  /\ feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = marks]]
+  /\ \E some \in (SUBSET marks) \ {{}} :
+       feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = some]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes>>
 
 (* Where the index stands: before the item is read, so that nothing newer is overwritten. *)

@@ -2,14 +2,14 @@
  * Brings the entries of global secondary indexes up to date with the items of their tables. Spec:
  * specs/indexes/IndexFeed.tla. What must hold: a mark goes only once all that it asks for was written;
  * of two feeders that are at one place of an index, one writes there, and the other begins again. Groups that
- * split from one another are one source: a mark may stand in one, and its item in another by now.
+ * split from one another are one source: a mark may stand in one, and its item in another by now. Marks
+ * that wait for a group that is away keep no others waiting.
  */
 import { severalText } from '../item/change.ts';
 import type { Several } from '../item/change.ts';
 import { entryOf, hasEntry } from '../item/indexes.ts';
 import type { Mark } from '../item/indexes.ts';
 import { readStored, storedText } from '../item/storedText.ts';
-import { OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
 import {
   keyInGroup,
   partitionPrefix,
@@ -19,6 +19,7 @@ import {
 import type { ItemClient } from '../services/requests/itemClient.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomName } from '../world/random.ts';
+import { AwayGroups, isUnanswered } from './awayGroups.ts';
 import { entryKey, marksRange } from './indexing.ts';
 
 const marksAtOnce = 50;
@@ -73,9 +74,20 @@ function inParts(writes: readonly Write[]): readonly (readonly Write[])[] {
 
 type Items = Pick<ItemClient, 'groupOf' | 'rootOf' | 'get' | 'change' | 'range' | 'placeWith'>;
 
+/** How far a feeder has gone past marks that wait for groups that are away. */
+interface Passed {
+  /** The last mark that it has looked at. */
+  readonly mark: string;
+  /** Of `AwayGroups`, when it began. */
+  readonly returns: number;
+}
+
 export class Feed {
   readonly #items: Items;
   readonly #clock: Clock;
+  readonly #away: AwayGroups;
+  /** By group: marks gather as long as another one is away, and are not read again and again. */
+  readonly #passed = new Map<number, Passed>();
   readonly #places = new Map<string, string>();
   /** By group, when the oldest write was made that has a mark. */
   readonly #oldest = new Map<number, number>();
@@ -87,6 +99,7 @@ export class Feed {
   constructor(items: Items, clock: Clock) {
     this.#items = items;
     this.#clock = clock;
+    this.#away = new AwayGroups(items);
   }
 
   /** How far indexes are behind their tables. */
@@ -110,11 +123,13 @@ export class Feed {
         isMore = await this.step(group);
       } catch (error) {
         // The marks are there still.
-        if (!(error instanceof Unavailable || error instanceof OutcomeUnknown)) throw error;
+        if (!isUnanswered(error)) throw error;
       }
       if (!isMore && !this.#woken.has(group) && !signal.aborted) await this.#rest(group, signal);
     }
     this.#oldest.delete(group);
+    this.#passed.delete(group);
+    this.#away.delete(group);
   }
 
   #rest(group: number, signal: AbortSignal): Promise<void> {
@@ -131,19 +146,53 @@ export class Feed {
     });
   }
 
-  /** Deals with the oldest marks of a group; false: there are none. */
+  /** Deals with the oldest marks of a group that it has not passed; false: there are none. */
   async step(group: number): Promise<boolean> {
-    const range = { ...marksRange, group, isEventual: false, itemsMax: marksAtOnce };
-    const marks = (await this.#items.range(range)).items.map((text) => JSON.parse(text) as Mark);
-    if (marks.length === 0) {
-      this.#oldest.delete(group);
-      return false;
+    if (this.#away.has(group)) {
+      // By a write: one that answers reads alone would hold all others up again.
+      await this.#clear(group, []);
+      this.#away.delete(group);
     }
-    this.#oldest.set(group, marks[0]!.atMs);
-    if (!(await this.#follow(this.#items.rootOf(group), marks))) return true;
+    const { returns } = this.#away;
+    if (this.#passed.get(group)?.returns !== returns) this.#passed.delete(group);
+    const marks = await this.#nextMarks(group);
+    if (marks.length === 0) return false;
+    const parts = marks.map((mark) => this.#partThere(mark));
+    const due = parts.filter(({ global }) => global.length > 0);
+    if (!(await this.#follow(this.#items.rootOf(group), due))) return true;
+    const done = marks.filter((mark, i) => parts[i] === mark);
+    if (done.length > 0) await this.#clear(group, done);
+    if (done.length < marks.length || this.#passed.has(group))
+      this.#passed.set(group, { mark: marks.at(-1)!.mark, returns });
+    return true;
+  }
+
+  async #nextMarks(group: number): Promise<readonly Mark[]> {
+    const passed = this.#passed.get(group);
+    const from = passed === undefined ? marksRange.from : `${passed.mark}\0`;
+    const range = { ...marksRange, from, group, isEventual: false, itemsMax: marksAtOnce };
+    const marks = (await this.#items.range(range)).items.map((text) => JSON.parse(text) as Mark);
+    // The oldest one is among those that were passed.
+    if (passed !== undefined) return marks;
+    if (marks.length === 0) this.#oldest.delete(group);
+    else this.#oldest.set(group, marks[0]!.atMs);
+    return marks;
+  }
+
+  /** A mark for those of its indexes that need no group that is away; the mark itself where none does. */
+  #partThere(mark: Mark): Mark {
+    if (this.#away.isEmpty) return mark;
+    const global = mark.global.filter((index) => {
+      this.#items.placeWith(index.id, mark.key);
+      const needed = [mark, ...writesOf([{ ...mark, global: [index] }], null)];
+      return !needed.some(({ key }) => this.#away.hasKey(key));
+    });
+    return global.length === mark.global.length ? mark : { ...mark, global };
+  }
+
+  async #clear(group: number, marks: readonly Mark[]): Promise<void> {
     const also = marks.map(({ mark }) => ({ key: mark, value: null }));
     await this.#items.change(this.#place(group, 'marks'), severalText({ value: null, also }));
-    return true;
   }
 
   /** Does for items what it does for marks: for those that no write has left one for. */
@@ -171,11 +220,11 @@ export class Feed {
     const groups = [...new Set(touched.map(({ key }) => items.groupOf(key)))];
     // Before any item is read, or what is newer could be overwritten.
     const stands = await Promise.all(
-      groups.map((group) => items.get(this.#place(group, `from ${from}`), false)),
+      groups.map((group) => this.#read(this.#place(group, `from ${from}`))),
     );
     const byItem = grouped(marks, ({ key }) => key);
     const writes = await Promise.all(
-      [...byItem].map(async ([key, own]) => writesOf(own, await items.get(key, false))),
+      [...byItem].map(async ([key, own]) => writesOf(own, await this.#read(key))),
     );
     const byGroup = grouped(writes.flat(), ({ key }) => items.groupOf(key));
     // One has split since: there nothing was read before the items were.
@@ -188,11 +237,16 @@ export class Feed {
     return done.every((isDone) => isDone);
   }
 
+  #read(key: string): Promise<string | null> {
+    return this.#away.ask(key, () => this.#items.get(key, false));
+  }
+
   async #writeIn(place: string, stands: string | null, writes: readonly Write[]): Promise<boolean> {
     let expected = stands;
     for (const also of inParts(writes)) {
       const value = randomName();
-      const { isDone } = await this.#items.change(place, severalText({ expected, value, also }));
+      const change = severalText({ expected, value, also });
+      const { isDone } = await this.#away.ask(place, () => this.#items.change(place, change));
       if (!isDone) return false;
       expected = value;
     }

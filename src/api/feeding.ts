@@ -1,6 +1,7 @@
 /**
  * Which groups an endpoint feeds indexes from, of those that tables have for themselves. What must hold:
- * the groups of every table that has global indexes are fed, as long as it is there.
+ * the groups of every table that has global indexes are fed, as long as it is there, and also while the
+ * tables cannot be listed.
  */
 import type { Context } from './context.ts';
 import { pause } from './pause.ts';
@@ -28,18 +29,15 @@ async function look({ tables, feed, items, later }: Context, fed: Fed): Promise<
   }
 }
 
-/** Whoever begins it again begins with no feeders: those of before end with it. */
+/** The feeders end with it. */
 export async function goOnFeeding(context: Context, signal: AbortSignal): Promise<void> {
   const fed: Fed = new Map();
   const end = (): void => fed.forEach((each) => each.abort());
   signal.addEventListener('abort', end);
-  try {
-    while (!signal.aborted) {
-      await look(context, fed);
-      await pause(context.clock, lookMs, signal);
-    }
-  } finally {
-    signal.removeEventListener('abort', end);
-    end();
+  while (!signal.aborted) {
+    await look(context, fed).catch(context.failed);
+    await pause(context.clock, lookMs, signal);
   }
+  // The last look may have begun some after the signal.
+  end();
 }

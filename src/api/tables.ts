@@ -8,6 +8,7 @@ import { changeText } from '../item/change.ts';
 import type { Change } from '../item/change.ts';
 import { Expressions } from '../item/expressions/expressions.ts';
 import type { Attributes } from '../item/value.ts';
+import { Unavailable } from '../services/requests/client.ts';
 import { partitionPrefix, tableIdLength } from '../services/requests/itemClient.ts';
 import type { ItemClient } from '../services/requests/itemClient.ts';
 import { tablesId } from '../services/metadata/metadata.ts';
@@ -81,6 +82,11 @@ interface TablesOptions {
 const makingMs = 20;
 const makingMsMax = 30_000;
 
+interface TablesPage {
+  readonly tables: readonly Table[];
+  readonly isCut: boolean;
+}
+
 interface Known {
   readonly table: Table;
   readonly askedMs: number;
@@ -153,10 +159,13 @@ export class Tables {
     }
   }
 
+  async #places(): Promise<readonly string[]> {
+    return (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
+  }
+
   async #stored(name: string): Promise<Table | undefined> {
-    const places = (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
     // One after the other: a table with groups of its own then needs no group of the config.
-    for (const place of places) {
+    for (const place of await this.#places()) {
       const text = await this.#items.get(place + name, false);
       if (text !== null) return read(text);
     }
@@ -320,19 +329,36 @@ export class Tables {
     this.#items.forget(idsOf(table));
   }
 
-  /** As they were a moment ago: all that goes on beside requests looks at them together. */
+  /**
+   * As they were a moment ago: all that goes on beside requests looks at them together. Older tables are left out
+   * while the group of the config is away that lists them: the others do not need it.
+   */
   all(): Promise<readonly Table[]> {
     const nowMs = this.#clock.nowMs();
     if (this.#seen === undefined || nowMs >= this.#seen.untilMs)
-      this.#seen = { untilMs: nowMs + seenMs, tables: this.readAll() };
+      this.#seen = { untilMs: nowMs + seenMs, tables: this.#readThere() };
     return this.#seen.tables;
+  }
+
+  async #readThere(): Promise<readonly Table[]> {
+    const places = await this.#places();
+    try {
+      return await this.#readIn(places);
+    } catch (error) {
+      if (!(error instanceof Unavailable && places.includes(ofTables))) throw error;
+      return this.#readIn([ofTables]);
+    }
   }
 
   /** As they are now. */
   async readAll(): Promise<readonly Table[]> {
+    return this.#readIn(await this.#places());
+  }
+
+  async #readIn(places: readonly string[]): Promise<readonly Table[]> {
     const tables: Table[] = [];
     for (let isCut = true; isCut;) {
-      const page = await this.list(tables.at(-1)?.name ?? '', tablesAtOnce);
+      const page = await this.#listIn(places, tables.at(-1)?.name ?? '', tablesAtOnce);
       tables.push(...page.tables);
       isCut = page.isCut;
     }
@@ -340,8 +366,11 @@ export class Tables {
   }
 
   /** In the order of their names, those after `after`. */
-  async list(after: string, max: number): Promise<{ tables: readonly Table[]; isCut: boolean }> {
-    const places = (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
+  async list(after: string, max: number): Promise<TablesPage> {
+    return this.#listIn(await this.#places(), after, max);
+  }
+
+  async #listIn(places: readonly string[], after: string, max: number): Promise<TablesPage> {
     const pages = await Promise.all(
       places.map((place) => {
         const from = after === '' ? place : `${place}${after}\u0000`;

@@ -1,5 +1,5 @@
 /**
- * Global indexes after crashes of those who feed them: in every order of their steps, with writes that
+ * Global indexes after crashes of those who feed them, and groups that did not answer: in every order of their steps, with writes that
  * arrive when their feeder is long gone, an index comes to what its table has.
  */
 import { fc, it } from '@fast-check/vitest';
@@ -11,6 +11,7 @@ import type { Index, Table } from '../../src/api/table.ts';
 import { changeText, orderOf } from '../../src/item/change.ts';
 import { readStored } from '../../src/item/storedText.ts';
 import type { Attributes } from '../../src/item/value.ts';
+import { Unavailable } from '../../src/services/requests/client.ts';
 import type { Changed, ItemsAsk } from '../../src/services/requests/itemClient.ts';
 import { itemGroupOf } from '../../src/storage/placement.ts';
 import { realClock } from '../../src/world/clock.ts';
@@ -57,15 +58,15 @@ class Region {
     return { isDone: true, seen };
   }
 
-  /** As one feeder sees it, until it crashes: after so many requests. */
-  for(requests: number) {
+  /** As one feeder sees it, until it crashes: after so many requests. Those with `lost` to follow get no answer. */
+  for(requests: number, lost: readonly number[] = []) {
     let left = requests;
     const ask = async <T>(take: () => T, isWrite = false): Promise<T> => {
       await this.#turn();
       left -= 1;
-      if (left < 0) {
+      if (left < 0 || lost.includes(left)) {
         if (isWrite) this.late.push(take);
-        throw new Crash();
+        throw left < 0 ? new Crash() : new Unavailable('away');
       }
       const taken = take();
       await this.#turn();
@@ -116,9 +117,10 @@ it.prop(
     fc.scheduler(),
     fc.array(write, { minLength: 1, maxLength: 12 }),
     fc.array(fc.nat(30), { minLength: 2, maxLength: 4 }),
+    fc.array(fc.nat(30), { maxLength: 4 }),
   ],
   { numRuns: 150 },
-)('lose nothing, and keep nothing stale', async (scheduler, writes, crashes) => {
+)('lose nothing, and keep nothing stale', async (scheduler, writes, crashes, lost) => {
   const region = new Region(() => scheduler.schedule(Promise.resolve()));
   const writer = async (): Promise<void> => {
     for (const { k, g, n, isDeleted } of writes) {
@@ -141,11 +143,14 @@ it.prop(
     for (let group = 1; group <= groups; group += 1) while (await feeder.step(group));
   };
   const crash = async (requests: number): Promise<void> => {
-    const feeder = new Feed(region.for(requests), realClock);
-    try {
-      for (let i = 0; ; i += 1) await feeder.step(1 + (i % groups));
-    } catch (error) {
-      if (!(error instanceof Crash)) throw error;
+    const feeder = new Feed(region.for(requests, lost), realClock);
+    for (let i = 0; ; i += 1) {
+      try {
+        await feeder.step(1 + (i % groups));
+      } catch (error) {
+        if (error instanceof Crash) return;
+        if (!(error instanceof Unavailable)) throw error;
+      }
     }
   };
   const feeding = crashes.map(crash);

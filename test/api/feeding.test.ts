@@ -3,9 +3,10 @@ import { expect, it, vi } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
 import { goOnFeeding } from '../../src/api/feeding.ts';
 
-it('leaves no feeder behind where the tables could not be read', async () => {
+it('keeps its feeders where the tables could not be read, and leaves none behind', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };
   const feeders: AbortSignal[] = [];
+  const failures: unknown[] = [];
   let looks = 0;
   const context = {
     tables: {
@@ -22,14 +23,15 @@ it('leaves no feeder behind where the tables could not be read', async () => {
         return { cancel: () => clearImmediate(timer) };
       },
     },
+    failed: (error: unknown) => failures.push(error),
     later: (work: () => unknown) => void work(),
   } as unknown as Context;
   const ending = new AbortController();
-  await expect(goOnFeeding(context, ending.signal)).rejects.toThrow('away');
-  const again = goOnFeeding(context, ending.signal);
+  const feeding = goOnFeeding(context, ending.signal);
   await vi.waitFor(() => expect(looks).toBeGreaterThan(4), { timeout: 20_000 });
-  expect(feeders.map(({ aborted }) => aborted)).toEqual([true, false]);
+  expect(feeders.map(({ aborted }) => aborted)).toEqual([false]);
+  expect(failures).toEqual([new Error('away')]);
   ending.abort();
-  await again;
-  expect(feeders.map(({ aborted }) => aborted)).toEqual([true, true]);
+  await feeding;
+  expect(feeders.map(({ aborted }) => aborted)).toEqual([true]);
 });
