@@ -249,6 +249,8 @@ export interface Table {
   /** It is not served yet. */
   readonly isImporting?: true;
   readonly replication?: Replication;
+  /** The ids of members that it is not to become: the requests that asked for them have failed. */
+  readonly withdrawn?: readonly string[];
   readonly counts?: Counts;
   /** Secondary indexes, by what AWS calls them. */
   readonly local?: readonly Index[];

@@ -15,12 +15,13 @@ export const ask = ({ endpoints }: Site, operation: string, request: object): Pr
 export const updatesOf = (kind: string, ...sites: readonly Pick<Site, 'name'>[]): readonly Json[] =>
   sites.map(({ name }) => ({ [kind]: { RegionName: name } }));
 
-export const create = (site: Site): Promise<Json> =>
+export const create = (site: Site, more: object = {}): Promise<Json> =>
   ask(site, 'CreateTable', {
     TableName,
     BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+    ...more,
   });
 
 /** Undefined: there is none. */

@@ -51,8 +51,8 @@ export interface TableCalls {
   readonly create: readonly [{ readonly keys: Keys; readonly replication: Replication }, null];
   /** Of version 2017.11.29: the table with this id is a member from now on. */
   readonly join: readonly [{ readonly id: string; readonly replication: Replication }, null];
-  /** Takes back a `create` or a `join`. */
-  readonly withdraw: readonly [{ readonly member: Member }, null];
+  /** Takes back a `create`, or a `join` of the table with this id. */
+  readonly withdraw: readonly [{ readonly member: Member; readonly id?: string | undefined }, null];
   /** Of version 2017.11.29: a request of UpdateTable. */
   readonly update: readonly [{ readonly request: Json }, null];
 }

@@ -24,6 +24,10 @@ export interface Way {
   readonly to: Member;
 }
 
+/** The other is still to be sent items that have no marks. */
+export const isFilling = ({ table, to }: Way): boolean =>
+  typeof table.replication.filling[to.id] === 'string';
+
 /** One call ends with the item with which it gets so long. */
 const callLength = 1 << 20;
 /** An endpoint says so often how far it has filled a new member. */

@@ -11,6 +11,7 @@ import type { Copy } from '../../services/global/copies.ts';
 import type { Context } from '../context.ts';
 import { keyAttributes, keyOfItem } from '../itemKeys.ts';
 import type { MemberCalls, Sent, Stretch } from './calls.ts';
+import { isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { checkedCopy, everything, mergeCopy, pageUnder, takeStep } from './itemSteps.ts';
 import type { Page } from './itemSteps.ts';
@@ -53,12 +54,13 @@ export async function answerCompare(
   return { until, digests: found.map(({ end, digest }) => [end, digest]) };
 }
 
-/** Null: it is on its way to the other already. */
+/** Null: it is on its way to the other already, or all items are. */
 async function restingCopy(
   context: Context,
   { table, to }: Way,
   end: string,
 ): Promise<Copy | null> {
+  if (isFilling({ table, to })) return null;
   const step = { is: 'copy', to: to.id } as const;
   const { copy, isMarked } = await takeStep(context, table, { end, step });
   return isMarked ? null : copy;

@@ -11,13 +11,14 @@ import type { Member, Replication, Table } from '../table.ts';
 import { refuseDeleted } from '../tables.ts';
 import type { TableCalls } from './calls.ts';
 import { keyIn } from './itemSteps.ts';
-import { revise } from './record.ts';
 import { hasRecord, isGlobal, nameAt, withState } from './replication.ts';
 import type { Replica } from './replication.ts';
 import { settled, valuesOf } from './settings.ts';
 
 /** Those that are gone stay listed, so that no late greeting brings one back. */
 const membersMax = 256;
+/** Of the members that were taken back before they were made, a table remembers so many. */
+const withdrawnMax = 16;
 
 export function checkRegions({ regions }: Context, names: readonly string[]): void {
   const unknown = names.find((name) => !regions.names.includes(name));
@@ -105,20 +106,26 @@ export async function answerCreate(
   return null;
 }
 
+/** It may overtake the `join` that it takes back, which is refused then. */
 export async function answerWithdraw(
   context: Context,
   name: string,
-  { member }: TableCalls['withdraw'][0],
+  { member, id }: TableCalls['withdraw'][0],
 ): Promise<null> {
-  const table = await context.tables.findMade(name);
-  if (hasRecord(table) && table.replication.own === member.id)
-    await revise(context, table, (now) => withState(now, 'gone'));
+  await context.tables.update(name, (now) => {
+    if (now.status !== 'ACTIVE') return now;
+    if (hasRecord(now) && now.replication.own === member.id) return withState(now, 'gone');
+    if (now.id !== id) return now;
+    return { ...now, withdrawn: [...(now.withdrawn ?? []), member.id].slice(-withdrawnMax) };
+  });
   return null;
 }
 
 interface Joining {
   readonly name: string;
   readonly members: readonly Member[];
+  /** By region, those of the tables that are to become members; undefined: new ones are made. */
+  readonly ids?: ReadonlyMap<string, string>;
   /** Makes one of them in its region. */
   readonly make: (member: Member) => Promise<unknown>;
 }
@@ -126,7 +133,7 @@ interface Joining {
 /** Makes all the members, and then does what tells of them; or else none of it. */
 export async function allOrNone<T>(
   { regions }: Context,
-  { name, members, make }: Joining,
+  { name, members, ids, make }: Joining,
   tell: () => Promise<T>,
 ): Promise<T> {
   const begun: Member[] = [];
@@ -140,6 +147,7 @@ export async function allOrNone<T>(
     const withdraw = (member: Member): Promise<null> =>
       regions.askRegion({ region: member.region, table: nameAt(member, name) }, 'withdraw', {
         member,
+        id: ids?.get(member.region),
       });
     await Promise.allSettled(begun.map(withdraw));
     throw error;

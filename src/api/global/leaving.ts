@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Member } from '../table.ts';
 import type { News } from './calls.ts';
-import { carry } from './carrying.ts';
+import { carry, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { greet, newsOf } from './greeting.ts';
 import { revise } from './record.ts';
@@ -38,8 +38,7 @@ function leavingTo(before: Replica, heir: Member): Replica {
 
 /** One try. True: the other has all that this one owes it. */
 async function handOver(context: Context, way: Way, signal: AbortSignal): Promise<boolean> {
-  const isFilling = typeof way.table.replication.filling[way.to.id] === 'string';
-  return !isFilling && carry(context, way, signal);
+  return !isFilling(way) && carry(context, way, signal);
 }
 
 /** Who asks is its heir. One that was never whole has served nobody, and goes at once. */

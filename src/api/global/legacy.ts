@@ -101,6 +101,7 @@ export async function answerJoin(
   const replication = { ...told, members: members.filter(({ id }) => id === told.own) };
   const table = await context.tables.update(name, (now) => {
     if (now.id !== asked.id || isMember(now) || isGlobal(now)) throw exists(name);
+    if (now.withdrawn?.includes(told.own)) throw validation('The request was taken back');
     return withMembers({ ...now, replication }, members);
   });
   if (hasRecord(table)) await fence(context, table);
@@ -126,7 +127,7 @@ async function join(
       replication,
     });
   };
-  return allOrNone(context, { name, members, make }, () => Promise.resolve(members.map(made)));
+  return allOrNone(context, { name, members, ids, make }, () => Promise.resolve(members.map(made)));
 }
 
 export const createGlobalTable: Operation = async (given, context) => {

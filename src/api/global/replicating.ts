@@ -6,7 +6,7 @@
 import { claimed } from '../backup/claimed.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
-import { carry, fill } from './carrying.ts';
+import { carry, fill, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { compare } from './comparing.ts';
 import type { Suspects } from './comparing.ts';
@@ -71,8 +71,7 @@ async function fillOnce({ context, signal }: Job, way: Way): Promise<void> {
   // By then no endpoint reads the table for one that only this region writes.
   await pause(context.clock, greetMs, signal);
   const { table, to } = way;
-  const isDue = typeof table.replication.filling[to.id] === 'string';
-  if (isDue && isFenced(table) && selfOf(table).state !== 'filling')
+  if (isFilling(way) && isFenced(table) && selfOf(table).state !== 'filling')
     await claimed(context, `fill ${to.id}`, () => fill(context, way, signal));
 }
 
