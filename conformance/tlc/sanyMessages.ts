@@ -39,11 +39,14 @@ export class SanyMessages {
     if (at < 0) return this.#lexical();
     const words: string[] = [];
     for (const line of this.#lines.slice(at + 1)) {
-      if (line.trim() === '' || line.startsWith('Residual')) break;
-      words.push(line.trim());
+      const text = line.trim();
+      // A conflict of precedence is told after an empty line.
+      if (text === '' && words.length === 0) continue;
+      if (text === '' || text.startsWith('Residual')) break;
+      words.push(text);
     }
     const message = words.join(' ');
-    const match = /at line (\d+), col(?:umn)? (\d+)/.exec(message);
+    const match = /(?:at|in block) line (\d+), col(?:umn)? (\d+)/.exec(message);
     return this.#located(message, this.#file, match?.[1], match?.[2]);
   }
 

@@ -248,6 +248,14 @@ describe('TlcReader', () => {
     expect(result.message).toContain('Encountered "1"');
   });
 
+  it('finds file, line and words of operators that need parentheses', () => {
+    const result = refused(
+      'Parsing file /w/P.tla\n***Parse Error***\n\n  Precedence conflict between ops % in block line 4, col 15 to line 4, col 15 of module P and +.\n\nResidual stack trace follows:\nExtendableExpr starting at line 4, column 17.\n',
+    );
+    expect(result).toMatchObject({ location: { file: 'P.tla', line: 4, column: 15 } });
+    expect(result.message).toMatch(/^Precedence conflict between ops % .* and \+\.$/);
+  });
+
   it('finds file, line and words of an unknown operator and of a missing module', () => {
     const semantic = refused(
       "Parsing file /w/Bad.tla\nSemantic errors:\n\n*** Errors: 1\n\nline 5, col 14 to line 5, col 14 of module Bad2\n\nUnknown operator: `y'.\n\n",
