@@ -99,7 +99,7 @@ export class Coordinator {
     if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) {
       // Only now, since the step may have been held up, too.
       if (this.#o.clock.nowMs() <= ask.cameMs + beginsMsMax) return this.#run(own, ask);
-      await this.#cancel(own, []).catch(leftToSweep);
+      await this.#cancel(own, parts).catch(leftToSweep);
       throw new Unavailable('a transaction was held up for too long to begin');
     }
     if (begun.entry === null) throw new Unavailable('a transaction was given up as it began');
