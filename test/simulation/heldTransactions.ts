@@ -6,6 +6,7 @@ import type { BankItem } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
 import type { Calm } from './calmRegion.ts';
 import type { Answered, SimulatedEndpoint } from './simulatedEndpoint.ts';
+import { holdTransactions } from './transactionStep/holdTransactions.ts';
 
 /** Lets a request that is held up go on, and gives its answer. */
 export type GoOn = () => Promise<Answered>;
@@ -20,11 +21,24 @@ export const auditOf = (...accounts: readonly string[]): object => ({
 export const transfer = transferOf('a', 'b');
 export const audit = auditOf('a', 'b');
 
-export const inBank = (work: (calm: Calm) => Promise<void>) => (): Promise<void> =>
+type Work = (calm: Calm) => Promise<void>;
+
+/** For what specs/transaction/Transaction.tla leaves out: tables that are deleted, or restored. */
+export const inBankBeyondSpec = (work: Work) => (): Promise<void> =>
   inCalmRegion(async (calm) => {
     await calm.endpoints.insist('CreateTable', createBank);
     await work(calm);
   });
+
+/** Fails where a step is not one of the spec. */
+export const inBank = (work: Work) => async (): Promise<void> => {
+  const held = await holdTransactions();
+  const [done] = await Promise.allSettled([inBankBeyondSpec(work)()]);
+  held.end();
+  // It is the cause of whatever else has gone wrong.
+  if (held.wrong !== undefined) throw new Error(held.wrong);
+  if (done.status === 'rejected') throw done.reason;
+};
 
 /** What an audit has found booked on each account, or its error. */
 export const bookedIn = ({ error, json }: Answered): unknown =>

@@ -25,6 +25,7 @@ import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
 import type { StormOptions, StormResult } from './stormOptions.ts';
 import { TableWorkload } from './tableWorkload.ts';
+import { holdTransactions } from './transactionStep/holdTransactions.ts';
 import { Workload } from './workload.ts';
 import type { KeyClient, SimulatedClient } from './workload.ts';
 
@@ -55,7 +56,7 @@ class Storm {
   readonly #faultsUs: number;
   readonly faults: readonly Fault[];
 
-  constructor(o: StormOptions, held: HeldSteps | undefined) {
+  constructor(o: StormOptions, held: readonly HeldSteps[]) {
     const { seed, only, clients = clientsCount, splits = false, flew } = o;
     const Tables = o.transactions ? BankWorkload : o.tables ? TableWorkload : undefined;
     this.#held = held;
@@ -111,7 +112,7 @@ class Storm {
         region.wrong ??
           this.#workload.wrong ??
           this.#tables?.endpoints.wrong ??
-          this.#held?.wrong ??
+          this.#held.find(({ wrong }) => wrong !== undefined)?.wrong ??
           watch.look(),
       );
     try {
@@ -197,7 +198,7 @@ class Storm {
     async () => this.#judge(),
   ];
 
-  readonly #held: HeldSteps | undefined;
+  readonly #held: readonly HeldSteps[];
   readonly #seed: number;
   readonly #own: SeededRandom;
   readonly #scrubs: Scrubs;
@@ -369,11 +370,14 @@ class Storm {
 }
 
 export async function storm(o: StormOptions): Promise<StormResult> {
-  const held = o.held === true ? await holdSteps() : undefined;
+  const held: HeldSteps[] = [];
   try {
+    if (o.held === true) held.push(await holdSteps());
+    if (o.transactions === true) held.push(await holdTransactions());
     const one = new Storm(o, held);
-    return { seed: o.seed, faults: one.faults, ...(await one.run()), held: held?.counts ?? [] };
+    const seen = await one.run();
+    return { seed: o.seed, faults: one.faults, ...seen, held: held.flatMap(({ counts }) => counts) };
   } finally {
-    held?.end();
+    for (const each of held) each.end();
   }
 }

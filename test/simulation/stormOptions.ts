@@ -11,7 +11,7 @@ export interface StormOptions {
   readonly clients?: number;
   /** Clients of DynamoDB are there too. */
   readonly tables?: boolean;
-  /** Or those of a bank, with transactions. */
+  /** Or those of a bank, with transactions: these are held to their spec, see transactionStep. */
   readonly transactions?: boolean;
   /** Their table has groups for itself, which split. */
   readonly splits?: boolean;
@@ -42,7 +42,7 @@ export interface StormResult {
   readonly servedMs: number;
   /** And until every node was ready. */
   readonly readyMs: number;
-  /** Steps of replicas that were held to each spec. */
+  /** Steps that were held to each spec. */
   readonly held: HeldSteps['counts'];
   readonly history: readonly Operation[];
   readonly said: readonly Said[];

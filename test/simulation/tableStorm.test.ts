@@ -70,9 +70,12 @@ describe('a bank in a simulated region', () => {
   const storms = new Storms((seed) => ({ seed, ...bank, splits: seed % 2 === 0 }));
 
   it.each(seeds(process.env['BISIM_LONG'] === '1' ? 10_000 : 8))(
-    'keeps its money, its order and no lock, with seed %i',
+    'keeps its money, its order and no lock, by steps of the spec alone, with seed %i',
     async (seed) => {
-      expect((await storms.run(seed)).failure).toBeUndefined();
+      const { failure, held } = await storms.run(seed);
+      expect(failure).toBeUndefined();
+      expect(held).toMatchObject([{ spec: 'Transaction', skipped: 0 }]);
+      expect(held[0]!.judged).toBeGreaterThan(0);
     },
   );
 

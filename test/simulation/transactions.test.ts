@@ -8,7 +8,7 @@ import { stepsKey } from '../../src/services/transactions/steps.ts';
 import type { Step } from '../../src/services/transactions/steps.ts';
 import { bankTable as TableName, booking, claim, createBank, giveUp, itemAt } from './bankCalls.ts';
 import type { Calm } from './calmRegion.ts';
-import { audit, booked, bookedIn, heldAt, inBank, transfer } from './heldTransactions.ts';
+import { audit, booked, bookedIn, heldAt, inBank, inBankBeyondSpec, transfer } from './heldTransactions.ts';
 
 const hourMs = 3_600_000;
 const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };
@@ -87,7 +87,7 @@ describe('beside a transaction that is prepared', () => {
 
   it(
     'one of its tables is deleted, and the other gets its part',
-    inBank(async (calm) => {
+    inBankBeyondSpec(async (calm) => {
       await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'other' });
       const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
       const goOn = await heldAt('release', calm, {
@@ -278,7 +278,7 @@ it.each([100, hourMs])('commits at the first try with clocks that are wrong by Â
 
 it(
   'frees a lock that the ledger knows nothing of, as a restore may leave one',
-  inBank(async ({ first, seconds }) => {
+  inBankBeyondSpec(async ({ first, seconds }) => {
     const { tables, transactions } = first.context;
     const key = keyOfItem(await tables.get(TableName), new Map([['k', { type: 'S', value: 'a' }]]));
     const change = changeText({ kind: 'delete', values: new Map() });

@@ -2,6 +2,7 @@
  * Steps of transactions, as one entry of their group's log. What must hold: they are answered once all that
  * they saw is chosen; where none of them writes there is no entry, and they are a strong read.
  */
+import { channel } from 'node:diagnostics_channel';
 import type { Decide } from '../../protocol/replication/calls.ts';
 import { valueIn } from '../../protocol/replication/commandLog.ts';
 import type { CommandLog } from '../../protocol/replication/commandLog.ts';
@@ -27,12 +28,27 @@ import type { Write, WriteOrder } from './writeOrders.ts';
 const lengthEnough = 1 << 19;
 /** Nobody looks further back for a read whose second round comes late. */
 const slotsBackMax = 10_000;
+const again: Answer = { is: 'again' };
 
 export interface StepsAsked {
   readonly bornMs: number | undefined;
   readonly replica: Replica;
   readonly admission: Pick<NodeAdmission, 'charge'>;
 }
+
+/** A step that a leader has just taken into a draft, which may never be chosen. */
+export interface StepTaken {
+  readonly replica: Replica;
+  readonly call: string;
+  readonly draft: Draft;
+  readonly step: Step;
+  readonly answer: Answer;
+  /** Of its request. */
+  readonly isLast: boolean;
+}
+
+/** Tells each `StepTaken` to whoever holds steps to their spec: an entry of the log has only what all of them wrote. */
+export const stepsTaken = channel('triad.steps');
 
 function isWrittenIn(log: CommandLog, position: number, key: string): boolean {
   if (position < Math.max(log.base, log.length - slotsBackMax)) return true;
@@ -72,15 +88,20 @@ export function stepsOrder(
   let answer: string | null = null;
   const decide: Decide = (_, slot, look) => {
     const draft = new Draft(look);
-    const { log } = asked.replica.state;
+    const { replica } = asked;
+    const { log } = replica.state;
     const isWrittenSince = (position: number, key: string): boolean =>
       isWrittenIn(log, position, key);
     let length = 0;
     const answers = steps.map((step, nth) => {
       const isFull = length + draft.length >= lengthEnough;
-      const text = JSON.stringify(
-        isFull ? { is: 'again' } : answerTo(step, { draft, slot, nth, isWrittenSince }, asked),
-      );
+      const own = isFull ? again : answerTo(step, { draft, slot, nth, isWrittenSince }, asked);
+      if (stepsTaken.hasSubscribers) {
+        const isLast = nth === steps.length - 1;
+        const taken: StepTaken = { replica, call: token, draft, step, answer: own, isLast };
+        stepsTaken.publish(taken);
+      }
+      const text = JSON.stringify(own);
       length += text.length;
       return text;
     });

@@ -63,6 +63,10 @@ export class Items {
     this.#logged = logged;
   }
 
+  get group(): number {
+    return this.#group;
+  }
+
   /** The last slot that is applied. */
   get applied(): number {
     return this.#store.applied(this.#group);

@@ -27,9 +27,9 @@ const timeKey = prefixOf('ledger-time');
 export const agedKey = (atMs: number, token = ''): string =>
   agedPrefix + String(atMs).padStart(16, '0') + token;
 
-const timeIn = (draft: Draft): number => Number(draft.get(timeKey));
+export const timeIn = (draft: Draft): number => Number(draft.get(timeKey));
 
-function entryIn(draft: Draft, token: string): Listed | undefined {
+export function entryIn(draft: Draft, token: string): Listed | undefined {
   const text = draft.get(runningPrefix + token) ?? draft.get(donePrefix + token);
   return text === null ? undefined : (JSON.parse(text) as Listed);
 }

@@ -1,0 +1,95 @@
+/**
+ * Puts the steps that leaders take into the order in which they count. What must hold: those of an entry count when
+ * it is chosen; those that write nothing count right after the last slot that they saw; and none counts that was
+ * taken on a log which is not the chosen one.
+ */
+import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
+import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
+import type { KeyValue, Write } from '../../../src/protocol/replication/commandLog.ts';
+import type { StepTaken } from '../../../src/services/node/stepsOrder.ts';
+import { stepsKey } from '../../../src/services/transactions/steps.ts';
+import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
+
+/** A step of a transaction; or without one, any other entry of a log. */
+export interface Counted {
+  readonly group: number;
+  readonly slot: number;
+  readonly writes: readonly KeyValue[];
+  readonly taken?: { readonly step: Step; readonly answer: Answer };
+}
+
+/** What a leader has made of one request. */
+interface Drafted {
+  readonly draft: StepTaken['draft'];
+  readonly call: string;
+  /** Of the leader before it. */
+  readonly log: CommandLog;
+  readonly commit: number;
+  readonly steps: Counted[];
+  writes: readonly KeyValue[];
+}
+
+export class ChosenSteps {
+  readonly #group: number;
+  readonly #count: (counted: Counted) => void;
+  readonly #chosen = new Map<number, Command>();
+  #last: number;
+  #drafts: Drafted[] = [];
+
+  /** `base`: the slot of its parent after which the group's log begins. */
+  constructor(group: number, base: number, count: (counted: Counted) => void) {
+    this.#group = group;
+    this.#last = base;
+    this.#count = count;
+  }
+
+  take({ replica, call, draft, step, answer, isLast }: StepTaken): void {
+    const { log, commit } = replica.lasting;
+    if (this.#drafts.at(-1)?.draft !== draft)
+      this.#drafts.push({ draft, call, log, commit, steps: [], writes: [] });
+    const own = this.#drafts.at(-1)!;
+    const before = new Map(own.writes.map(({ key, value }) => [key, value]));
+    own.writes = draft.writes;
+    const writes = own.writes.filter(({ key, value }) => before.get(key) !== value);
+    own.steps.push({ group: this.#group, slot: log.length + 1, writes, taken: { step, answer } });
+    if (isLast) this.#settle();
+  }
+
+  /** Counts those that write nothing, and wait for no slot any more. */
+  #settle(): void {
+    const isDue = ({ log, writes }: Drafted): boolean =>
+      writes.length === 0 && log.length <= this.#last;
+    const due = this.#drafts.filter(isDue);
+    this.#drafts = this.#drafts.filter((each) => !isDue(each));
+    for (const each of due) if (this.#isOnChosen(each)) each.steps.forEach(this.#count);
+  }
+
+  /** Every replica comes by each slot: the first one counts. */
+  choose(slot: number, command: Command): void {
+    if (slot <= this.#last) return;
+    if (slot > this.#last + 1) throw new Error(`nobody has applied the slot before ${slot}`);
+    if (command.kind === 'write') this.#stepsOf(slot, command).forEach(this.#count);
+    this.#chosen.set(slot, command);
+    this.#last = slot;
+    this.#drafts = this.#drafts.filter(({ log }) => log.length >= slot);
+    this.#settle();
+  }
+
+  #stepsOf(slot: number, command: Write): readonly Counted[] {
+    if (command.key !== stepsKey)
+      return [{ group: this.#group, slot, writes: [command, ...(command.also ?? [])] }];
+    const own = this.#drafts.find(
+      (each) =>
+        this.#isOnChosen(each) &&
+        sameCommand(command, { ...command, call: each.call, also: each.writes }),
+    );
+    if (own === undefined) throw new Error(`slot ${slot} has what no steps wrote on this log`);
+    return own.steps;
+  }
+
+  #isOnChosen({ log, commit }: Drafted): boolean {
+    const isChosen = (command: Command, i: number): boolean =>
+      sameCommand(command, this.#chosen.get(commit + 1 + i));
+    return log.length === this.#last && log.slice(commit + 1).every(isChosen);
+  }
+}

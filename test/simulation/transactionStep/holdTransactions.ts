@@ -1,0 +1,132 @@
+/**
+ * Holds the transactions of one simulated region to specs/transaction/Transaction.tla, step by step as their entries
+ * are chosen. What must hold: it only looks, so that a seed runs the same with it and without.
+ */
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { createOracle, StepRefused } from '../../../conformance/validate/createOracle.ts';
+import type { StepOracle } from '../../../conformance/validate/createOracle.ts';
+import { root } from '../../../src/recorded/memberStep/binding.ts';
+import { stepsTaken } from '../../../src/services/node/stepsOrder.ts';
+import type { StepTaken } from '../../../src/services/node/stepsOrder.ts';
+import { Items } from '../../../src/services/replica/items.ts';
+import { guardOf } from '../../../src/storage/placement.ts';
+import type { HeldSteps } from '../heldSteps.ts';
+import { ChosenItems } from './chosenItems.ts';
+import { ChosenSteps } from './chosenSteps.ts';
+import type { Counted } from './chosenSteps.ts';
+import { ofItem, ofLedger, ofWrite } from './claims.ts';
+import { heard, unknown } from './progress.ts';
+import type { Progress } from './progress.ts';
+import { statesOf } from './states.ts';
+import type { Judged, View } from './states.ts';
+
+const binding = {
+  spec: join(root, 'test/simulation/transactionStep/TransactionStep.tla'),
+  model: join(root, 'test/simulation/transactionStep/TransactionStep.cfg'),
+  libraries: [join(root, 'specs/transaction')],
+  view: (state: View) => state,
+};
+
+class Transactions {
+  readonly counts = { spec: 'Transaction', judged: 0, skipped: 0 };
+  /** Of the spec, those that some step has been. */
+  readonly actions = new Set<string>();
+  wrong: string | undefined;
+  readonly #oracle: StepOracle<View>;
+  readonly #chosen = new ChosenItems();
+  readonly #groups = new Map<number, ChosenSteps>();
+  /** By their stamps. */
+  readonly #txs = new Map<string, Progress>();
+  /** The items that any step was about, by their own keys and by those of their guards. */
+  readonly #items = new Map<string, string>();
+
+  constructor(oracle: StepOracle<View>) {
+    this.#oracle = oracle;
+  }
+
+  /** Nothing is thrown at the code that is looked at. */
+  tell(group: number, what: (steps: ChosenSteps) => void): void {
+    if (this.wrong !== undefined) return;
+    const steps =
+      this.#groups.get(group) ??
+      new ChosenSteps(group, this.#chosen.baseOf(group), (counted) => this.#count(counted));
+    this.#groups.set(group, steps);
+    try {
+      what(steps);
+    } catch (error) {
+      const why = error instanceof StepRefused ? error.message : String((error as Error).stack);
+      this.wrong = `what group ${group} does is no step of Transaction: ${why}`;
+    }
+  }
+
+  #count(counted: Counted): void {
+    const own = this.#claimOf(counted);
+    const key = own?.claim.key;
+    if (own !== undefined) this.#judge(own);
+    if (key !== undefined) this.#items.set(key, key).set(guardOf(key), key);
+    const others = new Set(counted.writes.flatMap((each) => this.#items.get(each.key) ?? []));
+    for (const other of others)
+      if (other !== key) this.#judge(ofWrite(other, { ...counted, chosen: this.#chosen }));
+    this.#chosen.write(counted);
+  }
+
+  /** Undefined: the spec knows it by what it writes alone. */
+  #claimOf({ group, writes, taken }: Counted): Judged | undefined {
+    if (taken === undefined) return undefined;
+    const { step, answer } = taken;
+    const stamp = 'stamp' in step ? step.stamp : '';
+    const before = this.#txs.get(stamp) ?? unknown;
+    const after = heard(before, step, answer);
+    this.#txs.set(stamp, after);
+    const around = { group, writes, chosen: this.#chosen, txs: [before, after] } as const;
+    switch (step.is) {
+      case 'prepare':
+      case 'release':
+      case 'read':
+      case 'confirm':
+        return ofItem(step, answer, around);
+      default:
+        return 'key' in step || step.is === 'mark' ? undefined : ofLedger(step, around);
+    }
+  }
+
+  #judge(judged: Judged): void {
+    const [before, after] = statesOf(judged);
+    // Every spec allows a step that changes nothing.
+    if (isDeepStrictEqual(before, after)) return;
+    this.actions.add(this.#oracle.step(before, after).action);
+    this.counts.judged += 1;
+  }
+}
+
+export interface HeldTransactions extends HeldSteps {
+  readonly actions: ReadonlySet<string>;
+}
+
+let oracle: Promise<StepOracle<View>> | undefined;
+
+export async function holdTransactions(): Promise<HeldTransactions> {
+  const held = new Transactions(await (oracle ??= createOracle(binding, { from: root })));
+  const taken = (message: unknown): void => {
+    const step = message as StepTaken;
+    held.tell(step.replica.group, (steps) => steps.take(step));
+  };
+  const { apply } = Items.prototype;
+  stepsTaken.subscribe(taken);
+  Items.prototype.apply = function (this: Items, first, commands) {
+    held.tell(this.group, (steps) => commands.forEach((each, i) => steps.choose(first + i, each)));
+    apply.call(this, first, commands);
+  };
+  return {
+    counts: [held.counts],
+    actions: held.actions,
+    get wrong() {
+      return held.wrong;
+    },
+    end: () => {
+      stepsTaken.unsubscribe(taken);
+      Items.prototype.apply = apply;
+    },
+  };
+}

@@ -1,0 +1,71 @@
+/**
+ * How far a transaction is, by what its steps were answered: the variables of specs/transaction/Transaction.tla that
+ * no log has. What must hold: answers are noted as they were given; whether they were right is for the spec to say.
+ */
+import type { Decision } from '../../../src/protocol/transaction.ts';
+import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
+
+export interface Progress {
+  readonly phase: 'new' | 'preparing' | 'decided';
+  readonly keys: readonly string[];
+  /** Its client gave one, and may come again under it. */
+  readonly hasToken: boolean;
+  readonly votes: ReadonlyMap<string, 'yes' | 'no'>;
+  readonly sent: ReadonlySet<Decision>;
+  readonly released: ReadonlySet<string>;
+  /** The ledger lists it no more among those that run. */
+  readonly isFinished: boolean;
+}
+
+export const unknown: Progress = {
+  phase: 'new',
+  keys: [],
+  hasToken: false,
+  votes: new Map(),
+  sent: new Set(),
+  released: new Set(),
+  isFinished: false,
+};
+
+const refusals: readonly Answer['is'][] = ['failed', 'invalid', 'late', 'locked'];
+
+/**
+ * Whether a step is the spec's `Decide`. One that comes again is its `Recover`, and so is that of a coordinator who
+ * gives up though no item has refused: the transaction is too large, too late or not paid for.
+ */
+export function isDecide({ phase, keys, votes }: Progress, step: Step): boolean {
+  if (step.is !== 'decide' || phase !== 'preparing') return false;
+  return step.isAgreed || (votes.size === keys.length && [...votes.values()].includes('no'));
+}
+
+function voted(tx: Progress, key: string, { is }: Answer): Progress {
+  if (tx.phase !== 'preparing' || (is !== 'yes' && !refusals.includes(is))) return tx;
+  return { ...tx, votes: new Map(tx.votes).set(key, is === 'yes' ? is : 'no') };
+}
+
+function ruled(tx: Progress, step: Step, { is }: Answer): Progress {
+  if (is !== 'commit' && is !== 'cancel') return tx;
+  const told = { ...tx, sent: new Set(tx.sent).add(is) };
+  return isDecide(tx, step) ? { ...told, phase: 'decided', votes: new Map() } : told;
+}
+
+export function heard(tx: Progress, step: Step, answer: Answer): Progress {
+  switch (step.is) {
+    case 'begin': {
+      if (answer.is !== 'begun') return tx;
+      const keys = step.parts.map(({ key }) => key);
+      return { ...tx, phase: 'preparing', keys, hasToken: step.digest !== undefined };
+    }
+    case 'prepare':
+      return voted(tx, step.key, answer);
+    case 'decide':
+    case 'recover':
+      return ruled(tx, step, answer);
+    case 'release':
+      return answer.is === 'done' ? { ...tx, released: new Set(tx.released).add(step.key) } : tx;
+    case 'finish':
+      return answer.is === 'done' ? { ...tx, isFinished: true } : tx;
+    default:
+      return tx;
+  }
+}

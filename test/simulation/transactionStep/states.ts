@@ -1,0 +1,138 @@
+/**
+ * The states before and after a step, as TransactionStep.tla sees them. What must hold: stamps keep their order, and
+ * values that are equal in the region are so there, and no others.
+ */
+import type { TlaValue } from '../../../conformance/value/value.ts';
+import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
+import type { Progress } from './progress.ts';
+
+export type View = Readonly<Record<string, TlaValue>>;
+
+/** In the order of `Kinds`. */
+const kinds = ['put', 'insert', 'delete', 'check'] as const;
+
+/** What a transaction does to an item; `value`: what it puts. */
+export interface Op {
+  readonly kind: (typeof kinds)[number];
+  readonly value?: string;
+}
+
+export interface Reading {
+  readonly round: 0 | 1 | 2;
+  readonly value: string | null;
+  readonly isWritten: boolean;
+}
+
+/** All that one step is about, at one moment. */
+export interface Side {
+  readonly item: State;
+  readonly entry: Entry | undefined;
+  readonly nowMs: number;
+  readonly tx: Progress;
+  readonly read: Reading;
+  readonly writes: 0 | 1;
+}
+
+export interface Claim {
+  readonly action: string;
+  /** Of its transaction; '': it has none. */
+  readonly stamp: Stamp;
+  readonly key?: string;
+  readonly op?: Op;
+  readonly decision?: Decision;
+  /** It was taken by another group than the one that has its key. */
+  readonly isElsewhere?: boolean;
+}
+
+export interface Judged {
+  readonly claim: Claim;
+  readonly before: Side;
+  readonly after: Side;
+}
+
+class Names {
+  readonly t: number;
+  /** The step's own comes first. */
+  readonly keys: readonly string[];
+  readonly #claim: Claim;
+  readonly #stamps: readonly Stamp[];
+  readonly #values = new Map<string, number>();
+
+  constructor({ claim, before, after }: Judged) {
+    const stamps = [before, after].flatMap(({ item, entry }) => [
+      item.stamp,
+      item.floor,
+      item.lock?.stamp ?? '',
+      entry?.stamp ?? '',
+    ]);
+    this.#claim = claim;
+    this.#stamps = [...new Set(['', claim.stamp, ...stamps])].sort();
+    this.t = this.stamp(claim.stamp);
+    this.keys = [...new Set([...(claim.key === undefined ? [] : [claim.key]), ...after.tx.keys])];
+    if (claim.op?.value !== undefined) this.#values.set(claim.op.value, this.t);
+  }
+
+  stamp(stamp: Stamp = ''): number {
+    const { stamp: own, op } = this.#claim;
+    const kind = stamp === own && op !== undefined ? kinds.indexOf(op.kind) : 0;
+    return 10 * this.#stamps.indexOf(stamp) + kind;
+  }
+
+  value(value: string | null = null): number {
+    if (value === null) return 0;
+    if (!this.#values.has(value)) this.#values.set(value, this.#values.size + 1);
+    return this.#values.get(value)!;
+  }
+
+  numbersOf(keys: Iterable<string>): ReadonlySet<number> {
+    return new Set([...keys].map((key) => this.keys.indexOf(key) + 1));
+  }
+}
+
+function viewOf({ item, entry, nowMs, tx, read, writes }: Side, names: Names): View {
+  const { t } = names;
+  const ofTx = (value: TlaValue): TlaValue => new Map([[t, value]]);
+  return {
+    items: [
+      {
+        value: names.value(item.value),
+        stamp: names.stamp(item.stamp),
+        lock: names.stamp(item.lock?.stamp),
+        staged: names.value(item.lock?.staged),
+      },
+    ],
+    owner: [1],
+    floors: [names.stamp(item.floor)],
+    ledger: [
+      { stamp: names.stamp(entry?.stamp), state: entry?.state ?? 'none', at: entry?.atMs ?? 0 },
+    ],
+    now: nowMs,
+    phase: ofTx(tx.phase),
+    votes: ofTx(names.keys.map((key) => tx.votes.get(key) ?? 'none')),
+    sent: ofTx(tx.sent),
+    released: ofTx(names.numbersOf(tx.released)),
+    writes,
+    reads: [{ ...read, value: names.value(read.value) }],
+    // No guard asks when that was.
+    commits: new Set(tx.sent.has('commit') ? [{ tx: t, at: nowMs }] : []),
+    moments: new Set([0]),
+  };
+}
+
+export function statesOf(judged: Judged): readonly [View, View] {
+  const names = new Names(judged);
+  const [before, after] = [viewOf(judged.before, names), viewOf(judged.after, names)];
+  const { action, decision = 'none', isElsewhere = false } = judged.claim;
+  const claim = {
+    action,
+    t: names.t,
+    keys: names.numbersOf(judged.after.tx.keys),
+    d: decision,
+    g: isElsewhere ? 2 : 1,
+    v: names.value(judged.after.item.value),
+  };
+  return [
+    { ...before, claim },
+    { ...after, claim },
+  ];
+}
