@@ -376,7 +376,12 @@ export async function storm(o: StormOptions): Promise<StormResult> {
     if (o.transactions === true) held.push(await holdTransactions());
     const one = new Storm(o, held);
     const seen = await one.run();
-    return { seed: o.seed, faults: one.faults, ...seen, held: held.flatMap(({ counts }) => counts) };
+    return {
+      seed: o.seed,
+      faults: one.faults,
+      ...seen,
+      held: held.flatMap(({ counts }) => counts),
+    };
   } finally {
     for (const each of held) each.end();
   }

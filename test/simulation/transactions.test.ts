@@ -8,7 +8,15 @@ import { stepsKey } from '../../src/services/transactions/steps.ts';
 import type { Step } from '../../src/services/transactions/steps.ts';
 import { bankTable as TableName, booking, claim, createBank, giveUp, itemAt } from './bankCalls.ts';
 import type { Calm } from './calmRegion.ts';
-import { audit, booked, bookedIn, heldAt, inBank, inBankBeyondSpec, transfer } from './heldTransactions.ts';
+import {
+  audit,
+  booked,
+  bookedIn,
+  heldAt,
+  inBank,
+  inBankBeyondSpec,
+  transfer,
+} from './heldTransactions.ts';
 
 const hourMs = 3_600_000;
 const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };

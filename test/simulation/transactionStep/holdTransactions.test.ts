@@ -70,7 +70,7 @@ it('refuses a read that passes a lock by', async () => {
 
 it('refuses a commit that a group takes for an item that it has given away', async () => {
   vi.spyOn(owned, 'hasKey').mockReturnValue(true);
-  expect(await refused(crowded)).toMatch(/^Release: /);
+  expect(await refused(crowded)).toMatch(/^Release: owner\[k\] = g/);
 });
 
 it('refuses a coordinator that commits before its items have voted', async () => {
@@ -85,9 +85,9 @@ it('refuses a coordinator that commits before its items have voted', async () =>
 it('refuses a prepare that is taken after its cancel', async () => {
   const { prepare } = transaction;
   vi.spyOn(transaction, 'prepare').mockImplementation((item, ...rest) =>
-    prepare({ ...item, stamp: '', floor: item.floor && '0' }, ...rest),
+    prepare({ ...item, stamp: '', floor: '' }, ...rest),
   );
-  expect(await refused(sweptAt('prepare'))).toMatch(/^Prepare: /);
+  expect(await refused(sweptAt('prepare'))).toMatch(/^Prepare: items' = IF takes/);
 });
 
 it('allows the cancel of a sweep that looks at a lock whose transaction has committed and is gone', () =>

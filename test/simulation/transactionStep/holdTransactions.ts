@@ -28,6 +28,9 @@ const binding = {
   view: (state: View) => state,
 };
 
+/** Of a step that is refused, in characters: an item may be long. */
+const toldMax = 1_000;
+
 class Transactions {
   readonly counts = { spec: 'Transaction', judged: 0, skipped: 0 };
   /** Of the spec, those that some step has been. */
@@ -40,6 +43,8 @@ class Transactions {
   readonly #txs = new Map<string, Progress>();
   /** The items that any step was about, by their own keys and by those of their guards. */
   readonly #items = new Map<string, string>();
+  /** The step that is judged, under the names that it has in the region. */
+  #last: unknown;
 
   constructor(oracle: StepOracle<View>) {
     this.#oracle = oracle;
@@ -55,12 +60,16 @@ class Transactions {
     try {
       what(steps);
     } catch (error) {
-      const why = error instanceof StepRefused ? error.message : String((error as Error).stack);
+      const why =
+        error instanceof StepRefused
+          ? `${error.message}\nIt was ${JSON.stringify(this.#last).slice(0, toldMax)}`
+          : String((error as Error).stack);
       this.wrong = `what group ${group} does is no step of Transaction: ${why}`;
     }
   }
 
   #count(counted: Counted): void {
+    this.#last = counted.taken ?? counted.writes;
     const own = this.#claimOf(counted);
     const key = own?.claim.key;
     if (own !== undefined) this.#judge(own);
