@@ -6,6 +6,7 @@
 import { claimed } from '../backup/claimed.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
+import type { Table } from '../table.ts';
 import { carry, fill, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { compare } from './comparing.ts';
@@ -147,21 +148,29 @@ function workFor(context: Context, table: Replica): readonly (readonly [string, 
   ];
 }
 
-async function look(context: Context, running: Map<string, AbortController>): Promise<void> {
-  const replicas = (await context.tables.all()).filter(hasRecord);
-  const due = new Map(
-    replicas.flatMap((table) => (table.status === 'ACTIVE' ? workFor(context, table) : [])),
+const dueOf = (context: Context, tables: readonly Table[]): ReadonlyMap<string, Work> =>
+  new Map(
+    tables
+      .filter(hasRecord)
+      .flatMap((table) => (table.status === 'ACTIVE' ? workFor(context, table) : [])),
   );
-  for (const [id, over] of running) {
-    if (due.has(id)) continue;
-    over.abort();
-    running.delete(id);
-  }
+
+async function look(context: Context, running: Map<string, AbortController>): Promise<void> {
+  const due = dueOf(context, await context.tables.all());
   for (const [id, work] of due) {
     if (running.has(id)) continue;
     const over = new AbortController();
     running.set(id, over);
     context.later(() => work(over.signal));
+  }
+  const left = [...running].filter(([id]) => !due.has(id));
+  if (left.length === 0) return;
+  // A table may be missing above only because the group is away that lists it.
+  const still = dueOf(context, await context.tables.readAll());
+  for (const [id, over] of left) {
+    if (still.has(id)) continue;
+    over.abort();
+    running.delete(id);
   }
 }
 
