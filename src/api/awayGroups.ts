@@ -8,11 +8,14 @@ import type { ItemClient } from '../services/requests/itemClient.ts';
 export const isUnanswered = (error: unknown): boolean =>
   error instanceof Unavailable || error instanceof OutcomeUnknown;
 
+/** Of one group: once it is over, what was passed over for it is worth another look. */
+export interface Absence {
+  isOver: boolean;
+}
+
 export class AwayGroups {
-  /** How often one has come back: what was passed over before is worth another look then. */
-  returns = 0;
   readonly #items: Pick<ItemClient, 'groupOf'>;
-  readonly #groups = new Set<number>();
+  readonly #groups = new Map<number, Absence>();
 
   constructor(items: Pick<ItemClient, 'groupOf'>) {
     this.#items = items;
@@ -26,23 +29,26 @@ export class AwayGroups {
     return this.#groups.has(group);
   }
 
-  hasKey(key: string): boolean {
-    return this.has(this.#items.groupOf(key));
+  /** Undefined: the group of the key is there. */
+  absenceAt(key: string): Absence | undefined {
+    return this.#groups.get(this.#items.groupOf(key));
   }
 
   delete(group: number): void {
-    if (this.#groups.delete(group)) this.returns += 1;
+    const absence = this.#groups.get(group);
+    if (absence !== undefined) absence.isOver = true;
+    this.#groups.delete(group);
   }
 
   /** Throws `Unavailable` at once where the group of the key is away. */
   async ask<T>(key: string, call: () => Promise<T>): Promise<T> {
-    if (this.hasKey(key)) throw new Unavailable(`group ${this.#items.groupOf(key)} is away`);
+    if (this.absenceAt(key)) throw new Unavailable(`group ${this.#items.groupOf(key)} is away`);
     try {
       return await call();
     } catch (error) {
       // One that is gone has no feeder any more.
       if (isUnanswered(error) && !(error instanceof GroupGone))
-        this.#groups.add(this.#items.groupOf(key));
+        this.#groups.set(this.#items.groupOf(key), this.absenceAt(key) ?? { isOver: false });
       throw error;
     }
   }

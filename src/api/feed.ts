@@ -20,6 +20,7 @@ import type { ItemClient } from '../services/requests/itemClient.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomName } from '../world/random.ts';
 import { AwayGroups, isUnanswered } from './awayGroups.ts';
+import type { Absence } from './awayGroups.ts';
 import { entryKey, marksRange } from './indexing.ts';
 
 const marksAtOnce = 50;
@@ -78,8 +79,8 @@ type Items = Pick<ItemClient, 'groupOf' | 'rootOf' | 'get' | 'change' | 'range' 
 interface Passed {
   /** The last mark that it has looked at. */
   readonly mark: string;
-  /** Of `AwayGroups`, when it began. */
-  readonly returns: number;
+  /** What the marks up to there wait for. */
+  readonly absences: ReadonlySet<Absence>;
 }
 
 export class Feed {
@@ -153,17 +154,18 @@ export class Feed {
       await this.#clear(group, []);
       this.#away.delete(group);
     }
-    const { returns } = this.#away;
-    if (this.#passed.get(group)?.returns !== returns) this.#passed.delete(group);
+    const causes = this.#passed.get(group)?.absences ?? [];
+    if ([...causes].some(({ isOver }) => isOver)) this.#passed.delete(group);
+    const absences = new Set(this.#passed.get(group)?.absences);
     const marks = await this.#nextMarks(group);
     if (marks.length === 0) return false;
-    const parts = marks.map((mark) => this.#partThere(mark));
+    const parts = marks.map((mark) => this.#partThere(mark, absences));
     const due = parts.filter(({ global }) => global.length > 0);
     if (!(await this.#follow(this.#items.rootOf(group), due))) return true;
     const done = marks.filter((mark, i) => parts[i] === mark);
     if (done.length > 0) await this.#clear(group, done);
     if (done.length < marks.length || this.#passed.has(group))
-      this.#passed.set(group, { mark: marks.at(-1)!.mark, returns });
+      this.#passed.set(group, { mark: marks.at(-1)!.mark, absences });
     return true;
   }
 
@@ -179,13 +181,18 @@ export class Feed {
     return marks;
   }
 
-  /** A mark for those of its indexes that need no group that is away; the mark itself where none does. */
-  #partThere(mark: Mark): Mark {
+  /**
+   * A mark for those of its indexes that need no group that is away; the mark itself where none does. Adds to
+   * `absences` what the others wait for.
+   */
+  #partThere(mark: Mark, absences: Set<Absence>): Mark {
     if (this.#away.isEmpty) return mark;
     const global = mark.global.filter((index) => {
       this.#items.placeWith(index.id, mark.key);
       const needed = [mark, ...writesOf([{ ...mark, global: [index] }], null)];
-      return !needed.some(({ key }) => this.#away.hasKey(key));
+      const missed = needed.flatMap(({ key }) => this.#away.absenceAt(key) ?? []);
+      for (const each of missed) absences.add(each);
+      return missed.length === 0;
     });
     return global.length === mark.global.length ? mark : { ...mark, global };
   }
