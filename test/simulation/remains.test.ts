@@ -1,5 +1,6 @@
 /** What a node keeps of a group that has no use for it any more is given up: nobody would build it anew there. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { placedAfter } from '../../src/storage/placement.ts';
 import { tear } from '../services/node/tear.ts';
 import { bankTable, booking, createBank } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
@@ -100,4 +101,20 @@ it('is a member in doubt that was replaced, also once it has waited in vain', ()
     region.controls[1]!.place();
     await seconds(20);
     expect(isWell(machine)).toEqual(well);
+  }));
+
+it('keeps its number from new groups, of tables and of splits, as long as it is there', () =>
+  inCalmRegion(async ({ region, endpoints, seconds }) => {
+    await seconds(1);
+    const remains = vi.spyOn(region.machine('l1').node!.hosting!, 'remains', 'get');
+    const newest = (): number => Math.max(...region.machine('n1').node!.replicas.keys());
+    remains.mockReturnValue([placedAfter + 100]);
+    await endpoints.insist('CreateTable', createBank);
+    await endpoints.insist('Scan', { TableName: bankTable });
+    await seconds(2);
+    expect(newest()).toBeGreaterThan(placedAfter + 100);
+    remains.mockReturnValue([placedAfter + 200]);
+    expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
+    await seconds(1);
+    expect(newest()).toBe(placedAfter + 201);
   }));

@@ -13,6 +13,7 @@ import type { Wire } from '../../world/wire.ts';
 import { openChildren } from '../metadata/children.ts';
 import { Metadata } from '../metadata/metadata.ts';
 import type { Placement, Placements } from '../metadata/placements.ts';
+import { numbersOn, withoutLeft } from '../node/nodeStatus.ts';
 import type { NodeStatus } from '../node/nodeStatus.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { canBegin, nodeOf, placedGroup } from '../region/replicaNames.ts';
@@ -144,7 +145,7 @@ export class Placing {
     const isWhole = await this.#metadata.find();
     if (isWhole) for (const record of await placements.all()) all.push({ record, in: placements });
     this.#know(all);
-    const held = seen.flatMap((status) => status?.groups.map(({ group }) => group) ?? []);
+    const held = seen.flatMap(numbersOn);
     const numbers = [
       ...all.flatMap(({ record }) => record.groups.map(({ number }) => number)),
       ...held,
@@ -156,7 +157,7 @@ export class Placing {
       const groups = records.flatMap((record) => record.groups);
       const open = groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number));
       this.there = new Set([...open, ...held]);
-      await this.#strays.seeTo(records, seen);
+      await this.#strays.seeTo(records, withoutLeft(this.#o.region, seen));
     }
     for (const kept of all) {
       const { id, table } = kept.record;

@@ -13,6 +13,7 @@ import { Metadata } from '../metadata/metadata.ts';
 import { TableRecords } from '../metadata/tableRecords.ts';
 import type { PlacedRecord } from '../metadata/tableRecords.ts';
 import type { GroupLoad } from '../node/groupLoad.ts';
+import { numbersOn } from '../node/nodeStatus.ts';
 import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
 import { copyMissing } from '../node/splitting.ts';
 import { formatOf, toldIn } from '../region/formats.ts';
@@ -239,7 +240,7 @@ export class Splitter {
     if (storage.length < members.length)
       throw new SplitRefused(`group ${group} does not split: ${copyMissing}`);
     const { placements } = this.#metadata;
-    const last = all.reduce((most, each) => Math.max(most, each.group), placedAfter);
+    const last = seen.flatMap(numbersOn).reduce((a, b) => Math.max(a, b), placedAfter);
     const number = await placements.numbers(1, last);
     const reserved = await placements.change(table, (state) =>
       reserveChild(state, { number, from, members, generation }),

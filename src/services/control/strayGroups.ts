@@ -11,8 +11,9 @@ import { placedAfter } from '../../storage/placement.ts';
 import { readRange } from '../../storage/rangeText.ts';
 import { reserveChild } from '../metadata/children.ts';
 import type { Placement, Placements } from '../metadata/placements.ts';
+import { numbersOn } from '../node/nodeStatus.ts';
 import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
-import { replicaOn } from '../region/replicaNames.ts';
+import { nodeOf, replicaOn } from '../region/replicaNames.ts';
 import { membersOfGroup } from './members.ts';
 import type { NodeAsks } from './nodeAsks.ts';
 
@@ -30,7 +31,7 @@ interface Copy {
   readonly status: GroupStatus;
 }
 
-/** Null: it does not say. Undefined: a node that might tell is silent. */
+/** Null: it does not say, as remains and members in doubt never do. Undefined: a node that might tell is silent. */
 type Said = Range | null | undefined;
 
 interface Stray {
@@ -62,11 +63,18 @@ function copiesOf(seen: Seen, number: number): readonly Copy[] {
   return copies.sort((a, b) => b.status.epoch - a.status.epoch);
 }
 
+const isDamaged = ({ number, remains }: Stray, seen: Seen): boolean =>
+  remains.length > 0 || seen.some((each) => each?.overdue?.some(({ group }) => group === number));
+
 /** A group ends only once most of its members have dropped it. */
-function hasMostMembers({ copies }: Stray): boolean {
-  const { epoch, members } = copies[0]!.status;
-  const left = copies.filter(({ status }) => members.includes(status.replica));
-  return epoch > 0 && isQuorum(left.length, members.length);
+function hasMostMembers({ copies, remains }: Stray): boolean {
+  // Remains do not tell who its members are, and a copy may know those of an earlier epoch alone.
+  if (isQuorum(remains.length, membersOfGroup)) return true;
+  const { epoch = 0, members = [] } = copies[0]?.status ?? {};
+  const isLeft = (member: string): boolean =>
+    copies.some(({ status }) => status.replica === member) ||
+    remains.includes(nodeOf(undefined, member));
+  return epoch > 0 && isQuorum(members.filter(isLeft).length, members.length);
 }
 
 /**
@@ -84,9 +92,13 @@ function mayBeLastCopy({ copies, remains, range }: Stray, seen: Seen): boolean {
 
 function mayBeAlive(stray: Stray, seen: Seen): boolean {
   if (stray.range === undefined || stray.record !== undefined) return true;
-  // Nothing tells who its members are: these may be most of them.
-  if (stray.copies.length === 0) return isQuorum(stray.remains.length, membersOfGroup);
-  return hasMostMembers(stray) || mayBeLastCopy(stray, seen);
+  return hasMostMembers(stray) || (stray.copies.length > 0 && mayBeLastCopy(stray, seen));
+}
+
+/** One that names no table may be of the same as any that is alive, and a silent node may know whose it is. */
+function mayBeOfLivingTable({ range }: Stray, alive: readonly Stray[], seen: Seen): boolean {
+  if (!range) return alive.length > 0 || seen.includes(undefined);
+  return alive.some((other) => other.range?.table === range.table);
 }
 
 export class StrayGroups {
@@ -109,26 +121,29 @@ export class StrayGroups {
     return isSilent ? undefined : null;
   }
 
-  /** Each is dropped, written into the record of its table, or kept. `seen` is older than the records. */
+  /**
+   * Each is dropped, written into the record of its table, or kept. `seen` is older than the records, and without
+   * the nodes that have left.
+   */
   async seeTo(records: readonly Placement[], seen: Seen): Promise<void> {
     const strays = await this.#find(records, seen);
     const alive = strays.filter((stray) => !stray.isEnded && mayBeAlive(stray, seen));
-    const tables = new Set(alive.flatMap(({ range }) => range?.table ?? []));
     const isKept = (stray: Stray): boolean =>
-      alive.includes(stray) || (!stray.isEnded && tables.has(stray.range?.table ?? ''));
+      alive.includes(stray) || (!stray.isEnded && mayBeOfLivingTable(stray, alive, seen));
     await Promise.all(strays.filter((stray) => !isKept(stray)).map((stray) => this.#drop(stray)));
     const unrecorded: Stray[] = [];
     for (const stray of alive) if (!(await this.#record(stray, seen))) unrecorded.push(stray);
-    this.#tell(unrecorded.filter((stray) => stray.copies.length === 0 || hasMostMembers(stray)));
+    // They keep their nodes in quarantine. While a node is silent, that is what is amiss.
+    const damaged = seen.includes(undefined)
+      ? []
+      : strays.filter((stray) => stray.range === null && isDamaged(stray, seen) && isKept(stray));
+    this.#tell([...new Set([...unrecorded.filter(hasMostMembers), ...damaged])]);
   }
 
   #find(records: readonly Placement[], seen: Seen): Promise<readonly Stray[]> {
     const groups = records.flatMap((record) => record.groups);
     const known = new Set(groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)));
-    const held = new Set([
-      ...seen.flatMap(replicasOf).map(({ group }) => group),
-      ...seen.flatMap((status) => status?.remains ?? []),
-    ]);
+    const held = new Set(seen.flatMap(numbersOn));
     const unknown = [...held].filter((number) => number > placedAfter && !known.has(number));
     return Promise.all(
       unknown.map(async (number): Promise<Stray> => {

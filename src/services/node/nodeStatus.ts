@@ -134,6 +134,12 @@ export function withoutLeft<T>(
   return seen.filter((each, i) => each !== undefined || nodes[i]!.leaving !== true);
 }
 
+/** Of all groups that a node keeps anything of, be it damaged: no other group may get one of them. */
+export function numbersOn(status: NodeStatus | undefined): readonly number[] {
+  const { groups = [], overdue = [], remains = [] } = status ?? {};
+  return [...[...groups, ...overdue].map(({ group }) => group), ...remains];
+}
+
 /** A region with the groups that were made while it ran, as its nodes tell. */
 export function withPlaced(
   region: RegionConfig,

@@ -39,6 +39,12 @@ function node(id: string, held: readonly number[], disk = 'a'): NodeStatus {
   return { node: id, zone: id, region: 'r', mode: 'up', peers: [], disk, groups: held.map(status) };
 }
 
+const left = (id: string, group = root): NodeStatus => ({ ...node(id, []), remains: [group] });
+const overdue = (id: string, group = root): NodeStatus => ({
+  ...node(id, []),
+  overdue: node(id, [group]).groups,
+});
+
 const record = (table: Placement['table'], phase: 'made' | 'ending' | 'ended'): Placement => ({
   id: 't',
   table,
@@ -49,16 +55,20 @@ const record = (table: Placement['table'], phase: 'made' | 'ending' | 'ended'): 
 /** What three looks drop, and tell of as an error. No record is changed here. */
 async function looked(
   records: readonly Placement[],
-  seen: readonly NodeStatus[],
+  seen: readonly (NodeStatus | undefined)[],
   isSilent = false,
 ) {
   const [dropped, told] = [new Set<number>(), [] as unknown[]];
   const change = vi.fn();
+  // A member that is overdue answers nothing.
+  const said = (id: string, group: number): string | null =>
+    seen.some((each) => each?.node === id && each.groups.some((one) => one.group === group))
+      ? rangeText(group === root ? unsplit : split)
+      : null;
   const strays = new StrayGroups({
     nodes: {
       ask: (_, group) => (dropped.add(group), Promise.resolve('unsent')),
-      rangeText: (_, group) =>
-        Promise.resolve(isSilent ? undefined : rangeText(group === root ? unsplit : split)),
+      rangeText: (id, group) => Promise.resolve(isSilent ? undefined : said(id, group)),
     },
     placements: { change },
     logger: { warn: vi.fn(), error: (about: unknown) => void told.push(about) },
@@ -101,22 +111,38 @@ it('drops nothing of which it cannot ask whose it is', async () => {
 });
 
 it('drops what remains of a group on one node, and keeps what may be of most members', async () => {
-  const left = (id: string): NodeStatus => ({ ...node(id, []), remains: [root] });
   const one = [left('n1'), node('n2', []), node('n3', [])];
   const two = [left('n1'), left('n2'), node('n3', [])];
   expect(await looked([], one)).toEqual({ dropped: [root], told: [] });
   expect(await looked([record('active', 'made')], one)).toEqual(nothing);
   expect(await looked([], two)).toMatchObject({ dropped: [], told: [{ group: root }] });
   expect((await looked([record('deleting', 'ended')], two)).dropped).toEqual([root]);
-  // A member that is damaged has not dropped it.
-  expect(await looked([], [node('n1', [root]), left('n2')])).toEqual(nothing);
+});
+
+it('counts remains also beside a whole copy', async () => {
+  const kept = { dropped: [], told: [{ group: child, table: 't' }] };
+  const whole = node('n3', [child]);
+  expect(await looked([], [left('n1', child), left('n2', child), whole])).toEqual(kept);
+  expect(await looked([], [left('n1', child), node('n2', []), whole])).toEqual(kept);
+  // Members that the copy has not heard of may have been on two other nodes; one is not enough.
+  expect(await looked([], [left('n4', child), left('n5', child), whole])).toEqual(kept);
+  expect((await looked([], [left('n4', child), node('n2', []), whole])).dropped).toEqual([child]);
 });
 
 it('takes a member that has long been in doubt for a copy', async () => {
-  const overdue = (id: string): NodeStatus => ({
-    ...node(id, []),
-    overdue: node(id, [root]).groups,
-  });
   expect((await looked([], [overdue('n1'), node('n2', [])])).dropped).toEqual([root]);
   expect((await looked([], [overdue('n1'), overdue('n2'), node('n3', [])])).dropped).toEqual([]);
+});
+
+it.each([
+  ['remains', left('n1', child)],
+  ['an overdue member', overdue('n1', child)],
+])('keeps what names no table while a node is silent, or a stray alive: %s', async (_, n1) => {
+  const records = [record('active', 'made')];
+  expect(await looked(records, [n1, node('n2', []), undefined])).toEqual(nothing);
+  expect(await looked([], [n1, node('n2', [root]), node('n3', [root])])).toEqual({
+    dropped: [],
+    told: [{ group: root, table: 't' }, { group: child }],
+  });
+  expect((await looked(records, [n1, node('n2', []), node('n3', [])])).dropped).toEqual([child]);
 });
