@@ -20,20 +20,17 @@ import {
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../src/services/local/freePorts.ts';
-import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import { connect } from '../../src/services/requests/client.ts';
+import { roleVariable } from '../../src/services/local/roleVariable.ts';
 import { officialClient, plainTable } from '../api/officialClient.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 let region: ChildProcess;
 let client: DynamoDBClient;
 let port: number;
-let controlPort: number;
 let ended: Promise<unknown>;
 
 /** What a process has printed once it has printed this, or ended. */
@@ -48,7 +45,7 @@ async function printed(child: ChildProcess, wanted: string): Promise<string> {
 
 beforeAll(async () => {
   const [control = 0, own = 0] = await freePorts(2, '127.0.0.1');
-  [controlPort, port] = [control, own];
+  port = own;
   const args = ['dev', '--groups', '3', '--control', `${control}`, '--port', `${port}`];
   region = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
   ended = once(region, 'exit');
@@ -192,30 +189,12 @@ it('refuses a port that somebody listens on, and begins nothing', async () => {
 
 const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-/** Of a process that is stopped. */
-function hasSigterm(pid: number): boolean {
-  const [, pending] = /^ShdPnd:\s*(\w+)/m.exec(proc(pid, 'status'))!;
-  return (BigInt(`0x${pending}`) & (1n << 14n)) !== 0n;
-}
-
-it('ends the endpoint first at Ctrl-C: the nodes serve until it has ended', async () => {
-  const control = { host: '127.0.0.1', port: controlPort };
-  const config = (await fetchPage(control, '/region')) as RegionConfig;
-  const nodes = connect(config.nodes, config.groups.length, { timeoutMs: 20_000 });
-  await nodes.put('before', 'Ctrl-C');
+// In which order: test/services/local/devRegion.test.ts.
+it('ends its roles at a Ctrl-C, which a terminal sends to all and they leave to it', async () => {
   const pid = region.pid!;
   const roles = proc(pid, `task/${pid}/children`).trim().split(' ').map(Number);
-  const endpoint = roles.find((role) => proc(role, 'cmdline').includes('\0endpoint\0'))!;
-
-  // It is slow to end, and a terminal sends Ctrl-C to all.
-  process.kill(endpoint, 'SIGSTOP');
-  await expect.poll(() => proc(endpoint, 'status'), { timeout: 20_000 }).toContain('(stopped)');
-  for (const each of [pid, ...roles]) process.kill(each, 'SIGINT');
-  await expect.poll(() => hasSigterm(endpoint), { timeout: 20_000 }).toBe(true);
-  await nodes.put('after', 'Ctrl-C');
-  expect(await nodes.get('after')).toBe('Ctrl-C');
-
-  nodes.close();
-  process.kill(endpoint, 'SIGCONT');
+  for (const role of roles) expect(proc(role, 'environ')).toContain(`${roleVariable}=`);
+  for (const each of [...roles, pid]) process.kill(each, 'SIGINT');
   expect(await ended).toEqual([0, null]);
+  expect(roles.filter((role) => existsSync(`/proc/${role}`))).toEqual([]);
 });

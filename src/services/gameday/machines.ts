@@ -12,6 +12,7 @@ import type { Host } from '../local/devLayout.ts';
 import { startDevRegion } from '../local/devRegion.ts';
 import type { DevRegion } from '../local/devRegion.ts';
 import { freePorts } from '../local/freePorts.ts';
+import { roleVariable } from '../local/roleVariable.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { Findings } from './findings.ts';
 import type { OwnDisks } from './ownDisks.ts';
@@ -49,7 +50,7 @@ export function launch(
   const log = openSync(join(o.folder, logName), 'a', 0o600);
   const child = spawn(program, [...before, ...args], {
     stdio: ['ignore', log, log, 'ipc'],
-    env: { TRIAD_LOG: 'warn', ...process.env },
+    env: { TRIAD_LOG: 'warn', ...process.env, [roleVariable]: role },
   });
   closeSync(log);
   child.once('exit', (code, signal) => {

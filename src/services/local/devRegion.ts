@@ -44,7 +44,7 @@ export interface DevRegionOptions extends DevLayout {
   readonly signal?: AbortSignal;
   /** Added to the environment of the processes. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Starts a role's process in place of `program`. It needs an IPC channel, to end with this one. */
+  /** Starts a role's process in place of `program`. It needs `roleVariable`, and an IPC channel to end with this one. */
   readonly launch?: (role: string, args: readonly string[]) => ChildProcess;
 }
 
@@ -140,9 +140,14 @@ class Role {
     this.#start();
   }
 
-  async close(): Promise<void> {
+  /** Its process runs on, and is its last one. */
+  startNoMore(): void {
     this.#closing = true;
     clearTimeout(this.#restart);
+  }
+
+  async close(): Promise<void> {
+    this.startNoMore();
     this.#child?.kill('SIGTERM');
     const late = setTimeout(() => this.#child?.kill('SIGKILL'), endMs);
     await this.#ended;
@@ -180,6 +185,8 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
     roles.set(name, new Role(name, () => args, o));
   const end = (): Promise<unknown> => Promise.all([...roles.values()].map((role) => role.close()));
   const close = async (): Promise<void> => {
+    // A SIGTERM to the process group ends them while the endpoint drains.
+    for (const role of roles.values()) role.startNoMore();
     // The requests that it has begun need all the others.
     await roles.get('endpoint')?.close();
     await end();

@@ -15,6 +15,7 @@ import { Stuck, Waiting } from '../../../src/services/gameday/waiting.ts';
 import { devLayout } from '../../../src/services/local/devLayout.ts';
 import type { DevRegion } from '../../../src/services/local/devRegion.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
+import { roleVariable } from '../../../src/services/local/roleVariable.ts';
 import { BadConfig } from '../../../src/services/region/regionConfig.ts';
 import { realClock } from '../../../src/world/clock.ts';
 
@@ -38,6 +39,13 @@ it.each([
   else child.kill(end.asked);
   await once(child, 'exit');
   expect(findings.failed).toBe(end.failed);
+});
+
+it('tells a process that it is a role, which leaves the first Ctrl-C to its starter', async () => {
+  const program = () => ['sh', '-c', `test "$${roleVariable}" = n1`] as const;
+  const { signal } = new AbortController();
+  const child = launch({ folder, program, findings: new Findings(), signal }, 'n1', []);
+  expect(await once(child, 'exit')).toEqual([0, null]);
 });
 
 it('waits for a process that does not end no longer than its patience, nor than a Ctrl-C', async () => {

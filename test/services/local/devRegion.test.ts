@@ -1,0 +1,77 @@
+/** In which order a local region ends its roles. They are stand-ins that end when told, and time stands still. */
+import type { ChildProcess } from 'node:child_process';
+import { EventEmitter } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pino from 'pino';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { regionFile } from '../../../src/services/local/devLayout.ts';
+import { startDevRegion } from '../../../src/services/local/devRegion.ts';
+import { freePorts } from '../../../src/services/local/freePorts.ts';
+import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
+
+const host = '127.0.0.1';
+
+function answerAs(role: string, port: number): void {
+  const server = createServer((_, answer) => answer.end(JSON.stringify({ node: role })));
+  server.listen(port, host);
+  onTestFinished(() => void server.close());
+}
+
+async function started() {
+  const folder = mkdtempSync(join(tmpdir(), 'triad-dev-region-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [controlPort = 0, port = 0] = await freePorts(2, host);
+  const signals: string[] = [];
+  const launch = vi.fn((role: string): ChildProcess => {
+    const { nodes } = JSON.parse(readFileSync(regionFile(folder), 'utf8')) as RegionConfig;
+    const own = nodes.find(({ id }) => id === role)?.http.port;
+    answerAs(role, own ?? (role === 'control' ? controlPort : port));
+    const kill = (signal: string): number => signals.push(`${signal} ${role}`);
+    return Object.assign(new EventEmitter(), { kill }) as unknown as ChildProcess;
+  });
+  const logger = pino({ level: 'silent' });
+  const warn = vi.spyOn(logger, 'warn');
+  const dev = await startDevRegion({
+    ...{ folder, groups: 1, inMemory: true, controlPort, logger, launch },
+    endpoint: { port, auth: false },
+    program: ['unused'],
+  });
+  launch.mockClear();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const end = (...roles: readonly string[]): void => {
+    for (const role of roles) dev.process(role)!.emit('exit', 0, null);
+  };
+  return { dev, signals, launch, warn, end };
+}
+
+const others = ['n1', 'n2', 'n3', 'l1', 'control'];
+
+it('ends the endpoint first, by force after five seconds, and the others once it has ended', async () => {
+  const { dev, signals, end } = await started();
+  const closed = dev.close();
+  await vi.advanceTimersByTimeAsync(4_999);
+  expect(signals.splice(0)).toEqual(['SIGTERM endpoint']);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(signals.splice(0)).toEqual(['SIGKILL endpoint']);
+  end('endpoint');
+  await vi.advanceTimersByTimeAsync(0);
+  expect(signals).toEqual(others.map((role) => `SIGTERM ${role}`));
+  end(...others);
+  await closed;
+});
+
+it('starts no role anew that has ended just before the endpoint drains, or meanwhile', async () => {
+  const { dev, launch, warn, end } = await started();
+  end('n1');
+  const closed = dev.close();
+  end(...others.slice(1));
+  await vi.advanceTimersByTimeAsync(4_000);
+  expect(launch).not.toHaveBeenCalled();
+  expect(warn.mock.calls).toMatchObject([[{ role: 'n1' }, 'ended; it is started anew']]);
+  end('endpoint');
+  await closed;
+});
