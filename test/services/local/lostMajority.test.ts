@@ -167,6 +167,10 @@ it('loses nothing where two logs in doubt are left', { timeout: limitMs }, async
   const { folder, region, running, start, end, command } = await begin();
   const client = connect(region.nodes, groups, { timeoutMs: limitMs });
   await Promise.all(keys.map((key) => client.put(key, 'before')));
+  // A node that begins with its region takes part only once it has met the first one.
+  const hasHeard = (id: string): boolean =>
+    [...running.get(id)!.node.replicas.values()].some(({ state }) => state.log.length > 0);
+  await vi.waitUntil(() => ids.every(hasHeard), limitMs);
   // Only n2 and n3 have these: to go on from the copy of n1 alone would lose them.
   await end('n1');
   await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
