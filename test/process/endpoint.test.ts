@@ -189,7 +189,7 @@ it('refuses a port that somebody listens on, and begins nothing', async () => {
 
 const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-// In which order: test/services/local/devRegion.test.ts.
+// In which order: devRegion.test.ts.
 it('ends its roles at a Ctrl-C, which a terminal sends to all and they leave to it', async () => {
   const pid = region.pid!;
   const roles = proc(pid, `task/${pid}/children`).trim().split(' ').map(Number);

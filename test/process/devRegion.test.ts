@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { regionFile } from '../../../src/services/local/devLayout.ts';
-import { startDevRegion } from '../../../src/services/local/devRegion.ts';
-import { freePorts } from '../../../src/services/local/freePorts.ts';
-import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
+import { regionFile } from '../../src/services/local/devLayout.ts';
+import { startDevRegion } from '../../src/services/local/devRegion.ts';
+import { freePorts } from '../../src/services/local/freePorts.ts';
+import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 
 const host = '127.0.0.1';
 
