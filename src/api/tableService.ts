@@ -13,13 +13,13 @@ import { readTokens, tokensKey } from '../services/admission/tokensText.ts';
 import type { RegionWire } from '../services/global/regionWire.ts';
 import { Tolls } from '../services/admission/tolls.ts';
 import { ItemClient, tableIdLength } from '../services/requests/itemClient.ts';
-import { OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
 import type { Client } from '../services/requests/client.ts';
 import type { ItemRouter } from '../services/requests/itemClient.ts';
 import { unlessAborted } from '../services/requests/unlessAborted.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomBytes, randomName } from '../world/random.ts';
 import { answer } from './answer.ts';
+import { isUnanswered } from './awayGroups.ts';
 import { goOnAgeing } from './backup/ageing.ts';
 import { goOnBackingUp } from './backup/backupWork.ts';
 import type { Caller, Context } from './context.ts';
@@ -166,8 +166,7 @@ export class TableService {
 
   #failed(error: unknown): void {
     // Requests tell of a region that does not answer.
-    const isAway = error instanceof Unavailable || error instanceof OutcomeUnknown;
-    if (!this.#ending.signal.aborted && !isAway) this.#o.warn(error);
+    if (!this.#ending.signal.aborted && !isUnanswered(error)) this.#o.warn(error);
   }
 
   /** Tried until it is done, or the service ends. */
