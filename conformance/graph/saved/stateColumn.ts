@@ -23,7 +23,8 @@ export function partUnder(values: ValueTable, id: number, key: number): number {
   if (kind === RECORD) {
     const { names } = store.shapes.shapes[store.extras.items[id]!]!;
     position = names.indexOf(store.forms[key] as string);
-  } else if (kind === SEQUENCE) {
+  } else if (kind === SEQUENCE && store.kinds[key]! < SEQUENCE) {
+    // Keys that have parts get their forms when somebody asks: writer and reader would not agree on them.
     position = Number(store.forms[key]) - 1;
   } else if (kind === FUNCTION) {
     for (let i = 0; i < count; i += 2) if (store.parts.items[start + i] === key) position = i + 1;

@@ -73,6 +73,23 @@ describe('encodeGraph and decodeGraph', () => {
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
 
+  it.each([
+    ['records', '([id |-> 1] :> 0 @@ [id |-> 2] :> 0)'],
+    ['tuples', '(<<1>> :> 0 @@ <<2>> :> 0)'],
+  ])('give back a function of %s that becomes a sequence', (_, first) => {
+    const values = new ValueTable();
+    const builder = new GraphBuilder(['x'], values);
+    const label = builder.label({ action: 'Step', args: [] });
+    [first, '<<>>', '<<1, 2>>', '<<2, 1>>'].forEach((text, n) => {
+      const x = values.parse(text);
+      values.value(x);
+      builder.state(n, Int32Array.of(x), n === 0);
+      if (n > 0) builder.edge(n - 1, label, n);
+    });
+    const graph = builder.finish();
+    expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
+  });
+
   it('give back any value, and any change of it', () => {
     fc.assert(
       fc.property(
