@@ -231,7 +231,7 @@ async function recorded(model: Model): Promise<Exploration> {
     return {
       ...none,
       isStale: true,
-      missing: `${missing}: run npm run record where there is Java`,
+      missing: `${missing}: run bisim verify --record where there is Java`,
     };
   }
   return {

@@ -6,7 +6,7 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { encodeGraph } from '../graph/saved/savedGraph.ts';
+import { encodeGraph, recordingHeader } from '../graph/saved/savedGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Facts } from './exploration.ts';
@@ -29,6 +29,7 @@ const headerSchema = z.object({
     constants: z.record(z.string(), z.string()),
     parameterNames: z.record(z.string(), z.array(z.string())),
     boundedLeaves: z.boolean(),
+    warnings: z.array(z.string()).exactOptional(),
   }),
 });
 
@@ -48,7 +49,10 @@ export function readRecording(path: string, bytes: Buffer): Recording {
   if (!bytes.subarray(0, magic.length).equals(magic) || end < 0) throw damaged(path);
   try {
     const header = headerSchema.parse(JSON.parse(bytes.toString('utf8', magic.length, end)));
-    return { ...header, graph: bytes.subarray(end + 1) };
+    const graph = bytes.subarray(end + 1);
+    // Only the graph has a checksum, and not everybody who believes the facts decodes it.
+    if (recordingHeader(graph).hash !== header.hash) throw new Error('it has two hashes');
+    return { ...header, graph };
   } catch (cause) {
     throw damaged(path, cause);
   }
@@ -56,7 +60,7 @@ export function readRecording(path: string, bytes: Buffer): Recording {
 
 function damaged(path: string, cause?: unknown): UsageError {
   const next =
-    'Take the file from version control again, or run npm run record where there is Java.';
+    'Take the file from version control again, or run bisim verify --record where there is Java.';
   return new UsageError('bad-recording', `${path} is no recording of a graph`, next, cause);
 }
 

@@ -10,7 +10,7 @@ import type { TaskError } from '../model/runContext.ts';
 
 const noBasis = 'nothing was verified: there is no Java, and no recorded graph fits the specs';
 const noBasisNext =
-  'Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (npm run record).';
+  'Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).';
 
 export interface SummaryInput {
   readonly project: Project;
