@@ -210,6 +210,7 @@ export function withIndexUpdates(
         : changed(now, update, context),
     table,
   );
-  checkUnits(updated);
+  const had = new Set(table.global?.filter(isVectorIndex).map(({ id }) => id));
+  checkUnits({ ...updated, global: updated.global?.filter(({ id }) => !had.has(id)) ?? [] });
   return updated;
 }

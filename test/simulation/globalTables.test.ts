@@ -9,6 +9,7 @@ import { keyOfItem } from '../../src/api/itemKeys.ts';
 import { severalText } from '../../src/item/change.ts';
 import { storedText } from '../../src/item/storedText.ts';
 import { placeAfter } from '../../src/storage/placement.ts';
+import { index as vectorIndex } from '../api/cases/vectorParts.ts';
 import {
   ask,
   create,
@@ -232,6 +233,34 @@ it('keeps the last change of each setting, when regions have changed them during
         TimeToLiveDescription: { TimeToLiveStatus: 'ENABLED' },
       });
     }
+  }));
+
+it('lets a vector index be deleted that was made while another region provisioned the table', () =>
+  inRegions(two, async (world, east, west) => {
+    await create(east);
+    await replicate(world, east, [west]);
+    world.cutOff(west);
+    const change = (update: object) =>
+      ask(east, 'UpdateTable', { TableName, VectorIndexUpdates: [update] });
+    await change({ Create: vectorIndex('near') });
+    const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
+    await ask(west, 'UpdateTable', {
+      TableName,
+      BillingMode: 'PROVISIONED',
+      ProvisionedThroughput,
+    });
+    world.cuts.clear();
+    await world.seconds(20);
+    expect(await described(east)).toMatchObject({
+      ProvisionedThroughput,
+      VectorIndexes: [{ IndexName: 'near' }],
+    });
+
+    await change({ Delete: { IndexName: 'near' } });
+
+    await world.seconds(20);
+    for (const site of world.sites)
+      expect(await described(site)).not.toHaveProperty('VectorIndexes');
   }));
 
 it('waits for a planned member of an old global table to be made', () =>

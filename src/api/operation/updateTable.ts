@@ -63,14 +63,18 @@ function withClass(table: Table, tableClass: string | undefined, nowMs: number):
 }
 
 /** Indexes are paid for as their table is: on demand, or each by units that it was given. */
-function withIndexBilling(table: Table, updates: IndexUpdates | undefined): Table {
+function withIndexBilling(table: Table, before: Table, updates: IndexUpdates | undefined): Table {
   const { throughput, global } = table;
   if (global === undefined) return table;
   if (throughput === undefined) return { ...table, global: global.map(toOnDemand) };
-  checkUnits({ throughput, global: global.filter(isVectorIndex) });
+  // Another region may have made a vector index while this one provisioned the table.
+  if (before.throughput === undefined)
+    checkUnits({ throughput, global: global.filter(isVectorIndex) });
   const isChanged = (name: string): boolean =>
     updates?.all.some((each) => each.kind === 'change' && each.name === name) === true;
-  const without = global.find((index) => index.throughput === undefined && !isChanged(index.name));
+  const without = global.find(
+    (index) => index.throughput === undefined && !isVectorIndex(index) && !isChanged(index.name),
+  );
   if (without === undefined) return table;
   throw invalidValues(`ProvisionedThroughput must be specified for index: ${without.name}`);
 }
@@ -128,7 +132,7 @@ export const updateTable: Operation = async (given, context) => {
     const keyed = kmsKey === undefined ? streamed : withKmsKey(streamed, kmsKey);
     const billed = withLimits(withBilling(keyed, billing, nowMs()), limits);
     refuseUnitsWithWork(before, billing, indexes);
-    const paid = withIndexBilling(withClass(billed, tableClass, nowMs()), indexes);
+    const paid = withIndexBilling(withClass(billed, tableClass, nowMs()), before, indexes);
     const indexed = indexes === undefined ? paid : withIndexUpdates(paid, indexes, context);
     return {
       ...withChangesStamped(indexed, context),
