@@ -2,7 +2,7 @@
  * A coordinator goes on long after a sweep has taken it for dead, and its client has asked another one. With
  * BISIM_LONG=1 it is away for an hour.
  */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { itemAt } from './bankCalls.ts';
 import type { Calm } from './calmRegion.ts';
 import { auditOf, booked, heldAt, heldAtTable, inBank, transferOf } from './heldTransactions.ts';
@@ -46,6 +46,21 @@ async function isKnown({ second }: Calm, stop: Stop): Promise<boolean> {
   return (await second.context.transactions.coordinator.earlier(request)) !== undefined;
 }
 
+/** A machine that slept has a wall clock that went on, and another that did not. The wall clock may be set back, too. */
+async function withOneClock<T>(
+  { first }: Calm,
+  stop: Stop,
+  away: number,
+  goOn: () => Promise<T>,
+): Promise<T> {
+  const { clock } = first.context;
+  const nowMs = clock.nowMs.bind(clock);
+  const [sleptMs, backMs] = stop === 'begin' ? [0, away * 1_000] : [away * 1_000, 0];
+  const spy = vi.spyOn(clock, 'nowMs').mockImplementation(() => nowMs() - sleptMs);
+  first.aheadMs = -backMs;
+  return goOn().finally(() => spy.mockRestore());
+}
+
 it.each([
   { tokens: 'known', away: 1, early: 'success' },
   { tokens: 'forgotten', away: awaySeconds, early: 'ServiceUnavailable' },
@@ -55,7 +70,9 @@ it.each([
     await calm.seconds(away);
     for (const stop of stops) expect(await isKnown(calm, stop), stop).toBe(tokens === 'known');
 
-    const answers = await atEach(async (stop) => (await held[stop]()).error ?? 'success');
+    const answers = await atEach(
+      async (stop) => (await withOneClock(calm, stop, away, held[stop])).error ?? 'success',
+    );
 
     expect(answers).toEqual({
       table: early,

@@ -204,13 +204,19 @@ async function admitted(
   return payFor(context, members, { kind: 'write', leastOf });
 }
 
+/** The wall clock may be set back, and the other one stands still while a machine sleeps. */
+function ageFromNow({ clock, nowMs }: Context): () => number {
+  const [sinceMs, sinceWallMs] = [clock.nowMs(), nowMs()];
+  return () => Math.max(clock.nowMs() - sinceMs, nowMs() - sinceWallMs);
+}
+
 /** Gives what the answer tells of capacity, and of item collections. */
 export async function writeAll(
   context: Context,
   asked: readonly Asked<Write>[],
   given: Parameters,
 ): Promise<Json> {
-  const cameMs = context.clock.nowMs();
+  const ageMs = ageFromNow(context);
   const wanted = wantedCapacity(given);
   const orDone = (error: unknown): Promise<undefined> => unlessDone(context, given, error);
   const members = await membersOf(context, asked).catch(orDone);
@@ -221,7 +227,7 @@ export async function writeAll(
     parts: writes.map((write) => partOf(context, write, wanted)),
     request: requestOf(given),
     bytesMax: transactionBytesMax,
-    cameMs,
+    ageMs,
   });
   if (!('votes' in outcome)) {
     for (const { meter } of writes) meter.giveBack();

@@ -24,8 +24,8 @@ export interface WriteAsk {
   readonly request: { readonly token: string; readonly content: string } | undefined;
   /** Of all its items together. */
   readonly bytesMax: number;
-  /** When the request came, by the coordinator's clock. */
-  readonly cameMs: number;
+  /** How long ago the request came, at most. */
+  readonly ageMs: () => number;
 }
 
 export type Outcome =
@@ -98,7 +98,7 @@ export class Coordinator {
     if (begun.is === 'begun') this.#o.stamps.pass(begun.latest);
     if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) {
       // Only now, since the step may have been held up, too.
-      if (this.#o.clock.nowMs() <= ask.cameMs + beginsMsMax) return this.#run(own, ask);
+      if (ask.ageMs() <= beginsMsMax) return this.#run(own, ask);
       await this.#cancel(own, parts).catch(leftToSweep);
       throw new Unavailable('a transaction was held up for too long to begin');
     }
@@ -180,9 +180,9 @@ export class Coordinator {
   /** Of a table that is gone nothing is left to tell. */
   async release({ stamp }: Holder, part: Part, decision: Decision): Promise<void> {
     for (let tries = 0; tries < shapesMax; tries += 1) {
-      const shape = await this.#o.shapeOf(part, tries > 0);
-      if (shape === undefined) return;
       try {
+        const shape = await this.#o.shapeOf(part, tries > 0);
+        if (shape === undefined) return;
         const step = { is: 'release', key: part.key, stamp, decision, shape } as const;
         if ((await this.#o.steps.ofItem(step)).is === 'done') return;
       } catch (error) {
