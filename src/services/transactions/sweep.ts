@@ -15,8 +15,9 @@ import type { Listed, Part } from './steps.ts';
 /** A transaction that has run for so long is taken for abandoned. */
 const abandonedMs = 5_000;
 const atOnce = 1_000;
-/** Of tasks under way, and of locks that wait to be looked at. */
-const tasksMax = 1_000;
+/** Of each group of the ledger, so many are recovered at a time. */
+const recoveriesMax = 500;
+/** Of locks that wait to be looked at. */
 const suspectsMax = 100;
 const afterAll = '\u007f';
 
@@ -37,6 +38,8 @@ export class Sweep {
   readonly #tasks = new Set<string>();
   /** Of each group: its time, and when that was told by the clock here. */
   readonly #times = new Map<number, { readonly fromMs: number; readonly toldMs: number }>();
+  /** Of each group: the stamps of those that it has tried to recover, the next to be tried again first. */
+  readonly #turns = new Map<number, readonly string[]>();
   readonly #suspects = new Map<string, { readonly part: Part; readonly by: Holder }>();
 
   constructor(o: SweepOptions) {
@@ -84,14 +87,31 @@ export class Sweep {
     // A ledger at rest writes nothing.
     if (running.length + aged.length === 0) return void this.#times.delete(group);
     const nowMs = await this.#advance(group);
-    for (const entry of running) {
-      if (nowMs < entry.atMs + abandonedMs || this.#tasks.size >= tasksMax) continue;
+    this.#recover(
+      group,
+      running.filter(({ atMs }) => nowMs >= atMs + abandonedMs),
+    );
+    if (nowMs >= keptMs) this.#begin(`tokens ${group}`, () => this.#forget(group, nowMs - keptMs));
+  }
+
+  /** New ones first, and who has had a turn last: those of a group that is away stay for as long as it is. */
+  #recover(group: number, abandoned: readonly Listed[]): void {
+    const turns = new Map(this.#turns.get(group)?.map((stamp, i) => [stamp, i]));
+    const turnOf = ({ stamp }: Listed): number => turns.get(stamp) ?? -1;
+    const busy = abandoned.filter(({ stamp }) => this.#tasks.has(stamp));
+    const waiting = abandoned.filter(({ stamp }) => !this.#tasks.has(stamp));
+    waiting.sort((a, b) => turnOf(a) - turnOf(b));
+    const begun = waiting.splice(0, recoveriesMax - busy.length);
+    for (const entry of begun)
       this.#begin(entry.stamp, async () => {
         await this.#o.coordinator.recover(entry);
         this.recovered += 1;
       });
-    }
-    if (nowMs >= keptMs) this.#begin(`tokens ${group}`, () => this.#forget(group, nowMs - keptMs));
+    const tried = [...waiting.filter((entry) => turnOf(entry) >= 0), ...busy, ...begun];
+    this.#turns.set(
+      group,
+      tried.map(({ stamp }) => stamp),
+    );
   }
 
   async #running(group: number): Promise<readonly Listed[]> {

@@ -1,0 +1,60 @@
+/** A sweep beside more transactions than it recovers at a time, none of which can end: their group is away. */
+import { setImmediate } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { runningPrefix } from '../../../src/services/transactions/ledgerSteps.ts';
+import type { Listed } from '../../../src/services/transactions/steps.ts';
+import { Sweep } from '../../../src/services/transactions/sweep.ts';
+import type { SweepOptions } from '../../../src/services/transactions/sweep.ts';
+
+const abandoned = (token: string): Listed => ({
+  token,
+  stamp: token,
+  state: 'open',
+  atMs: 0,
+  parts: [],
+});
+const many = (mark: string): Listed[] =>
+  Array.from({ length: 1_200 }, (_, i) => abandoned(`${mark}${i}`));
+
+/** Gives a pass, which tells whose recovery was tried. `ledger`: what each of its groups lists. */
+function sweeping(ledger: readonly (readonly Listed[])[]): () => Promise<readonly string[]> {
+  const tried: string[] = [];
+  const range = ({ group, from }: { group: number; from: string }): Promise<object> => {
+    const listed = from.startsWith(runningPrefix) ? ledger[group]! : [];
+    return Promise.resolve({ items: listed.map((each) => JSON.stringify(each)), isCut: false });
+  };
+  const recover = ({ token }: Listed): Promise<void> => {
+    tried.push(token);
+    return Promise.reject(new Error('away'));
+  };
+  const sweep = new Sweep({
+    items: { range },
+    steps: { ask: () => Promise.resolve({ nowMs: 60_000 }) },
+    ledger: { groups: () => Promise.resolve([...ledger.keys()]) },
+    coordinator: { recover },
+    clock: { nowMs: () => 0 },
+    failed: () => undefined,
+  } as unknown as SweepOptions);
+  return async () => {
+    await sweep.pass();
+    await setImmediate();
+    return tried.splice(0);
+  };
+}
+
+it('gives each its turn, in each group of the ledger', async () => {
+  const pass = sweeping([many('a'), many('b')]);
+  for (let round = 0; round < 2; round += 1) {
+    const tried = [await pass(), await pass(), await pass()];
+    expect(tried.map(({ length }) => length)).toEqual([1_000, 1_000, 1_000]);
+    expect(new Set(tried.flat()).size).toBe(2_400);
+  }
+});
+
+it('takes one that is new before those that it has tried', async () => {
+  const listed = many('a');
+  const pass = sweeping([listed]);
+  for (let i = 0; i < 3; i += 1) await pass();
+  listed.push(abandoned('z'));
+  expect(await pass()).toContain('z');
+});
