@@ -275,6 +275,15 @@ describe('TransactGetItems', () => {
     expect(ConsumedCapacity).toEqual([{ TableName: 'one', ...units, Table: units }]);
   });
 
+  it('tells the capacity of a table once, by whatever it is named', async () => {
+    const arn = 'arn:aws:dynamodb:local:000000000000:table/one';
+    const { ConsumedCapacity } = await db.transactGetItems({
+      TransactItems: [{ Get: at('a') }, { Get: at('b', arn) }],
+      ReturnConsumedCapacity: 'TOTAL',
+    });
+    expect(ConsumedCapacity).toMatchObject([{ TableName: 'one', CapacityUnits: 4 }]);
+  });
+
   it('refuses a table that is not there, and is cancelled by a key of another type', async () => {
     const beside = (Get: ReturnType<typeof at>) =>
       db.transactGetItems({ TransactItems: [{ Get: at('a') }, { Get }] });
@@ -332,6 +341,15 @@ describe('ExecuteTransaction', () => {
     await send('w');
     await send('w');
     await expect(send('x')).rejects.toHaveProperty('name', 'IdempotentParameterMismatchException');
+  });
+
+  it('refuses 101 statements, and two of one item', async () => {
+    const many = Array.from({ length: 101 }, (_, i) => insert(`many${i}`));
+    await expect(execute(...many)).rejects.toThrow('length less than or equal to 100');
+    await expect(execute(insert('twice'), insert('twice'))).rejects.toThrow(
+      'multiple operations on one item',
+    );
+    expect(await read('many0', 'twice')).toEqual([undefined, undefined]);
   });
 
   it('refuses reads beside writes, and RETURNING; others refuse EXISTS', async () => {

@@ -134,13 +134,15 @@ function withTollsJoined<M extends Member & Paid>(
   });
 }
 
-/** `units`: of each member. */
+/** `units`: of each member. A table that is named by its ARN too is told as it was named first. */
 export function byTable(
   members: readonly Member[],
   units: readonly Units[],
 ): ReadonlyMap<string, Units> {
   const all = new Map<string, Units>();
-  for (const [i, { name }] of members.entries())
+  for (const [i, { table }] of members.entries()) {
+    const { name } = members.find((each) => each.table.id === table.id)!;
     all.set(name, added(all.get(name) ?? 0, units[i]!));
+  }
   return all;
 }
