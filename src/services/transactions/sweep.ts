@@ -38,8 +38,8 @@ export class Sweep {
   readonly #tasks = new Set<string>();
   /** Of each group: its time, and when that was told by the clock here. */
   readonly #times = new Map<number, { readonly fromMs: number; readonly toldMs: number }>();
-  /** Of each group: the stamps of those that it has tried to recover, the next to be tried again first. */
-  readonly #turns = new Map<number, readonly string[]>();
+  /** Of each group: the stamps of those that wait for their turn to be recovered. */
+  readonly #queues = new Map<number, readonly string[]>();
   readonly #suspects = new Map<string, { readonly part: Part; readonly by: Holder }>();
 
   constructor(o: SweepOptions) {
@@ -94,24 +94,22 @@ export class Sweep {
     if (nowMs >= keptMs) this.#begin(`tokens ${group}`, () => this.#forget(group, nowMs - keptMs));
   }
 
-  /** New ones first, and who has had a turn last: those of a group that is away stay for as long as it is. */
+  /** In one queue, at whose end stand new ones and who has had a turn: those of a group that is away stay long. */
   #recover(group: number, abandoned: readonly Listed[]): void {
-    const turns = new Map(this.#turns.get(group)?.map((stamp, i) => [stamp, i]));
-    const turnOf = ({ stamp }: Listed): number => turns.get(stamp) ?? -1;
-    const busy = abandoned.filter(({ stamp }) => this.#tasks.has(stamp));
-    const waiting = abandoned.filter(({ stamp }) => !this.#tasks.has(stamp));
-    waiting.sort((a, b) => turnOf(a) - turnOf(b));
-    const begun = waiting.splice(0, recoveriesMax - busy.length);
-    for (const entry of begun)
-      this.#begin(entry.stamp, async () => {
-        await this.#o.coordinator.recover(entry);
-        this.recovered += 1;
-      });
-    const tried = [...waiting.filter((entry) => turnOf(entry) >= 0), ...busy, ...begun];
-    this.#turns.set(
-      group,
-      tried.map(({ stamp }) => stamp),
+    const queue = this.#queues.get(group) ?? [];
+    const entries = new Map(abandoned.map((entry) => [entry.stamp, entry]));
+    const waiting = [...new Set([...queue, ...entries.keys()])].filter(
+      (stamp) => entries.has(stamp) && !this.#tasks.has(stamp),
     );
+    const room = recoveriesMax - (entries.size - waiting.length);
+    for (const stamp of waiting.splice(0, room))
+      this.#begin(stamp, () => this.#end(entries.get(stamp)!));
+    this.#queues.set(group, waiting);
+  }
+
+  async #end(entry: Listed): Promise<void> {
+    await this.#o.coordinator.recover(entry);
+    this.recovered += 1;
   }
 
   async #running(group: number): Promise<readonly Listed[]> {
@@ -159,5 +157,8 @@ export class Sweep {
     const { entry } = await this.#o.ledger.ask({ is: 'look', token: by.token });
     if (entry?.stamp !== by.stamp) await this.#o.coordinator.release(by, part, 'cancel');
     else if (entry.state === 'done') await this.#o.coordinator.release(by, part, 'commit');
+    // Somebody wants its item: it does not wait for its turn.
+    else if ([...this.#queues.values()].some((queue) => queue.includes(by.stamp)))
+      this.#begin(entry.stamp, () => this.#end(entry));
   }
 }

@@ -16,8 +16,10 @@ const abandoned = (token: string): Listed => ({
 const many = (mark: string): Listed[] =>
   Array.from({ length: 1_200 }, (_, i) => abandoned(`${mark}${i}`));
 
-/** Gives a pass, which tells whose recovery was tried. `ledger`: what each of its groups lists. */
-function sweeping(ledger: readonly (readonly Listed[])[]): () => Promise<readonly string[]> {
+/** Gives a pass, which tells whose recovery was tried, after their locks were `met`. `ledger`: what each of its groups lists. */
+function sweeping(
+  ledger: readonly (readonly Listed[])[],
+): (...met: string[]) => Promise<readonly string[]> {
   const tried: string[] = [];
   const range = ({ group, from }: { group: number; from: string }): Promise<object> => {
     const listed = from.startsWith(runningPrefix) ? ledger[group]! : [];
@@ -30,12 +32,16 @@ function sweeping(ledger: readonly (readonly Listed[])[]): () => Promise<readonl
   const sweep = new Sweep({
     items: { range },
     steps: { ask: () => Promise.resolve({ nowMs: 60_000 }) },
-    ledger: { groups: () => Promise.resolve([...ledger.keys()]) },
+    ledger: {
+      ask: ({ token }: Listed) => Promise.resolve({ entry: abandoned(token) }),
+      groups: () => Promise.resolve([...ledger.keys()]),
+    },
     coordinator: { recover },
     clock: { nowMs: () => 0 },
     failed: () => undefined,
   } as unknown as SweepOptions);
-  return async () => {
+  return async (...met) => {
+    for (const token of met) sweep.suspect({ table: 'one', key: 'item' }, abandoned(token));
     await sweep.pass();
     await setImmediate();
     return tried.splice(0);
@@ -51,10 +57,19 @@ it('gives each its turn, in each group of the ledger', async () => {
   }
 });
 
-it('takes one that is new before those that it has tried', async () => {
-  const listed = many('a');
+it('comes to each in the end, while more are left than it can try', async () => {
+  const listed = [...many('a'), abandoned('z')];
   const pass = sweeping([listed]);
-  for (let i = 0; i < 3; i += 1) await pass();
-  listed.push(abandoned('z'));
-  expect(await pass()).toContain('z');
+  const tried: string[] = [];
+  for (const mark of 'bcd') {
+    tried.push(...(await pass()));
+    listed.unshift(...many(mark));
+  }
+  expect(tried).toContain('z');
+});
+
+it('takes one at once whose lock somebody has met', async () => {
+  const pass = sweeping([[...many('a'), abandoned('z')]]);
+  expect(await pass()).not.toContain('z');
+  expect(await pass('z')).toContain('z');
 });
