@@ -21,7 +21,7 @@ export interface Called extends AskOptions {
   readonly signal: AbortSignal | undefined;
   readonly endMs: number;
   /** Of one that was tried at another group before. */
-  readonly madeMs?: number;
+  readonly ageMs?: () => number;
   readonly unsure?: boolean;
   readonly overdue?: boolean;
 }
@@ -30,7 +30,7 @@ export interface Called extends AskOptions {
 const answerMs = 1_000;
 
 interface Attempt {
-  readonly madeMs: number;
+  readonly ageMs: () => number;
   readonly leftMs: number;
   /** Its number. */
   readonly attempt: number;
@@ -39,11 +39,11 @@ interface Attempt {
 export function askLink(
   link: NodeLink,
   question: Omit<Request, 'id' | 'valid'>,
-  { madeMs, leftMs, attempt }: Attempt,
+  { ageMs, leftMs, attempt }: Attempt,
 ): Promise<Answer> {
   const timeoutMs = Math.min(leftMs, answerMs);
   if (!('token' in question.op)) return link.ask(question, timeoutMs);
   // Nodes that have too much to do get to it later, and would never be in time.
   const validMs = Math.min(leftMs, answerMs * (1 + attempt));
-  return link.askWrite(question, { madeMs, timeoutMs, validMs });
+  return link.askWrite(question, { ageMs, timeoutMs, validMs });
 }

@@ -5,7 +5,7 @@
  * `OutcomeUnknown` says so. Keys take 2 KB and values 1 MB; what is no text, or larger, is refused
  * before anything is sent: a TypeError or a RangeError.
  */
-import { realClock } from '../../world/clock.ts';
+import { realClock, stopwatch, wallMs } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { randomBelow, randomName } from '../../world/random.ts';
 import { securedWire } from '../../world/wire.ts';
@@ -36,6 +36,8 @@ export interface ClientOptions extends KeysOptions {
   readonly timeoutMs?: number;
   readonly wire?: Wire;
   readonly clock?: Clock;
+  /** Beside a `clock` that is given: one that goes on while the machine sleeps. */
+  readonly wallMs?: () => number;
 }
 
 /** Of one operation. */
@@ -109,6 +111,7 @@ export class Client {
   readonly #region: string;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
+  readonly #wallMs: () => number;
   /** By group. Each kind can succeed where the one before cannot, and so does not wait behind it. */
   readonly #rooms = {
     writes: new Map<number, CallRoom>(),
@@ -127,6 +130,7 @@ export class Client {
     this.#groups = groups;
     this.#timeoutMs = timeoutMs;
     this.#clock = clock;
+    this.#wallMs = o.wallMs ?? (clock === realClock ? wallMs : () => 0);
     const linkTo = (id: string, address: Address): NodeLink =>
       new NodeLink({ id, address, region, wire, clock });
     this.#nodes = new KnownNodes(nodes, linkTo);
@@ -237,7 +241,12 @@ export class Client {
 
   async #call(key: string, called: Called): Promise<Response> {
     const { group, endMs, signal, toll } = called;
-    let { op, madeMs = this.#clock.nowMs(), unsure = false, overdue = false } = called;
+    let {
+      op,
+      ageMs = stopwatch(this.#clock, this.#wallMs),
+      unsure = false,
+      overdue = false,
+    } = called;
     const writes = 'token' in op;
     const isEventual = isEventualRead(op);
     let attempts: Attempts | undefined;
@@ -256,7 +265,7 @@ export class Client {
         continue;
       }
       asked.add(link);
-      const answer = await askLink(link, { group, key, op, toll }, { madeMs, leftMs, attempt });
+      const answer = await askLink(link, { group, key, op, toll }, { ageMs, leftMs, attempt });
       const outcome = outcomeOf(answer);
       if (typeof answer !== 'string' && isLast(outcome, unsure)) {
         if (!isEventual) this.#leaders.set(group, link);
@@ -264,14 +273,14 @@ export class Client {
         return answer;
       }
       if (typeof answer !== 'string' && isElsewhere(answer))
-        return this.#goOn(key, { ...called, op, madeMs, unsure, overdue }, answer);
+        return this.#goOn(key, { ...called, op, ageMs, unsure, overdue }, answer);
       if (typeof answer !== 'string' && answer.status === 'refused' && !unsure)
         throw this.#wrongGroups(link, answer.value ?? '');
       overdue ||= writes && outcome === 'unanswered';
       unsure ||= overdue || (writes && outcome === 'unknown');
       if ('token' in op && outcome === 'expired' && !unsure) {
         // Nothing of it is anywhere: it begins anew.
-        madeMs = this.#clock.nowMs();
+        ageMs = stopwatch(this.#clock, this.#wallMs);
         op = { ...op, token: randomName() };
       }
       attempts ??= new Attempts(this.#links, group);

@@ -38,8 +38,8 @@ type Unasked = Extract<Answer, string>;
 
 /** In the client's own milliseconds. */
 export interface WriteTimes {
-  /** When the call was made. */
-  readonly madeMs: number;
+  /** How long ago the call was made, at most. Asked once the node's time is known: the machine may sleep till then. */
+  readonly ageMs: () => number;
   /** How long the answer is waited for. */
   readonly timeoutMs: number;
   /** How long the request is good; no less. */
@@ -159,7 +159,7 @@ export class NodeLink {
     const time = this.#known;
     if (this.#isTimeKnown && time?.isGood === true) {
       const { group, key, op, toll } = question;
-      const valid = time.validity(o.madeMs, o.validMs);
+      const valid = time.validity(o.ageMs(), o.validMs);
       return this.ask({ group, key, op, valid, toll }, o.timeoutMs);
     }
     return this.#askWriteInTime(question, o);
@@ -167,7 +167,7 @@ export class NodeLink {
 
   async #askWriteInTime(
     question: Omit<Request, 'id' | 'valid'>,
-    { madeMs, timeoutMs, validMs }: WriteTimes,
+    { ageMs, timeoutMs, validMs }: WriteTimes,
   ): Promise<Answer> {
     const { clock } = this.#o;
     const endMs = clock.nowMs() + timeoutMs;
@@ -176,7 +176,7 @@ export class NodeLink {
     // Whoever does not tell his time may be anything, and is taken for one that took the write.
     if (typeof time === 'string') return time;
     if (leftMs <= 0) return 'unsent';
-    const valid = time.validity(madeMs, validMs - timeoutMs + leftMs);
+    const valid = time.validity(ageMs(), validMs - timeoutMs + leftMs);
     return this.ask({ ...question, valid }, leftMs);
   }
 

@@ -35,12 +35,13 @@ export class NodeTime {
     return this.#aheadMs - Math.ceil((this.#clock.nowMs() - this.#heardMs) * driftShare);
   }
 
-  /** Of a request that is sent now: its call was made at `madeMs`, and it is good for so long. */
-  validity(madeMs: number, validMs: number): Validity | undefined {
+  /** Of a request that is sent now: its call was made `ageMs` ago, and it is good for so long. */
+  validity(ageMs: number, validMs: number): Validity | undefined {
     const aheadMs = this.surelyAheadMs;
     if (aheadMs === undefined) return undefined;
+    const nowMs = this.#clock.nowMs();
     // A client's limit may be any number, and what goes over the wire is a whole one.
     const told = (ms: number): number => Math.max(0, Math.floor(aheadMs + ms));
-    return { bornMs: told(madeMs), untilMs: told(this.#clock.nowMs() + validMs) };
+    return { bornMs: told(nowMs - ageMs), untilMs: told(nowMs + validMs) };
   }
 }

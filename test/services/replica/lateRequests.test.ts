@@ -3,6 +3,7 @@
  * world that went on without them.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
 import { OutcomeUnknown } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { SteppedRegion } from './steppedRegion.ts';
@@ -10,12 +11,13 @@ import { SteppedRegion } from './steppedRegion.ts';
 const leaseMs = 2_000;
 const timeoutMs = 10_000;
 const group = 1;
+const tokens = 20;
 
 let region: SteppedRegion;
 let client: Client;
 let other: Client;
 beforeEach(async () => {
-  region = await SteppedRegion.start(1, leaseMs);
+  region = await SteppedRegion.start(1, leaseMs, { ...usualLimits, tokens });
   client = region.client('late', timeoutMs);
   other = region.client('other', timeoutMs);
   await region.pass(10_000);
@@ -84,5 +86,24 @@ describe('a leader whose machine was suspended', () => {
 
     expect(await seen).toBe('new');
     reading.close();
+  });
+});
+
+describe('a client whose machine was suspended', () => {
+  it('does not write again what is forgotten to have been written', async () => {
+    expect(await outcomeOf(client.put('k', 'first'))).toBeUndefined();
+    region.suspend('late');
+    const writing = client.put('k', 'old').catch((error: Error) => error);
+    // It leaves, and no answer comes.
+    await region.pass(100);
+    expect(await outcomeOf(other.get('k'))).toBe('old');
+    region.cut('late');
+    region.hangUp('late');
+    for (let i = 0; i < 3 * tokens; i += 1) await outcomeOf(other.put('k', 'new'));
+    region.mend();
+    region.wake('late');
+
+    expect(await outcomeOf(writing)).toBeInstanceOf(OutcomeUnknown);
+    expect(await outcomeOf(other.get('k'))).toBe('new');
   });
 });

@@ -1,5 +1,7 @@
 /** Storage nodes on a clock, a network and disks of the test's own: time passes as the test says. */
 import { vi } from 'vitest';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import type { Limits } from '../../../src/services/replica/limits.ts';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
@@ -192,15 +194,21 @@ export class SteppedRegion {
   readonly #disks = new Map(ids.map((node) => [node, fillingDisk(() => this.full.has(node))]));
   readonly #store = diskStore(memoryDisk());
   readonly #region: RegionConfig;
+  readonly #limits: Limits;
   readonly #tick = vi.spyOn(Replica.prototype, 'tick');
 
-  private constructor(region: RegionConfig) {
+  private constructor(region: RegionConfig, limits: Limits) {
     this.#region = region;
+    this.#limits = limits;
   }
 
-  static async start(groups: number, leaseMs: number): Promise<SteppedRegion> {
+  static async start(
+    groups: number,
+    leaseMs: number,
+    limits = usualLimits,
+  ): Promise<SteppedRegion> {
     const region = threeNodes({ leaseMs, driftMs: 10, inMemory: false }, groups);
-    const made = new SteppedRegion(region);
+    const made = new SteppedRegion(region, limits);
     for (const node of ids) await made.#start(node, leaseMs, true);
     return made;
   }
@@ -211,6 +219,7 @@ export class SteppedRegion {
       node,
       disk: this.#disks.get(node)!,
       fresh,
+      limits: this.#limits,
       itemsFolder: undefined,
       wire: this.#cuts.wireOf(node),
       clock: this.#time.clockOf(node),
@@ -277,6 +286,11 @@ export class SteppedRegion {
     this.#cuts.hold(({ to }) => to === node);
   }
 
+  /** Its links have ended, as after a long time. */
+  hangUp(node: string): void {
+    this.#cuts.end(node);
+  }
+
   wake(node: string): void {
     this.#time.asleep.delete(node);
     this.release();
@@ -294,7 +308,7 @@ export class SteppedRegion {
   client(name: string, timeoutMs: number): Client {
     const { nodes, groups } = this.#region;
     const [wire, clock] = [this.#cuts.wireOf(name), this.#time.clockOf(name)];
-    return new Client(nodes, groups.length, { wire, clock, timeoutMs });
+    return new Client(nodes, groups.length, { wire, clock, wallMs: this.#time.wallMs, timeoutMs });
   }
 
   /** Its links carry nothing from now on, also once the cut is mended: new ones do. */
