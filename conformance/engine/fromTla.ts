@@ -52,6 +52,17 @@ function simple(value: Exclude<TlaValue, object>, like: Value | undefined): Valu
   return noValue(typeof value === 'function' ? 'a function' : String(value));
 }
 
+/** Deeper values are rare, and looked for among those that hold them: else all beside a cycle is read a thousand times. */
+const usualDepthMax = 12;
+const holders: object[] = [];
+
+function isEndless(value: object, depth: number): boolean {
+  holders.length = depth - usualDepthMax - 1;
+  if (depth > depthMax + 1 || holders.includes(value)) return true;
+  holders.push(value);
+  return false;
+}
+
 function composite(
   value: (TlaValue & object) | null,
   like: Value | undefined,
@@ -59,7 +70,8 @@ function composite(
   depth: number,
 ): Value {
   if (value === null) return noValue('null');
-  if (depth > depthMax + 1) return noValue('a value that holds itself, or is nested too deep');
+  if (depth > usualDepthMax && isEndless(value, depth))
+    return noValue('a value that holds itself, or is nested too deep');
   if (Array.isArray(value)) return sequence(value as readonly TlaValue[], like, was, depth);
   // Far cheaper to ask than its prototype.
   const { constructor } = value;

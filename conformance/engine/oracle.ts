@@ -4,6 +4,7 @@
 
 import type { Span } from '../spec/syntax.ts';
 import type { Allowed, Program, Reason } from './program.ts';
+import { LimitReached } from './refused.ts';
 import type { Value } from './value/value.ts';
 
 export interface Refusal {
@@ -28,11 +29,11 @@ export class Oracle {
 
   /** Of a step that none allows: the action of which least is false. */
   against(before: readonly Value[], after: readonly Value[]): Refusal {
-    const all = this.#program.reasons(before, after);
+    const all = this.#reasons(before, after);
     const missing = ({ conjuncts, held }: Reason): number =>
       conjuncts.length - held.filter(Boolean).length;
     const [first, ...others] = all;
-    // All quantifiers of Next went over nothing.
+    // All quantifiers of Next went over nothing, or no action was looked at to its end.
     if (first === undefined) return { action: 'Next', args: [], at: this.#program.behaviour.next! };
     const nearest = others.reduce(
       (best, each) => (missing(each) < missing(best) ? each : best),
@@ -41,5 +42,15 @@ export class Oracle {
     const { action, args, conjuncts, held } = nearest;
     const at = conjuncts.findIndex((_, i) => held[i] !== true);
     return { action, args, at: conjuncts[Math.max(0, at)]! };
+  }
+
+  /** They are of conjuncts behind a false one, too, which may take for ever: the step is refused all the same. */
+  #reasons(before: readonly Value[], after: readonly Value[]): readonly Reason[] {
+    try {
+      return this.#program.reasons(before, after);
+    } catch (error) {
+      if (error instanceof LimitReached) return [];
+      throw error;
+    }
   }
 }

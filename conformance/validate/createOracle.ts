@@ -68,6 +68,9 @@ export interface OracleOptions {
 
 const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
 
+/** So long the nearest action of a refused step is looked for. */
+const explainingMs = 5_000;
+
 /** By constants that the spec is not meant for nothing is judged. */
 async function refuseConstants(program: Program, { name }: { readonly name: string }) {
   const at = await inTurns(falseAssumption(program), limits);
@@ -97,18 +100,22 @@ export async function createOracle<S>(
   await refuseConstants(program, files);
   const oracle = new Oracle(program);
   const views = new StepViews(program.variables, files.name);
-  const judge = (expected: string | undefined): JudgedStep => {
+  const judge = (expected: string | undefined): JudgedStep | undefined => {
     const { now, next } = views;
     const asExpected = expected === undefined ? undefined : program.judge(now, next, expected);
     const allowed = asExpected ?? oracle.allows(now, next);
-    if (allowed !== undefined) return { action: allowed.action, args: allowed.args.map(toTla) };
-    throw new StepRefused(oracle.against(now, next), views.changes());
+    return allowed && { action: allowed.action, args: allowed.args.map(toTla) };
   };
   const allowance = { ...limits, timeoutMs };
+  const refuse = (): never => {
+    const explaining = { ...limits, timeoutMs: Math.min(timeoutMs, explainingMs) };
+    const refusal = withinLate(explaining, () => oracle.against(views.now, views.next));
+    throw new StepRefused(refusal, views.changes());
+  };
   const step = (before: S, after: S, expected?: string): JudgedStep => {
     if (expected !== undefined) refuseUnknown(expected, program);
     views.read(binding.view(before), binding.view(after));
-    return withinLate(allowance, () => judge(expected));
+    return withinLate(allowance, () => judge(expected)) ?? refuse();
   };
   return { step };
 }

@@ -91,7 +91,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
       const model = join(folder, 'Slow.cfg');
       await writeFile(model, 'INIT Init\nNEXT Next\n');
       const both = 'RECURSIVE Both(_)\nBoth(n) == IF n < 2 THEN n ELSE Both(n - 1) + Both(n - 2)';
-      const next = "Grow == x' = Both(x)\nNext == Grow";
+      const next = "Grow == x < 90 /\\ x' = Both(x)\nNext == Grow";
       const spec = await specIn(
         'Slow',
         `EXTENDS Naturals\nVARIABLE x\n${both}\nInit == x = 0\n${next}`,
@@ -103,6 +103,27 @@ describe.skipIf(!hasJava)('an oracle', () => {
     it('ends a step that takes for ever, and judges the next', () => {
       expect(() => judge.step(80, 1)).toThrow(/^Grow \(Slow\.tla:7\): .*more time/);
       expect(judge.step(6, 8).action).toBe('Grow');
+    });
+
+    it('refuses a step behind whose false guard stands what takes for ever', () => {
+      expect(() => judge.step(95, 1)).toThrow(StepRefused);
+    });
+
+    it('reads what stands beside a cycle a few times, and what stands twice as it is', () => {
+      let reads = 0;
+      const cycle = {
+        get log(): number {
+          return (reads += 1);
+        },
+        self: {},
+      };
+      cycle.self = cycle;
+      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that holds itself/);
+      expect(reads).toBeLessThan(20);
+      const nested = (inner: unknown, depth: number): unknown =>
+        depth === 0 ? inner : [nested(inner, depth - 1)];
+      const twice = nested(1, 20);
+      expect(() => judge.step(95, nested([twice, [twice]], 20))).toThrow('95 compared with');
     });
 
     it('names the variable that holds no value', () => {
