@@ -35,6 +35,7 @@ Taking ==
   \/ \E t \in By("Write"), v \in {claim.v} : Write(1, v)
   \/ \E t \in By("Read") : Read(1)
   \/ \E t \in By("Confirm") : Confirm(1)
+  \/ \E t \in By("Split") : Split
   \/ \E t \in By("Advance") : Advance
 
 StepSpec == Init /\ [][Taking]_<<vars, claim>>

@@ -1,13 +1,12 @@
 /**
  * What all groups hold by their chosen entries alone, whatever any replica has. What must hold: a child begins with
- * all that its parent had, as `Split` of specs/transaction/Transaction.tla says; where the code gives it less, its
- * next step shows that.
+ * all that its parent had, as `Split` of specs/transaction/Transaction.tla says.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { owns } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import type { Look } from '../../../src/services/transactions/draft.ts';
-import { placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
+import { placeOfKey, rangeKey, tableOfKey } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
 import type { Counted } from './chosenSteps.ts';
 
@@ -15,6 +14,7 @@ interface Group {
   readonly values: Map<string, string | null>;
   /** The slot of its parent after which its log begins. */
   readonly base: number;
+  isNewborn: boolean;
 }
 
 export class ChosenItems {
@@ -23,7 +23,7 @@ export class ChosenItems {
   readonly #changedAt = new Map<string, number>();
 
   #group(number: number): Group {
-    const group = this.#groups.get(number) ?? { values: new Map(), base: 0 };
+    const group = this.#groups.get(number) ?? { values: new Map(), base: 0, isNewborn: false };
     this.#groups.set(number, group);
     return group;
   }
@@ -54,12 +54,20 @@ export class ChosenItems {
     return this.ownerOf(range.child.group, key);
   }
 
+  /** A child that has chosen nothing of its own, and has this key. */
+  isBornWith(group: number, key: string): boolean {
+    const range = this.#group(group).isNewborn ? this.#range(group) : undefined;
+    return range?.table === tableOfKey(key) && owns(range, placeOfKey(key));
+  }
+
   isChangedAfter(slot: number, key: string): boolean {
     return (this.#changedAt.get(key) ?? 0) > slot;
   }
 
   write({ group, slot, writes }: Counted): void {
-    const { values } = this.#group(group);
+    const own = this.#group(group);
+    const { values } = own;
+    own.isNewborn = false;
     const before = writes.some(({ key }) => key === rangeKey) ? this.#range(group) : undefined;
     for (const { key, value } of writes) {
       if (value !== (values.get(key) ?? null)) this.#changedAt.set(key, slot);
@@ -68,6 +76,7 @@ export class ChosenItems {
     const child = before && this.#range(group)?.child;
     if (!child || child.group === before.child?.group) return;
     const range = rangeText({ ...child, table: before.table, child: before.child });
-    this.#groups.set(child.group, { values: new Map(values).set(rangeKey, range), base: slot });
+    const inherited = new Map(values).set(rangeKey, range);
+    this.#groups.set(child.group, { values: inherited, base: slot, isNewborn: true });
   }
 }

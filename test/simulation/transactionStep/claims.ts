@@ -8,6 +8,7 @@ import { readStored, storedText } from '../../../src/item/storedText.ts';
 import { init } from '../../../src/protocol/transaction.ts';
 import type { Decision } from '../../../src/protocol/transaction.ts';
 import { Draft } from '../../../src/services/transactions/draft.ts';
+import type { Look } from '../../../src/services/transactions/draft.ts';
 import { guarded } from '../../../src/services/transactions/guards.ts';
 import { entryIn, timeIn } from '../../../src/services/transactions/ledgerSteps.ts';
 import type { Answer, LedgerStep, StepOf } from '../../../src/services/transactions/steps.ts';
@@ -107,6 +108,16 @@ export function ofItem(step: OfItem, answer: Answer, around: Around): Judged {
 export function ofWrite(key: string, around: Omit<Around, 'txs'>): Judged {
   const { claim, before, after } = aboutItem('Write', key, { ...around, txs: [unknown, unknown] });
   return { claim, before, after: { ...after, writes: 1 } };
+}
+
+/** Of an item that a split gives to a child: what the parent had chosen of it, and what a replica of the child begins with. */
+export function ofSplit(key: string, looks: { readonly had: Look; readonly has: Look }): Judged {
+  const [had, has] = [guarded(key, looks.had), guarded(key, looks.has)];
+  return {
+    claim: { action: 'Split', stamp: '', key },
+    before: { ...nothing, item: had },
+    after: { ...nothing, item: has, parentFloor: had.floor },
+  };
 }
 
 function ledgerSide(step: LedgerStep, draft: Draft, tx: Progress): Side {

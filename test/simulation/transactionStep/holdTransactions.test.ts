@@ -5,6 +5,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import * as transaction from '../../../src/protocol/transaction.ts';
 import * as owned from '../../../src/services/node/owned.ts';
 import * as guards from '../../../src/services/transactions/guards.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { bankTable, booking, itemAt } from '../bankCalls.ts';
 import type { Calm } from '../calmRegion.ts';
 import { audit, heldAt, inBank, inBankBeyondSpec, transfer } from '../heldTransactions.ts';
@@ -54,7 +55,7 @@ it('takes the steps of right code for the actions of the spec', async () => {
   }
   expect(held.wrong).toBeUndefined();
   expect([...held.actions].sort().join(' ')).toBe(
-    'Advance Begin Confirm Decide Finish Prepare Read Recover Release Write',
+    'Advance Begin Confirm Decide Finish Prepare Read Recover Release Split Write',
   );
 });
 
@@ -71,6 +72,20 @@ it('refuses a read that passes a lock by', async () => {
 it('refuses a commit that a group takes for an item that it has given away', async () => {
   vi.spyOn(owned, 'hasKey').mockReturnValue(true);
   expect(await refused(crowded)).toMatch(/^Release: owner\[k\] = g/);
+});
+
+it('refuses a child that begins without the floor of its parent', async () => {
+  const { fork } = ItemStore.prototype;
+  vi.spyOn(ItemStore.prototype, 'fork').mockImplementation(function (this: ItemStore, group, o) {
+    // The first is its range.
+    return fork.call(this, group, { ...o, own: o.own.slice(0, 1) });
+  });
+  const afterDelete = async (calm: Calm): Promise<void> => {
+    const TransactItems = ['a', 'b'].map((k) => ({ Delete: itemAt(k) }));
+    await calm.first.ask('TransactWriteItems', { TransactItems });
+    await crowded(calm);
+  };
+  expect(await refused(afterDelete)).toMatch(/^Split: floors' = /);
 });
 
 it('refuses a coordinator that commits before its items have voted', async () => {

@@ -10,12 +10,13 @@ import { root } from '../../../src/recorded/memberStep/binding.ts';
 import { stepsTaken } from '../../../src/services/node/stepsOrder.ts';
 import type { StepTaken } from '../../../src/services/node/stepsOrder.ts';
 import { Items } from '../../../src/services/replica/items.ts';
+import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { guardOf } from '../../../src/storage/placement.ts';
 import type { HeldSteps } from '../heldSteps.ts';
 import { ChosenItems } from './chosenItems.ts';
 import { ChosenSteps } from './chosenSteps.ts';
 import type { Counted } from './chosenSteps.ts';
-import { ofItem, ofLedger, ofWrite } from './claims.ts';
+import { ofItem, ofLedger, ofSplit, ofWrite } from './claims.ts';
 import { heard, unknown } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { statesOf } from './states.ts';
@@ -65,6 +66,22 @@ class Transactions {
           ? `${error.message}\nIt was ${JSON.stringify(this.#last).slice(0, toldMax)}`
           : String((error as Error).stack);
       this.wrong = `what group ${group} does is no step of Transaction: ${why}`;
+    }
+  }
+
+  /** A replica is about to apply slots: before the first of a child it has what the split gave it. */
+  meet(items: Items): void {
+    const { group, applied } = items;
+    if (applied !== this.#chosen.baseOf(group)) return;
+    const looks = { had: this.#chosen.look(group), has: (key: string) => items.get(key) };
+    try {
+      for (const key of new Set(this.#items.values())) {
+        this.#last = key;
+        if (this.#chosen.isBornWith(group, key)) this.#judge(ofSplit(key, looks));
+      }
+    } catch (error) {
+      // Its disk was harmed, which the replica finds by itself.
+      if (!(error instanceof ItemsDamaged)) throw error;
     }
   }
 
@@ -124,7 +141,10 @@ export async function holdTransactions(): Promise<HeldTransactions> {
   const { apply } = Items.prototype;
   stepsTaken.subscribe(taken);
   Items.prototype.apply = function (this: Items, first, commands) {
-    held.tell(this.group, (steps) => commands.forEach((each, i) => steps.choose(first + i, each)));
+    held.tell(this.group, (steps) => {
+      held.meet(this);
+      commands.forEach((each, i) => steps.choose(first + i, each));
+    });
     apply.call(this, first, commands);
   };
   return {

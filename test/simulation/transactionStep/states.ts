@@ -31,6 +31,8 @@ export interface Side {
   readonly tx: Progress;
   readonly read: Reading;
   readonly writes: 0 | 1;
+  /** Once a split has given the item to a child: the floor that is left to the parent. */
+  readonly parentFloor?: Stamp;
 }
 
 export interface Claim {
@@ -89,7 +91,9 @@ class Names {
   }
 }
 
-function viewOf({ item, entry, nowMs, tx, read, writes }: Side, names: Names): View {
+function viewOf(side: Side, names: Names): View {
+  const { item, entry, nowMs, tx, read, writes, parentFloor } = side;
+  const isGiven = parentFloor !== undefined;
   const { t } = names;
   const ofTx = (value: TlaValue): TlaValue => new Map([[t, value]]);
   return {
@@ -101,8 +105,10 @@ function viewOf({ item, entry, nowMs, tx, read, writes }: Side, names: Names): V
         staged: names.value(item.lock?.staged),
       },
     ],
-    owner: [1],
-    floors: [names.stamp(item.floor)],
+    owner: [isGiven ? 2 : 1],
+    floors: (isGiven ? [parentFloor, item.floor] : [item.floor, '']).map((each) =>
+      names.stamp(each),
+    ),
     ledger: [
       { stamp: names.stamp(entry?.stamp), state: entry?.state ?? 'none', at: entry?.atMs ?? 0 },
     ],
