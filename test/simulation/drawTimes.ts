@@ -5,10 +5,13 @@ import type { SeededRandom } from './seededRandom.ts';
 import { hosts } from './simulatedRegion.ts';
 import type { RegionTimes } from './simulatedRegion.ts';
 
+/** With small limits a log is cut after so many writes at the latest. */
+export const cutSlotsMost = 64;
+
 /** A region that lives for seconds cuts its logs all the same, and forgets who asked for what. */
 function limitsOf(random: SeededRandom): Limits {
   return {
-    cutSlots: random.pick([1, 8, 64]),
+    cutSlots: random.pick([1, 8, cutSlotsMost]),
     cutBytes: usualLimits.cutBytes,
     // Whose calls are older than that begin anew: few, or none would ever be taken.
     tokens: random.pick([100, 300, usualLimits.tokens]),

@@ -21,12 +21,31 @@ function isOne(a: Image, b: Image): boolean {
   return true;
 }
 
-/** Each write that had begun may have come to the disk, or not. */
-function isLeftBy(before: State, after: State): boolean {
+/** Each write that had begun may have come to the disk, or not; undefined: none of that leaves what is there. */
+function leftBy(before: State, after: State): Image | undefined {
   const last = before.unsynced.toReversed().map(({ was }) => was);
   // A child that waited for its parent may take a step in the turn in which it begins.
-  return [image(before), ...last].some((each) => isOne(each, durable(after)));
+  return [image(before), ...last].find((each) => isOne(each, durable(after)));
 }
+
+/** Told what the spec's `Crash` has left of a replica, and what it came back as; gives what is wrong with that. */
+export type Restarted = (crashed: State, after: State) => string | undefined;
+
+/** `kept` is the spec's: nobody sees how far it has come, but it is no less than `needed`. */
+function crashed(before: State, after: State, needed: number): State {
+  const left = leftBy(before, after);
+  const { promised, logBallot, log } = left === undefined ? durable(before) : after;
+  const { epoch } = promised;
+  const { group, opened } = epoch === before.epoch ? before : after;
+  const commit = Math.max(after.commit, needed, opened);
+  return { ...after, promised, logBallot, log, epoch, group, opened, commit, grants: [] };
+}
+
+/** It has taken no step since it began. */
+const isUntouched = ({ unsynced, phase, grants }: State): boolean =>
+  unsynced.length === 0 &&
+  phase === 'follower' &&
+  grants.every(({ ballot }) => ballot.replica === '');
 
 export class Durability {
   /** By their names, as they were seen last: those that do not run, too. */
@@ -46,7 +65,7 @@ export class Durability {
   }
 
   /** A process has begun, and a replica in it. `harmed`: its disk may have lost anything. */
-  began(state: State, harmed: boolean): string | undefined {
+  began(state: State, harmed: boolean, restarted: Restarted): string | undefined {
     const { id } = state.group;
     const before = this.#replicas.get(id);
     this.#replicas.set(id, state);
@@ -55,13 +74,17 @@ export class Durability {
       this.#lost.push(before);
       return undefined;
     }
+    // What one that waits has copied is no part of its state.
+    const waits = before.epoch === 0 || state.epoch === 0;
+    const needed = this.#droppedBy(id);
+    const isJudged = !waits && isUntouched(state);
+    const refused = isJudged ? restarted(crashed(before, state, needed), state) : undefined;
+    if (refused !== undefined) return refused;
     // To whom it granted a lease, and when, it has forgotten.
     const isBound = state.grants.some(({ ballot }) => ballot.replica === '');
     if (!isBound) return `${id} comes back as if it had granted no lease`;
-    // What one that waits has copied is no part of its state.
-    if (before.epoch === 0 || state.epoch === 0) return undefined;
-    if (!isLeftBy(before, state)) return `${id} does not come back with what was durable`;
-    const needed = this.#droppedBy(id);
+    if (waits) return undefined;
+    if (!leftBy(before, state)) return `${id} does not come back with what was durable`;
     if (state.commit < Math.max(needed, state.opened)) {
       return `${id} comes back with ${state.commit} chosen slots, and others have dropped ${needed}`;
     }

@@ -13,6 +13,7 @@ import type { HeldTo } from '../../src/recorded/heldTo.ts';
 import { root } from '../../src/recorded/memberStep/binding.ts';
 import { TooMany } from '../../src/recorded/memberStep/names.ts';
 import type { Taken } from '../../src/recorded/memberStep/taken.ts';
+import type { Restarted } from './durability.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
 
@@ -27,6 +28,8 @@ export interface HeldSteps {
   readonly counts: readonly Readonly<StepCounts>[];
   /** Of the first step that the spec refuses. */
   readonly wrong: string | undefined;
+  /** A start is the one step that a replica does not take by itself. */
+  readonly restarted?: Restarted;
   end(): void;
 }
 
@@ -73,6 +76,13 @@ export async function holdSteps(): Promise<HeldSteps> {
   return {
     counts,
     get wrong() {
+      return seen.wrong;
+    },
+    restarted: (before, after) => {
+      // When it began nobody has seen: how long its grant lasts is for the invariants to judge.
+      const { leaseMs, driftMs } = after.group;
+      const nowMs = (after.grants[0]?.untilMs ?? 0) - leaseMs - driftMs;
+      judge({ action: 'Restart', args: { nowMs }, before, after, outputs: [] });
       return seen.wrong;
     },
     end: () => {

@@ -10,6 +10,7 @@ import { compareBallots, noBallot } from '../../src/protocol/replication/ballot.
 import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
 import { Durability } from './durability.ts';
+import type { Restarted } from './durability.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type { ProcessLife } from './processLife.ts';
 import type { Machine } from './machine.ts';
@@ -63,9 +64,15 @@ function begun(number: number, first: readonly string[], base = 0): Group {
   return { number, first, lin, durability, last: new Map(), ballot: noBallot };
 }
 
+interface Told {
+  /** Of every write that a leader takes. */
+  readonly taken: (write: Write) => void;
+  readonly restarted: Restarted;
+}
+
 export class InvariantWatch {
   readonly #region: SimulatedRegion;
-  readonly #taken: (write: Write) => void;
+  readonly #told: Told;
   readonly #groups: Group[];
   /** How many replicas a machine had when they were looked through. */
   readonly #known = new Map<Machine, number>();
@@ -76,10 +83,9 @@ export class InvariantWatch {
   /** How often a leader was followed by another one, and members were replaced. */
   readonly seen = { leaders: 0, changes: 0 };
 
-  /** `taken`: told of every write that a leader takes. */
-  constructor(region: SimulatedRegion, taken: (write: Write) => void) {
+  constructor(region: SimulatedRegion, told: Told) {
     this.#region = region;
-    this.#taken = taken;
+    this.#told = told;
     this.#seen = [...region.machines.values()].map((machine) => {
       return { machine, life: undefined, turns: 0 };
     });
@@ -172,7 +178,7 @@ export class InvariantWatch {
       now.state = state;
       if (before === undefined) {
         last.set(machine, now);
-        this.#lost ??= durability.began(state, machine.harmed);
+        this.#lost ??= durability.began(state, machine.harmed, this.#told.restarted);
       } else durability.changed(state);
       if (changed === none) changed = [];
       changed.push(now);
@@ -187,7 +193,7 @@ export class InvariantWatch {
     if (phase !== 'leader' || before.phase !== phase || before.ballot !== ballot) return;
     for (let slot = before.log.length + 1; slot <= log.length; slot += 1) {
       const command = log.at(slot);
-      if (command.kind === 'write') this.#taken(command);
+      if (command.kind === 'write') this.#told.taken(command);
     }
   }
 

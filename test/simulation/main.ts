@@ -23,6 +23,7 @@ const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twic
   --only 1,2,3 | none      of the seed's faults those alone
   --clients N              so many instead of 10
   --held                   each step of a replica is held to specs/membership and specs/replication
+  --aimed                  first faults and calls are aimed at the messages of elections and changes
   --tables                 clients of DynamoDB are there too, and endpoints that end at any time
   --transactions           or those of a bank, whose coordinators end, stop and have wrong clocks
   --splits                 tables have groups for themselves, and these split and move
@@ -47,6 +48,7 @@ function readArguments() {
         transactions: { type: 'boolean', default: false },
         splits: { type: 'boolean', default: false },
         held: { type: 'boolean', default: false },
+        aimed: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
       },
     }).values;
@@ -85,6 +87,7 @@ const chosen = {
   transactions: values.transactions,
   splits: values.splits,
   held: values.held,
+  aimed: values.aimed,
   ...(only !== undefined && { only }),
 };
 const reports = 'reports';

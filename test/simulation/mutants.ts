@@ -76,6 +76,7 @@ const copies = join(root, 'dist/mutants');
 const oneSeed = 0.001;
 const fails = '(() => { throw new Error("a guard that is never met decides"); })()';
 
+const tableOf = (name: string): string => name.split('-')[0]!;
 const read = (path: string): unknown => JSON.parse(readFileSync(join(root, path), 'utf8'));
 
 /** The planted text has to stand there once: else the table is out of date, as its test says. */
@@ -84,12 +85,14 @@ function replaced(text: string, { file, find, replace }: Planted): string {
   return text.replace(find, () => replace);
 }
 
+const isRun = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);
+
 function plant(name: string, all: readonly Planted[]): string {
   const copy = join(copies, name);
   rmSync(copy, { recursive: true, force: true });
   for (const part of ['src', 'conformance', 'test/simulation']) {
     mkdirSync(dirname(join(copy, part)), { recursive: true });
-    cpSync(join(root, 'dist', part), join(copy, part), { recursive: true });
+    cpSync(join(root, 'dist', part), join(copy, part), { recursive: true, filter: isRun });
   }
   for (const fileName of new Set(all.map(({ file }) => file))) {
     const text = all
@@ -114,10 +117,7 @@ async function run(
   { first, seconds, name }: { first: number; seconds: number; name: string },
 ): Promise<Verdict> {
   const script = join(folder, 'test/simulation/untilItFails.js');
-  const { stdout } = await execa('node', [
-    ...[script, String(first), String(seconds)],
-    name.split('-')[0]!,
-  ]);
+  const { stdout } = await execa('node', [script, String(first), String(seconds), tableOf(name)]);
   return JSON.parse(stdout) as Verdict;
 }
 
@@ -138,23 +138,42 @@ async function runPlanted(name: string, all: readonly Planted[], known?: number)
 }
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-const toldOf = (failure: string): string => failure.split('\n')[0]?.slice(0, 160) ?? '';
+const toldOf = (failure: string): string => failure.split('\n')[0]?.slice(0, 200) ?? '';
 
 const only = values.only?.split(',');
 const neverMet = read('test/simulation/neverMet.json') as NeverMet[];
 const guards: Planted[] = [];
-const found: number[] = [];
-let [all, wrong] = [0, 0];
+/** By table; undefined: it was not found, or by a seed that fails without it, too. */
+const tried = new Map<string, (Verdict | undefined)[]>();
+/** Most bugs are found by the same few seeds. */
+const controls = new Map<string, Verdict>();
+
+async function passesWithout(name: string, seed: number): Promise<boolean> {
+  const key = `${tableOf(name)} ${seed}`;
+  if (!controls.has(key))
+    controls.set(key, await run(join(root, 'dist'), { first: seed, seconds: oneSeed, name }));
+  return controls.get(key)!.failure === undefined;
+}
+
+function summary(all: readonly (Verdict | undefined)[]): string {
+  const found = all.filter((each) => each !== undefined);
+  const seconds = found.map((each) => each.seconds).sort((a, b) => a - b);
+  const named = found.filter(({ failure = '' }) => failure.includes('The nearest is'));
+  const count = `${found.length} of ${all.length} found`;
+  if (found.length === 0) return count;
+  const times = `median ${seconds[Math.floor(found.length / 2)]} s, at most ${seconds.at(-1)} s`;
+  return `${count}, ${times}; ${named.length} named by action and guard`;
+}
 
 async function tryOut(name: string, mutant: Mutant): Promise<string> {
-  const { seed, failure, seconds } = await runPlanted(name, [mutant], mutant.seed);
-  all += 1;
+  const verdict = await runPlanted(name, [mutant], mutant.seed);
+  const { seed, failure, seconds } = verdict;
+  const isFound = failure !== undefined && (await passesWithout(name, seed));
+  const table = tableOf(name);
+  tried.set(table, [...(tried.get(table) ?? []), isFound ? verdict : undefined]);
+  if (!isFound) process.exitCode = 1;
   if (failure === undefined) return `not found in ${seconds} s`;
-  const control = await run(join(root, 'dist'), { first: seed, seconds: oneSeed, name });
-  const isClean = control.failure === undefined;
-  if (isClean) found.push(seconds);
-  else wrong += 1;
-  const also = isClean ? '' : ', which fails without it, too';
+  const also = isFound ? '' : ', which fails without it, too';
   return `seed ${seed} in ${seconds} s${also}: ${toldOf(failure)}`;
 }
 
@@ -181,6 +200,5 @@ if (guards.length > 0) {
   if (failure !== undefined) process.exitCode = 1;
   say(`${guards.length} guards that are never met, all at once: ${what}`);
 }
-const median = found.sort((a, b) => a - b)[Math.floor(found.length / 2)];
-say(`${found.length} of ${all} found, median ${median} s; ${wrong} seeds fail anyway`);
-if (found.length < all) process.exitCode = 1;
+for (const [table, all] of tried) say(`${table}: ${summary(all)}`);
+say(`in all: ${summary([...tried.values()].flat())}`);

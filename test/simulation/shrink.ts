@@ -49,6 +49,7 @@ export function commandOf({ seed, only, clients, ...o }: StormOptions): string {
     ...(o.transactions === true ? ['--transactions'] : []),
     ...(o.splits === true ? ['--splits'] : []),
     ...(o.held === true ? ['--held'] : []),
+    ...(o.aimed === true ? ['--aimed'] : []),
     ...(clients === undefined ? [] : [`--clients ${clients}`]),
     ...(only === undefined ? [] : [`--only ${only.length === 0 ? 'none' : only.join(',')}`]),
   ];

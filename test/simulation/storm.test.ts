@@ -7,7 +7,7 @@ import { storm } from './storm.ts';
 
 const first = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
-const seeds = Array.from({ length: isLong ? 10_000 : 79 }, (_, i) => first + i);
+const seeds = Array.from({ length: isLong ? 10_000 : 77 }, (_, i) => first + i);
 const twice = isLong ? seeds.length : 10;
 /** Of so many seeds one has each step of its replicas held to the specs, which takes twice the time. */
 const heldEach = 8;
@@ -37,6 +37,18 @@ describe('a simulated region', () => {
     expect(failure).toBeUndefined();
     if (isHeld(seed)) expectJudged(held);
   });
+
+  // The other faults of a seed take longer than its close calls.
+  it.each(isLong ? seeds.slice(0, 1_000) : [first + 1])(
+    'comes through close calls by the steps of the specs, with seed %i',
+    async (seed) => {
+      const less = !isLong && { only: [], clients: 1 };
+      const { failure, held, changes } = await storm({ seed, held: true, aimed: true, ...less });
+      expect(failure).toBeUndefined();
+      expectJudged(held);
+      expect(changes).toBeGreaterThan(0);
+    },
+  );
 
   // So many seeds make a million calls.
   it.each(isLong ? seeds.slice(0, 250) : [])(

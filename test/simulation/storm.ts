@@ -9,6 +9,7 @@ import { usualLimits } from '../../src/services/replica/limits.ts';
 import { watchArchive } from './archiveWatch.ts';
 import { isAtRest } from './atRest.ts';
 import { BankWorkload } from './bankWorkload.ts';
+import { closeCalls } from './drills/closeCalls.ts';
 import { drill } from './drills/drills.ts';
 import { clientHosts, deeds, drawFaults } from './faults.ts';
 import type { Fault, FaultKind } from './faults.ts';
@@ -57,10 +58,11 @@ class Storm {
   readonly faults: readonly Fault[];
 
   constructor(o: StormOptions, held: readonly HeldSteps[]) {
-    const { seed, only, clients = clientsCount, splits = false, flew } = o;
+    const { seed, only, clients = clientsCount, splits = false, aimed = false, flew } = o;
     const Tables = o.transactions ? BankWorkload : o.tables ? TableWorkload : undefined;
     this.#held = held;
     this.#seed = seed;
+    this.#isAimed = aimed;
     const random = new SeededRandom(seed);
     const isPlaced = splits && Tables === undefined;
     this.#region = new SimulatedRegion(seed, drawTimes(random), isPlaced);
@@ -94,7 +96,7 @@ class Storm {
     this.#scrubsMs = random.pick([2_000, dayMs, dayMs]);
     // They are on the last hosts of clients, which faults cut off as the others.
     const hosts = clientHosts.slice(-2);
-    this.#tables = Tables && new Tables({ region: this.#region, seed, splits, hosts });
+    this.#tables = Tables && new Tables({ region: this.#region, seed, splits, hosts, aimed });
     this.faults = all.filter(({ place }) => only?.includes(place) !== false);
   }
 
@@ -105,7 +107,10 @@ class Storm {
       this.#fail(`nobody caught ${error instanceof Error ? error.stack : String(error)}`);
     };
     process.on('unhandledRejection', unhandled);
-    const watch = new InvariantWatch(region, ({ value }) => this.#workload.taken(value));
+    const watch = new InvariantWatch(region, {
+      taken: ({ value }) => this.#workload.taken(value),
+      restarted: (crashed, after) => this.#held[0]?.restarted?.(crashed, after),
+    });
     watchArchive(region);
     events.after = () =>
       this.#fail(
@@ -157,6 +162,8 @@ class Storm {
       await this.#until(doneUs, () => this.#placed?.isThere !== false);
       return this.#served('the region does not begin');
     },
+    async () =>
+      this.#isAimed ? closeCalls(this.#region, this.#seed, this.#until.bind(this)) : undefined,
     async () => {
       this.#clients.forEach((each, i) => void this.#workload.run(`c${i}`, this.#holders[i]!, each));
       this.#tables?.begin();
@@ -200,6 +207,7 @@ class Storm {
 
   readonly #held: readonly HeldSteps[];
   readonly #seed: number;
+  readonly #isAimed: boolean;
   readonly #own: SeededRandom;
   readonly #scrubs: Scrubs;
   readonly #scrubsMs: number;

@@ -17,6 +17,8 @@ export interface StormOptions {
   readonly splits?: boolean;
   /** Each step of a replica is held to the spec; see heldSteps.ts. */
   readonly held?: boolean;
+  /** Before its faults the region goes through close calls; see drills/closeCalls.ts, and laterIndex.ts for tables. */
+  readonly aimed?: boolean;
   /** Told of every frame. */
   readonly flew?: (flight: Flight) => void;
 }

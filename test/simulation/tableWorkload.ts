@@ -8,10 +8,10 @@ import { checkLinearizable } from '../../conformance/history.ts';
 import type { Operation } from '../../conformance/history.ts';
 import { SeededRandom } from './seededRandom.ts';
 import { Endpoints, retryUs } from './endpoints.ts';
+import { changeLater, raceWithLater } from './laterIndex.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 import { splitNowAndThen } from './splits.ts';
-import { askedFor, deleteLater, itemsOf, laterIndex, makeLater } from './tableCalls.ts';
-import { table, TableName } from './tableCalls.ts';
+import { askedFor, itemsOf, laterIndex, table, TableName } from './tableCalls.ts';
 import { failed, itemText, partitionModel } from './tableModel.ts';
 import type { Call, Item } from './tableModel.ts';
 
@@ -39,6 +39,8 @@ export interface TableWorkloadOptions {
   readonly seed: number;
   /** Groups of the table split. */
   readonly splits: boolean;
+  /** In the end writes are aimed at the making of an index. */
+  readonly aimed: boolean;
   /** Where endpoints run. */
   readonly hosts: readonly string[];
 }
@@ -89,17 +91,7 @@ export class TableWorkload {
   async #changeIndexes(): Promise<void> {
     for (let isThere = false; !this.endpoints.isEnded; isThere = !isThere) {
       await this.endpoints.wait(this.#random.around(2_000_000));
-      const request = isThere ? deleteLater : makeLater;
-      // Whoever was not answered finds it done, or under way.
-      for (;;) {
-        const { error, json } = await this.endpoints.ask('UpdateTable', request);
-        if (error === undefined) break;
-        const isDone = isThere ? 'ResourceNotFound' : 'Validation';
-        if (error === isDone) break;
-        if (error !== 'LimitExceeded' && error !== 'ResourceInUse')
-          this.endpoints.expect('UpdateTable', error, json);
-        await this.endpoints.wait(retryUs);
-      }
+      await changeLater(this.endpoints, isThere ? 'delete' : 'make');
     }
   }
 
@@ -224,8 +216,8 @@ export class TableWorkload {
     return undefined;
   }
 
-  /** Once all clients are done. */
-  async uneven(): Promise<string | undefined> {
+  /** What is not even by the time that all should be. */
+  async #stillUneven(): Promise<string | undefined> {
     const { events } = this.#o.region;
     const endUs = events.nowUs + evenUs;
     let why = await this.#uneven();
@@ -233,9 +225,27 @@ export class TableWorkload {
       await this.endpoints.wait(retryUs);
       why = await this.#uneven();
     }
-    if (why !== undefined) return `indexes are not even in ${evenUs / 1e6} s: ${why}`;
+    return why && `indexes are not even in ${evenUs / 1e6} s: ${why}`;
+  }
+
+  async #raced(isBrokenOff: boolean): Promise<string | undefined> {
+    const { endpoints } = this;
+    await changeLater(endpoints, 'delete');
+    const left = await this.#stillUneven();
+    if (left !== undefined) return left;
+    const name = isBrokenOff ? 'broken off' : 'raced';
+    await raceWithLater({ endpoints, random: this.#random, name, isBrokenOff });
+    return this.#stillUneven();
+  }
+
+  /** Once all clients are done. */
+  async uneven(): Promise<string | undefined> {
+    let wrong = await this.#stillUneven();
+    for (const isBrokenOff of this.#o.aimed ? [false, true] : [])
+      wrong ??= await this.#raced(isBrokenOff);
+    if (wrong !== undefined) return wrong;
     await this.endpoints.wait(lateUs);
-    why = await this.#uneven();
+    const why = await this.#uneven();
     if (why !== undefined) return `indexes are not even any more: ${why}`;
     await Promise.all(Array.from({ length: this.#keys }, (_, i) => this.#readLast(`k${i + 1}`)));
     return undefined;

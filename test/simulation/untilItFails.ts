@@ -7,9 +7,10 @@ import type { StormOptions } from './stormOptions.ts';
 
 const [first, seconds] = process.argv.slice(2, 4).map(Number) as [number, number];
 const workloads: Readonly<Record<string, Partial<StormOptions>>> = {
-  replication: { held: true },
-  membership: { held: true },
-  tables: { clients: 2, tables: true },
+  replication: { held: true, aimed: true },
+  membership: { held: true, aimed: true },
+  never: { aimed: true },
+  tables: { clients: 2, tables: true, aimed: true },
   bank: { clients: 1, transactions: true, splits: true },
 };
 const options = workloads[process.argv[4] ?? ''];

@@ -102,7 +102,7 @@ export class Workload {
       const key = random.pick(keys);
       const kind = random.below(10);
       if (kind < 3) await this.put(by, client, key);
-      else if (kind < 6) await this.#putIf(by, client, key, seen.get(key) ?? null);
+      else if (kind < 6) await this.putIf(by, client, key, seen.get(key) ?? null);
       else if (kind < 7) {
         await this.call(by, { op: 'get', key, eventual: true }, () =>
           client.eventualGet(key).then(textOf),
@@ -128,7 +128,7 @@ export class Workload {
     return this.call(by, { op: 'put', key, value }, () => client.put(key, filled).then(() => null));
   }
 
-  #putIf(by: string, client: KeyClient, key: string, seen: string | null): Promise<Outcome> {
+  putIf(by: string, client: KeyClient, key: string, seen: string | null): Promise<Outcome> {
     const value = this.#next();
     const change = [seen, value];
     this.#waits(client, value);

@@ -85,6 +85,7 @@ MemberNext ==
   \/ \E r \in By("Install") : Install(r)
   \/ \E r \in By("Truncate") : Truncate(r)
   \/ \E r \in By("Copy") : Copy(r, "a")
+  \/ \E r \in By("Restart") : Restart(r)
 
 MemberSpec == NobodyLeads /\ [][MemberNext]_<<vars, claim>>
 ===============================================================================

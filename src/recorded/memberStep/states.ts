@@ -15,6 +15,7 @@ const none: TlaValue = new Set();
 /** The write that a leader takes. */
 const one: TlaValue = new Set([new Set(['call'])]);
 const all: TlaValue = { [me]: true, a: true };
+const allOthers: TlaValue = { [me]: false, a: true };
 
 const variables: readonly Shown[] = [
   ['epoch', ['epoch'], (at, { epoch }) => at.names.epoch(epoch)],
@@ -85,21 +86,21 @@ class Lowering {
 
   /** What is known durably: all of a copy is, and what came before an epoch. */
   #kept({ commit, epoch }: State): TlaValue {
-    const { before, action } = this.#taken;
+    const { before, action, args } = this.#taken;
     const isKept = epoch !== before.epoch || action === 'Copy';
     const mine = this.#values.names.slot(isKept ? commit : before.commit);
-    // That the others have kept as much is for whoever looks at their disks.
-    const other = this.#values.names.slot(before.commit);
+    // That the others have kept as much as it was told is for whoever looks at their disks.
+    const other = this.#values.names.slot(args.through ?? before.commit);
     return { a: other, b: other, c: other, d: other, [me]: mine };
   }
 
   #views(): readonly [Record<string, TlaValue>, Record<string, TlaValue>] {
-    const { before, after } = this.#taken;
+    const { action, before, after } = this.#taken;
     const [now, next] = shownStates(this.#values, this.#taken, variables);
-    const others = { alive: all, crashes: 0 };
+    const alive = action === 'Restart' ? allOthers : all;
     return [
-      Object.assign(now, others, { kept: this.#kept(before) }),
-      Object.assign(next, others, { kept: this.#kept(after) }),
+      Object.assign(now, { alive, crashes: 0, kept: this.#kept(before) }),
+      Object.assign(next, { alive: all, crashes: 0, kept: this.#kept(after) }),
     ];
   }
 

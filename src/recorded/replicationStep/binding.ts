@@ -17,7 +17,8 @@ export const replicationStep = {
 
 /** Membership's, what an operator forces, and how a process begins. */
 const leftOut = new Set([
-  ...['Reconfigure', 'Announce', 'Install', 'Copy', 'Truncate', 'Force', 'Start', 'Keep'],
+  ...['Reconfigure', 'Announce', 'Install', 'Copy', 'Truncate', 'Force', 'Keep'],
+  ...['Start', 'Restart'],
 ]);
 
 export function isOfSpec({ action, args, before, after }: Taken): boolean {

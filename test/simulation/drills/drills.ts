@@ -5,7 +5,7 @@
 import type { Until } from '../events.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
-import { Ground, Shortfall } from './ground.ts';
+import { Ground, shortfallOf } from './ground.ts';
 import { leaderDrills } from './leaderDrills.ts';
 import { mixUpDrills } from './mixUpDrills.ts';
 import { operatorDrills } from './operatorDrills.ts';
@@ -30,13 +30,9 @@ export async function drill(
   const [name, run] = drills[(seed / drilledEach) % drills.length]!;
   region.say(`the drill ${name} begins`);
   const ground = new Ground(region, new SeededRandom(seed, 40), until);
-  try {
+  return shortfallOf(`in the drill ${name}`, async () => {
     await ground.ready();
     await run(ground);
     await ground.ready();
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof Shortfall)) throw error;
-    return `in the drill ${name} ${error.message}`;
-  }
+  });
 }

@@ -24,6 +24,20 @@ export const goodDay = {
 /** What a drill asks for does not hold. */
 export class Shortfall extends Error {}
 
+/** Undefined: all holds that the work asks for. */
+export async function shortfallOf(
+  when: string,
+  work: () => Promise<void>,
+): Promise<string | undefined> {
+  try {
+    await work();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Shortfall)) throw error;
+    return `${when} ${error.message}`;
+  }
+}
+
 export type Drill = (ground: Ground) => Promise<void>;
 
 /** Between two looks at what no event tells. */
@@ -37,16 +51,24 @@ export class Ground {
   readonly random: SeededRandom;
   /** Nobody has had them before. With so few each group has some. */
   readonly keys = ['d0', 'd1', 'd2', 'd3', 'd4', 'd5'];
-  readonly #until: Until;
+  readonly until: Until;
   #written = 0;
 
   constructor(region: SimulatedRegion, random: SeededRandom, until: Until) {
     this.region = region;
     this.random = random;
-    this.#until = until;
+    this.until = until;
     region.network.times = goodDay.network;
     region.objects.times = goodDay.objects;
     for (const { state } of region.machines.values()) state.times = goodDay.disk;
+  }
+
+  /** The good day is over. */
+  leave(): void {
+    const { network, objects, machines } = this.region;
+    network.times = network.calm;
+    objects.times = objects.calm;
+    for (const { state } of machines.values()) state.times = state.calm;
   }
 
   get leaseUs(): number {
@@ -59,14 +81,14 @@ export class Ground {
   }
 
   pass(forUs: number): Promise<void> {
-    return this.#until(forUs);
+    return this.until(forUs);
   }
 
   /** Fails with `otherwise` where it is not so in time. */
   async reach(isSo: () => boolean, otherwise: string, withinUs = usualUs): Promise<void> {
     for (let leftUs = withinUs; !isSo(); leftUs -= lookUs) {
       if (leftUs <= 0) throw new Shortfall(`${otherwise} in ${withinUs / perSecond} s`);
-      await this.#until(lookUs);
+      await this.until(lookUs);
     }
   }
 
@@ -74,7 +96,7 @@ export class Ground {
   async done<T>(work: Promise<T>, what: string): Promise<T> {
     let isOver = false;
     void Promise.allSettled([work]).then(() => (isOver = true));
-    await this.#until(usualUs, () => isOver);
+    await this.until(usualUs, () => isOver);
     if (!isOver) throw new Shortfall(`${what}: no end in ${usualUs / perSecond} s`);
     return work.catch((error: unknown) => {
       throw new Shortfall(`${what}: ${String(error)}`);
