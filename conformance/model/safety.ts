@@ -9,6 +9,7 @@ import type { Program } from '../engine/program.ts';
 import { isForTlc } from '../engine/refused.ts';
 import { textOf } from '../engine/tlaValues.ts';
 import type { Value } from '../engine/value/value.ts';
+import type { EngineSearch } from './partingText.ts';
 import { emptyInit } from './refuseEmpty.ts';
 import type { SpecFiles } from './specFiles.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
@@ -22,6 +23,8 @@ export type Found = Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace'> &
 
 export interface Safety {
   readonly found?: Found;
+  /** What found it. */
+  readonly search?: EngineSearch;
   /** Why TLC alone is to say it. */
   readonly left?: string;
   /** Properties that TLC alone judges. */
@@ -54,7 +57,13 @@ export async function safetyOf({ files, deadlock, jar, ...o }: SafetyOptions): P
       checkDeadlock: deadlock ?? checkDeadlock,
     });
     const mergesStates = (cfg.view ?? cfg.symmetry) !== undefined;
-    return { found: foundOf(program, explored), temporal, ...(mergesStates && { mergesStates }) };
+    const found = foundOf(program, explored);
+    return {
+      found,
+      search: { program, explored },
+      temporal,
+      ...(mergesStates && { mergesStates }),
+    };
   } catch (error) {
     if (isForTlc(error) || error instanceof SpecError)
       return { left: (error as Error).message, temporal: [] };

@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import type { TlcAsked } from '../model/partingText.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -41,7 +42,14 @@ export interface MutantVerdict {
 
 export type JudgedBy = 'engine' | 'tlc' | 'engine and tlc';
 
-export async function runSpecMutant(o: SpecMutantOptions): Promise<MutantVerdict> {
+export interface MutantRun {
+  readonly verdict: MutantVerdict;
+  /** Its cfg is a text. */
+  readonly asked: TlcAsked;
+  readonly result: TlcResult;
+}
+
+export async function runSpecMutant(o: SpecMutantOptions): Promise<MutantRun> {
   if (!o.modules.includes(o.file)) {
     throw new UsageError(
       'not-part-of-model',
@@ -51,7 +59,7 @@ export async function runSpecMutant(o: SpecMutantOptions): Promise<MutantVerdict
   }
   const text = applyPatch(readFileSync(o.file, 'utf8'), o.patch);
   const cfg = narrowed(parseCfg(readCfgText(o.cfg), o.cfg), o);
-  const result = await runTlc({
+  const asked: TlcAsked = {
     module: o.module,
     cfg: formatCfg(cfg),
     modules: [{ name: basename(o.file, '.tla'), text }],
@@ -62,8 +70,9 @@ export async function runSpecMutant(o: SpecMutantOptions): Promise<MutantVerdict
     tiny: true,
     signal: o.signal,
     ...(o.jar === undefined ? {} : { jar: { jar: o.jar } }),
-  });
-  return { ...judge(result, o.property), judgedBy: 'tlc' };
+  };
+  const result = await runTlc(asked);
+  return { verdict: { ...judge(result, o.property), judgedBy: 'tlc' }, asked, result };
 }
 
 // The cfg with the named property alone; a property the cfg does not check kills nothing.

@@ -105,6 +105,7 @@ async function judge(mutant: Mutant, isTwice: boolean, work: Work): Promise<Muta
     signal,
     ...(context.tlc === undefined ? {} : { jar: context.tlc.jar }),
   });
-  if (found === undefined) return byTlc;
-  return bothJudged({ id: mutant.row.id, model: model.name }, found, byTlc);
+  if (found === undefined) return byTlc.verdict;
+  const source = { ...byTlc.asked, cfgText: byTlc.asked.cfg };
+  return bothJudged({ id: mutant.row.id, model: model.name }, { verdict: found, source }, byTlc);
 }

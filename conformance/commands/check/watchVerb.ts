@@ -1,21 +1,25 @@
 /**
  * `bisim check --watch`: the engine says at once whether the model is safe, TLC confirms it, and both begin
  * again whenever a file of the model changes. What must hold: nothing is told of files as they were before;
- * where the two differ, that is said.
+ * where the two differ, that is said, with the expression.
  */
 import { basename } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
+import type { TlcAsked } from '../../model/partingText.ts';
 import { safetyOf, type Safety } from '../../model/safety.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { grouped, seconds } from '../../report/columns.ts';
 import type { Outcome } from '../../report/outcome.ts';
-import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
+import type { CheckReport } from '../../report/schemas/checkReport.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { showError } from '../../report/showError.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { formatCfg, parseCfg } from '../../spec/cfg.ts';
+import { readCfgText } from '../../tlc/cfgText.ts';
 import { checkVerb, type CheckFlags, type VerbSurroundings } from './checkVerb.ts';
+import { differenceOf } from './differenceOf.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
 
 /**
@@ -75,12 +79,12 @@ function filesOf(spec: string, flags: CheckFlags, from: string): Promise<readonl
 
 async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings): Promise<void> {
   const { signal, print } = around;
-  const said = new Map<string, Safety>();
+  const said = new Map<string, { files: SpecFiles; safety: Safety }>();
   for (const files of await filesOf(spec, flags, around.cwd)) {
     const begun = performance.now();
     const safety = await byEngine(files, flags, signal);
     signal.throwIfAborted();
-    said.set(basename(files.cfg), safety);
+    said.set(basename(files.cfg), { files, safety });
     print(engineText(basename(files.cfg), safety, (performance.now() - begun) / 1_000));
   }
   const { report, text } = await checkVerb(spec, flags, around);
@@ -88,9 +92,20 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
   print(`\nTLC:\n${text}`);
   const { runs, ...only } = report as CheckReport;
   for (const run of runs ?? [only]) {
-    const other = differenceOf(said.get(basename(run.cfg)), run);
+    const own = said.get(basename(run.cfg));
+    if (own?.safety.found === undefined) continue;
+    const other = await differenceOf(own.safety, run, askedOf(own.files, flags, signal));
+    signal.throwIfAborted();
     if (other !== undefined) print(`${other}\n`);
   }
+}
+
+/** For its graph alone: what TLC says of properties and deadlock is known by then. */
+function askedOf(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): TlcAsked {
+  const { module, libraryPaths } = files;
+  const cfg = formatCfg({ ...parseCfg(readCfgText(files.cfg), files.cfg), properties: [] });
+  const limits = { timeoutMs: engineMs, memoryMb: engineMb, signal };
+  return { module, libraryPaths, cfg, deadlock: false, ...limits, ...(jar && { jar: { jar } }) };
 }
 
 /** Asked what TLC will be asked. */
@@ -118,22 +133,3 @@ function engineText(cfg: string, { found, left, temporal }: Safety, took: number
   if (verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(found)));
   return `${lines.join('\n')}\n`;
 }
-
-const saidOf = ({ property, kind }: Partial<Pick<CheckRun, 'property' | 'kind'>>): string =>
-  property ?? kind ?? 'no violation';
-
-/** Of safety alone; TLC may have been kept from a verdict. Steps are not compared: TLC counts some more than once. */
-export function differenceOf(safety: Safety | undefined, run: CheckRun): string | undefined {
-  const { found, mergesStates = false } = safety ?? {};
-  if (found === undefined || (run.verdict !== 'ok' && run.verdict !== 'violation'))
-    return undefined;
-  // TLC looks at temporal properties before it has all states, and ends there.
-  if (run.kind === 'liveness') return undefined;
-  if (run.verdict !== found.verdict) return differText(run.cfg, saidOf(found), saidOf(run));
-  // A search that ends at a violation has not seen all states.
-  if (run.verdict !== 'ok' || mergesStates || run.distinct === found.distinct) return undefined;
-  return differText(run.cfg, `${grouped(found.distinct)} distinct states`, grouped(run.distinct));
-}
-
-const differText = (cfg: string, engine: string, tlc: string): string =>
-  `error: the engine and TLC differ on ${cfg}: ${engine}, says the engine; ${tlc}, says TLC. TLC is right; report the model to whoever makes bisim.`;

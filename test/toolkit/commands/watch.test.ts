@@ -2,11 +2,13 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import { differenceOf } from '../../../conformance/commands/check/differenceOf.ts';
 import { fileChange } from '../../../conformance/commands/check/fileChange.ts';
-import { differenceOf, watchVerb } from '../../../conformance/commands/check/watchVerb.ts';
-import { safetyOf } from '../../../conformance/model/safety.ts';
+import { watchVerb } from '../../../conformance/commands/check/watchVerb.ts';
+import { safetyOf, type Safety } from '../../../conformance/model/safety.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
-import type { CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
+import type { CheckReport, CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
 
@@ -116,39 +118,44 @@ it('a change of files that cannot be watched is an error at once', async () => {
   await expect(fileChange(find, new AbortController().signal)).rejects.toThrow(/ENOENT.*gone/);
 });
 
-it('a difference to TLC is an error that names the model', () => {
-  const counts = { distinct: 1, generated: 1, depth: 1 };
-  const safe = { found: { verdict: 'ok', ...counts }, temporal: [] } as const;
-  const run = { cfg: 'Lock.cfg', verdict: 'violation', kind: 'invariant' } as CheckRun;
-  expect(differenceOf(safe, { ...run, property: 'OneInv' })).toMatch(
-    /error: the engine and TLC differ on Lock.cfg: no violation, says the engine; OneInv, says TLC/,
-  );
-  expect(differenceOf(safe, { ...run, kind: 'liveness' })).toBeUndefined();
-  const wrong = { found: { verdict: 'violation', ...counts }, temporal: ['ServedProp'] } as const;
-  expect(differenceOf(wrong, { ...run, verdict: 'ok' })).toMatch(/differ on Lock.cfg/);
-  expect(differenceOf(wrong, { ...run, kind: 'liveness' })).toBeUndefined();
-  expect(differenceOf(safe, { ...run, verdict: 'ok', distinct: 1 })).toBeUndefined();
-  expect(differenceOf({ left: 'ENABLED', temporal: [] }, run)).toBeUndefined();
-});
+describe.skipIf(!hasJava)('a difference to TLC', () => {
+  const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
+  const safe = 'SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n';
 
-it.skipIf(!hasJava)(
-  'other numbers of states are an error too, unless states are merged',
-  async () => {
-    await specIn('Counted', `${counter}Seen == n\n`);
-    const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
-    const differenceBy = async (more: string, run: Partial<CheckRun>): Promise<unknown> => {
-      await writeFile(join(folder, 'Counted.cfg'), `SPECIFICATION Spec\n${more}\n`);
-      const files = await specFiles({ spec: 'Counted.tla', from: folder });
-      const safety = await safetyOf({ ...limits, files, deadlock: undefined, jar: undefined });
-      expect(safety.found).toBeDefined();
-      return differenceOf(safety, { cfg: 'Counted.cfg', verdict: 'ok', ...run } as CheckRun);
-    };
-    const safe = 'CHECK_DEADLOCK FALSE';
-    expect(await differenceBy(safe, { distinct: 6 })).toBeUndefined();
-    expect(await differenceBy(safe, { distinct: 7 })).toMatch(
-      /^error: .* differ on Counted.cfg: 6 distinct states, says the engine; 7, says TLC/,
-    );
-    expect(await differenceBy(`${safe}\nVIEW Seen`, { distinct: 7 })).toBeUndefined();
-    expect(await differenceBy('', { verdict: 'violation', distinct: 7 })).toBeUndefined();
-  },
-);
+  async function byEngine(body: string, cfg: string): Promise<Safety> {
+    await specIn('Counted', `${body}Seen == n\n`);
+    await writeFile(join(folder, 'Counted.cfg'), cfg);
+    const files = await specFiles({ spec: 'Counted.tla', from: folder });
+    return safetyOf({ ...limits, files, deadlock: undefined, jar: undefined });
+  }
+
+  const mutated = counter.replace('n < 4', 'n < 3');
+  const asked = { ...limits, module: join(folder, 'Counted.tla'), cfg: safe };
+
+  it('is an error that names the conjunct, where the engine has read another text', async () => {
+    const safety = await byEngine(mutated, safe);
+    await specIn('Counted', counter);
+    const { signal } = limits;
+    const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
+    const { report } = await checkVerb('Counted.tla', flags, around);
+    expect((await differenceOf(safety, report as CheckReport, asked))?.split('\n')).toEqual([
+      'error: the engine and TLC differ on Counted.cfg: 5 distinct states, says the engine; 6, says TLC.',
+      'They part at Counted.tla:6:13, `n < 4`: TLC takes this step, the engine refuses it as one of Step(1).',
+      '  from n = 3',
+      '  to n = 4',
+      'TLC is right; report the model to whoever makes bisim.',
+    ]);
+  });
+
+  it.each([
+    ['as many states', safe, { verdict: 'ok', distinct: 5 }],
+    ['other numbers of merged states', `${safe}VIEW Seen`, { verdict: 'ok', distinct: 7 }],
+    ['other numbers at a violation', 'SPECIFICATION Spec', { verdict: 'violation', distinct: 7 }],
+    ['a violation of liveness', safe, { verdict: 'violation', kind: 'liveness' }],
+    ['a run without a verdict', safe, { verdict: 'unknown', distinct: 1 }],
+  ])('is not in %s', async (_, cfg, run) => {
+    const safety = await byEngine(mutated, cfg);
+    expect(safety.found).toBeDefined();
+    expect(await differenceOf(safety, run as CheckRun, asked)).toBeUndefined();
+  });
+});

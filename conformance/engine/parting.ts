@@ -1,0 +1,223 @@
+// Where the engine parts from TLC: TLC's counterexample or graph is gone through as the engine's own search would, up to
+// the first thing of which it says something else. What must hold: where the two agree nothing is found.
+
+import type { StateGraph } from '../graph/graph.ts';
+import type { Span } from '../spec/syntax.ts';
+import { fromTla } from './fromTla.ts';
+import { calledText, falseIn, isOf, nearestReason, type Called } from './nearestReason.ts';
+import type { Program } from './program.ts';
+import { StateTable } from './stateTable.ts';
+import { parseValue } from './tlaValues.ts';
+import type { Value } from './value/value.ts';
+import { withPlace } from './whereFailed.ts';
+
+type State = readonly Value[];
+type Claim = Program['invariants'][number];
+
+export interface Parting {
+  /** Undefined: the initial predicate. */
+  readonly at: Span | undefined;
+  /** What each of the two makes of it. */
+  readonly how: string;
+  /** In which state, or in a step between which two. */
+  readonly states: readonly State[];
+}
+
+export interface Counterexample {
+  readonly kind?: string | null | undefined;
+  readonly property?: string | null | undefined;
+  readonly trace: readonly (Called & { readonly state: Readonly<Record<string, string>> })[];
+}
+
+/** A state that the engine finds. */
+interface Found {
+  readonly state: State;
+  /** The first constraint that is false there, and the first property. */
+  readonly cut: Claim | undefined;
+  readonly broken: Claim | undefined;
+}
+
+const firstFalse = (...claims: readonly (readonly Claim[])[]): Claim | undefined =>
+  claims.flat().find(({ holds }) => !holds());
+
+const between = (now: State | undefined, next: State): readonly State[] =>
+  now === undefined ? [next] : [now, next];
+
+/** Each method but `idOf` and `from` is one way to part. `now` is undefined before the initial states. */
+class Comparison {
+  readonly #program: Program;
+  readonly #states: StateTable;
+
+  constructor(program: Program) {
+    this.#program = program;
+    this.#states = new StateTable(program.variables.length);
+  }
+
+  idOf(state: State): number {
+    const id = this.#states.add(state);
+    return id < 0 ? -1 - id : id;
+  }
+
+  from(now: State | undefined): ReadonlyMap<number, Found> {
+    const program = this.#program;
+    const { constraints, stepConstraints, invariants, beginnings, steps } = program;
+    const all = new Map<number, Found>();
+    const found = (): void => {
+      const state = [...program.next];
+      const cut = firstFalse(constraints, now === undefined ? [] : stepConstraints);
+      const broken = firstFalse(invariants, now === undefined ? beginnings : steps);
+      all.set(this.idOf(state), { state, cut, broken });
+    };
+    try {
+      if (now === undefined) program.init(found);
+      else program.step(now, found);
+    } catch (error) {
+      throw withPlace(error, program, now ?? []);
+    }
+    return all;
+  }
+
+  refused(now: State | undefined, next: State, called: Called): Parting {
+    const states = between(now, next);
+    if (now === undefined)
+      return { at: undefined, how: 'TLC begins in this state, the engine does not', states };
+    const all = this.#program.reasons(now, next);
+    const own = all.filter((each) => isOf(each, called));
+    const reason = nearestReason(own.length > 0 ? own : all);
+    const at = reason && (falseIn(reason)[0] ?? reason.span);
+    const name = reason === undefined ? 'Next' : calledText(reason);
+    const how = `TLC takes this step, the engine refuses it as one of ${name}`;
+    return { at: at ?? this.#program.behaviour.next, how, states };
+  }
+
+  taken(now: State | undefined, next: State): Parting {
+    const { constraints, stepConstraints, behaviour } = this.#program;
+    const bounds = [...constraints, ...stepConstraints].map(({ name }) => name);
+    const within = bounds.length === 0 ? '' : ` within ${bounds.join(', ')}`;
+    const states = between(now, next);
+    if (now === undefined)
+      return {
+        at: undefined,
+        how: `the engine begins in this state${within}, TLC does not`,
+        states,
+      };
+    const reason = nearestReason(this.#program.reasons(now, next));
+    const name = reason === undefined ? 'Next' : calledText(reason);
+    const how = `the engine takes this step of ${name}${within}, TLC does not`;
+    return { at: reason?.span ?? behaviour.next, how, states };
+  }
+
+  falseAlone({ name, span }: Claim, states: readonly State[]): Parting {
+    return { at: span, how: `the engine finds ${name} false, TLC does not`, states };
+  }
+
+  trueAlone(property: Counterexample['property'], states: readonly State[]): Parting | undefined {
+    const { invariants, beginnings, steps } = this.#program;
+    // TLC names a refinement by the place of its action.
+    const claim = [...invariants, ...steps, ...beginnings].find(({ name }) => name === property);
+    const { name, span } = claim ?? steps[0] ?? {};
+    return span && { at: span, how: `TLC finds ${name} false, the engine does not`, states };
+  }
+}
+
+/** Undefined: the engine too takes it for one, or it lacks variables, as under an ALIAS. */
+export function* partingAlong(
+  program: Program,
+  { kind, property, trace }: Counterexample,
+): Generator<void, Parting | undefined> {
+  const compared = new Comparison(program);
+  let now: State | undefined;
+  for (const step of trace) {
+    if (program.variables.some((name) => step.state[name] === undefined)) return undefined;
+    const next = program.variables.map((name) => parseValue(step.state[name]!));
+    const found = compared.from(now).get(compared.idOf(next));
+    if (found === undefined) return compared.refused(now, next, step);
+    const states = between(now, next);
+    // TLC asks properties also of a state beyond the constraints.
+    if (step === trace.at(-1) && (kind === 'invariant' || kind === 'action-property'))
+      return found.broken === undefined ? compared.trueAlone(property, states) : undefined;
+    const claim = found.broken ?? found.cut;
+    if (claim !== undefined) return compared.falseAlone(claim, states);
+    now = next;
+    yield;
+  }
+  if (kind !== 'deadlock' && kind !== 'empty') return undefined;
+  const [further] = compared.from(now).values();
+  return further && compared.taken(now, further.state);
+}
+
+interface TlcStep extends Called {
+  readonly state: State;
+}
+
+function partingAt(
+  compared: Comparison,
+  now: State | undefined,
+  steps: readonly TlcStep[],
+): Parting | undefined {
+  const all = compared.from(now);
+  // A graph may lack steps that change nothing.
+  const known = new Set(now === undefined ? [] : [compared.idOf(now)]);
+  for (const step of steps) {
+    const id = compared.idOf(step.state);
+    const found = all.get(id);
+    if (found === undefined) return compared.refused(now, step.state, step);
+    if (found.cut !== undefined) return compared.falseAlone(found.cut, between(now, step.state));
+    known.add(id);
+  }
+  for (const [id, { state, cut, broken }] of all) {
+    if (!known.has(id) && cut === undefined) return compared.taken(now, state);
+    if (broken !== undefined) return compared.falseAlone(broken, between(now, state));
+  }
+  return undefined;
+}
+
+/** Of a model in which TLC finds nothing wrong, and takes no states for one: nearest to an initial state first. */
+export function* partingIn(
+  program: Program,
+  graph: StateGraph,
+): Generator<void, Parting | undefined> {
+  const { values, variables, states, edgeOffset, edgeTarget, edgeLabel } = graph;
+  const columns = program.variables.map((name) => variables.indexOf(name));
+  const read = new Map<number, Value>();
+  const valueOf = (id: number): Value =>
+    read.get(id) ?? read.set(id, fromTla(values.value(id))).get(id)!;
+  const stateOf = (node: number): State =>
+    columns.map((column) => valueOf(states[node * variables.length + column]!));
+  const labels = graph.labels.map(({ action, args }): Called => {
+    // Where Next cannot be taken apart a graph has no arguments.
+    const texts = args.map((arg) => values.format(values.intern(arg)));
+    return { action, args: texts.length === 0 ? undefined : texts };
+  });
+  const compared = new Comparison(program);
+  const reached = new Set(graph.initial);
+  const initial = Array.from(reached, (node) => ({ state: stateOf(node) }));
+  let parting = partingAt(compared, undefined, initial);
+  // A set goes on to what is added meanwhile.
+  for (const node of reached) {
+    if (parting !== undefined) break;
+    const steps: TlcStep[] = [];
+    for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge++) {
+      reached.add(edgeTarget[edge]!);
+      steps.push({ ...labels[edgeLabel[edge]!], state: stateOf(edgeTarget[edge]!) });
+    }
+    parting = partingAt(compared, stateOf(node), steps);
+    yield;
+  }
+  return parting;
+}
+
+/** What is false at the end of the engine's own counterexample: a property, or Next for every step. */
+export function* partingAtEnd(
+  program: Program,
+  trace: readonly State[],
+): Generator<void, Parting | undefined> {
+  const [last, before] = trace.toReversed();
+  if (last === undefined) return undefined;
+  const compared = new Comparison(program);
+  const broken = compared.from(before).get(compared.idOf(last))?.broken;
+  if (broken !== undefined) return compared.falseAlone(broken, between(before, last));
+  yield;
+  const how = 'the engine finds no step from this state, TLC no deadlock';
+  return { at: program.behaviour.next, how, states: [last] };
+}

@@ -1,0 +1,107 @@
+/**
+ * The expression on which the engine and TLC part. The engine's cfg gives definitions other values than TLC's: one reading
+ * of the spec then makes all these mutants.
+ */
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { explore } from '../../../conformance/engine/explore.ts';
+import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
+import { partingIn } from '../../../conformance/engine/parting.ts';
+import { inTurns } from '../../../conformance/engine/turns.ts';
+import type { StateGraph } from '../../../conformance/graph/graph.ts';
+import { partingText, type TlcSaid } from '../../../conformance/model/partingText.ts';
+import { graphToSee } from '../../../conformance/spec/graphToSee.ts';
+import { runTlc } from '../../../conformance/tlc/run.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn, folder } = writtenSpecs();
+
+const counter = String.raw`EXTENDS Naturals
+VARIABLE n
+First == 0  Last == 4  More == 0  Small == 9  Bound == 9  Rise == 2
+ASSUME Rise > 0
+Init == n = First
+Step(by) ==
+  /\ n < Last
+  /\ n' = n + by + More
+Next == \E by \in {1, 2} : Step(by)
+SmallInv == n < Small
+Bounded == n < Bound
+SlowProp == [][n' <= n + Rise]_n`;
+
+const module = join(folder, 'Counter.tla');
+const limits = { timeoutMs: 60_000, memoryMb: 512, signal: new AbortController().signal };
+const cfgOf = (constants: string): string =>
+  `INIT Init NEXT Next INVARIANT SmallInv PROPERTY SlowProp CONSTRAINT Bounded CONSTANTS ${constants}`;
+const askedOf = (constants: string) => ({ ...limits, module, cfg: cfgOf(constants), tiny: true });
+const programOf = (constants: string) =>
+  loadProgram({ module, cfgText: cfgOf(constants), isOracle: true });
+
+async function told(constants: string, said: TlcSaid, checkDeadlock = false): Promise<string> {
+  const program = await programOf(constants);
+  const explored = explore(program, { checkDeadlock });
+  return partingText(() => ({ program, explored }), said, askedOf(constants));
+}
+
+describe.skipIf(!hasJava)('the engine parts from TLC', () => {
+  beforeAll(() => specIn('Counter', counter).then(() => undefined));
+
+  describe('along a counterexample', () => {
+    let said: TlcSaid;
+    beforeAll(async () => {
+      said = await runTlc(askedOf('Small = 4'));
+    });
+
+    it.each([
+      [
+        'Small = 4 Last = 2',
+        ':8:6, `n < Last`: TLC takes this step, the engine refuses it as one of Step(2).\n  from n = 2\n  to n = 4',
+      ],
+      ['Small = 4 More = 5', ":9:6, `n' = n + by + More`: TLC takes this step"],
+      ['Small = 4 First = 1', ':6:1, `Init == n = First`: TLC begins in this state'],
+      ['Small = 5', ':11:13, `n < Small`: TLC finds SmallInv false, the engine does not'],
+      ['Small = 2', ':11:13, `n < Small`: the engine finds SmallInv false, TLC does not'],
+      ['Small = 4 Bound = 2', ':12:12, `n < Bound`: the engine finds Bounded false'],
+      ['Small = 4 Rise = 1', ":13:15, `[n' <= n + Rise]_n`: the engine finds SlowProp false"],
+      ['Small = 4 Rise = 0', ':5:8, `Rise > 0`: the engine finds this ASSUME false'],
+    ])('with %s', async (constants, text) => {
+      expect(await told(constants, said)).toContain(`They part at Counter.tla${text}`);
+    });
+
+    it('nowhere, where both have one spec', async () => {
+      expect(await told('Small = 4', said)).toMatch(/^No expression is found/);
+    });
+  });
+
+  it('at the action that leads on from a deadlock of TLC', async () => {
+    expect(await told('Last = 5', await runTlc(askedOf('Last = 4')))).toMatch(
+      /^They part at Counter.tla:7:1, .*: the engine takes this step of Step\([12]\).*\n {2}from n = 4/,
+    );
+  });
+
+  describe('in a graph', () => {
+    let graph: StateGraph;
+    beforeAll(async () => {
+      graph = (await graphToSee({ ...askedOf('Bound = 5'), deadlock: false })).graph!;
+    });
+
+    it.each([
+      ['Bound = 5 Last = 3', 8, 'TLC takes this step, the engine refuses it as one of Step(1)'],
+      ['Bound = 6', 7, 'the engine takes this step of Step(2) within Bounded, TLC does not'],
+      ['Bound = 4', 12, 'the engine finds Bounded false, TLC does not'],
+      ['Bound = 5 Small = 3', 11, 'the engine finds SmallInv false, TLC does not'],
+      ['Bound = 5', undefined, undefined],
+    ])('with %s', async (constants, line, how) => {
+      const parting = await inTurns(partingIn(await programOf(constants), graph), limits);
+      expect([parting?.at?.line, parting?.how]).toEqual([line, how]);
+    });
+  });
+
+  it('at what it finds false, where the graph is too large to ask for', async () => {
+    const said = { verdict: 'ok', distinct: 1_000_000 };
+    expect(await told('Small = 3', said)).toMatch(/:11:13, .*the engine finds SmallInv false/);
+    expect(await told('Last = 4', said, true)).toMatch(/:10:9, .*finds no step.*\n {2}in n = 4/);
+    expect(await told('Last = 4', said)).toMatch(/up to 200,000 states: try smaller constants/);
+  });
+});
