@@ -21,8 +21,11 @@ function refuse(what: string, at: string): never {
 }
 
 /** `at` is where the value stands, for the error. */
-export function encodeValue(value: TlaValue, at: string, depth = 0): JsonValue {
-  if (depth > depthMax) refuse('nested too deep, or in a cycle', at.slice(0, 200));
+export const encodeValue = (value: TlaValue, at: string): JsonValue => encodePart(value, at, []);
+
+/** `around` are the values that hold it, outermost first. */
+function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
+  if (around.length > depthMax) refuse('nested too deep', at.slice(0, 200));
   switch (typeof value) {
     case 'boolean':
       return value;
@@ -33,10 +36,20 @@ export function encodeValue(value: TlaValue, at: string, depth = 0): JsonValue {
     case 'bigint':
       return { '#bigint': String(value) };
     case 'object':
-      return encodeObject(value, at, depth + 1);
+      return encodeInside(value, at, around);
     default:
       return refuse(typeof value, at);
   }
+}
+
+/** A cycle is found where it closes: all that it holds would be read again with each round. */
+function encodeInside(value: TlaValue & object, at: string, around: object[]): JsonValue {
+  // They are few: a look at each costs less than a set of them.
+  if (around.includes(value)) refuse('in a cycle', at.slice(0, 200));
+  around.push(value);
+  const encoded = encodeObject(value, at, around);
+  around.pop();
+  return encoded;
 }
 
 /** A lone surrogate would come back as another character. */
@@ -46,36 +59,36 @@ function wholeString(text: string, at: string): string {
     : text;
 }
 
-function encodeObject(value: TlaValue & object, at: string, depth: number): JsonValue {
+function encodeObject(value: TlaValue & object, at: string, around: object[]): JsonValue {
   if (value === null) return refuse('null', at);
   if (isModelValue(value)) return value.name;
   if (Array.isArray(value)) {
     const all: JsonValue[] = [];
     // By index: a hole must be seen, and refused.
     for (let i = 0; i < value.length; i++) {
-      all.push(encodeValue(value[i] as TlaValue, `${at}[${i}]`, depth));
+      all.push(encodePart(value[i] as TlaValue, `${at}[${i}]`, around));
     }
     return all;
   }
   if (value instanceof Set) {
     const elements = [...(value as ReadonlySet<TlaValue>)];
-    return { '#set': elements.map((each) => encodeValue(each, `an element of ${at}`, depth)) };
+    return { '#set': elements.map((each) => encodePart(each, `an element of ${at}`, around)) };
   }
   if (value instanceof Map) {
     const pairs = [...(value as ReadonlyMap<TlaValue, TlaValue>)];
     const encoded = pairs.map(([key, each]) => [
-      encodeValue(key, `a key of ${at}`, depth),
-      encodeValue(each, `a value of ${at}`, depth),
+      encodePart(key, `a key of ${at}`, around),
+      encodePart(each, `a value of ${at}`, around),
     ]);
     return { '#map': encoded };
   }
-  return encodeRecord(value as Readonly<Record<string, TlaValue>>, at, depth);
+  return encodeRecord(value as Readonly<Record<string, TlaValue>>, at, around);
 }
 
 function encodeRecord(
   value: Readonly<Record<string, TlaValue>>,
   at: string,
-  depth: number,
+  around: object[],
 ): JsonValue {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== null && prototype !== Object.prototype) {
@@ -84,11 +97,11 @@ function encodeRecord(
   const names = Object.keys(value);
   // A record with such a field would read back as something else: it is written as a function.
   if (names.some((name) => name.startsWith('#') || name === '__proto__')) {
-    return encodeObject(new Map(Object.entries(value)), at, depth);
+    return encodeObject(new Map(Object.entries(value)), at, around);
   }
   const record: Record<string, JsonValue> = {};
   for (const name of names) {
-    record[wholeString(name, at)] = encodeValue(value[name] as TlaValue, `${at}.${name}`, depth);
+    record[wholeString(name, at)] = encodePart(value[name] as TlaValue, `${at}.${name}`, around);
   }
   return record;
 }

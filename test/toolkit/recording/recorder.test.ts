@@ -215,6 +215,32 @@ const { value } = fc.letrec<{ value: TlaValue }>((tie) => ({
 }));
 
 describe('values in recordings', () => {
+  it.each<[string, (inner: TlaValue) => TlaValue]>([
+    ['a field', (inner) => inner],
+    ['a sequence', (inner) => [inner]],
+    ['a set', (inner) => new Set([inner])],
+    ['a function', (inner) => new Map([[1, inner]])],
+    ['a record that is written as a function', (inner) => ({ '#odd': inner })],
+  ])('are read once where they hold themselves by %s', (_, holding) => {
+    let reads = 0;
+    const whole = {
+      get large(): number {
+        return ++reads;
+      },
+      again: 0 as TlaValue,
+    };
+    whole.again = holding(whole);
+    expect(() => encodeValue(whole, 'x')).toThrow(/x\.again.* is in a cycle/);
+    expect(reads).toBe(1);
+  });
+
+  it('may hold one part twice, and are refused where they are too deep', () => {
+    const part = [1];
+    expect(encodeValue([part, [part]], 'x')).toEqual([[1], [[1]]]);
+    const deep = Array.from({ length: 201 }).reduce<TlaValue>((inner) => [inner], 0);
+    expect(() => encodeValue(deep, 'x')).toThrow(/nested too deep/);
+  });
+
   test.prop([value])('read back as what was recorded', (given) => {
     const table = new ValueTable();
     const encoded = JSON.parse(JSON.stringify(encodeValue(given, 'x'))) as unknown;
