@@ -85,8 +85,12 @@ async function known(mutant: Mutant, work: Work) {
   return remembered(cache, parts, { run, isSame });
 }
 
-function isDrawn({ row }: Mutant, seed: number): boolean {
-  const hash = hashParts(['by TLC too', String(seed), row.id, row.file]);
+/**
+ * Anew with each change of its model, since a project's seed hardly ever changes. Not with a change of other models:
+ * what is kept of this one would be void.
+ */
+export function isDrawn({ row, model }: Mutant, seed: number): boolean {
+  const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
   return Number.parseInt(hash.slice(0, 8), 16) % drawnOf === 0;
 }
 

@@ -1,0 +1,77 @@
+/** The order of the main job's tasks, and which spec mutants TLC judges too. Nothing is run. */
+import { describe, expect, it } from 'vitest';
+import type { Model, Mutant, Project } from '../../../conformance/model/project.ts';
+import { modelRow } from '../../../conformance/model/tables.ts';
+import { plan } from '../../../conformance/verify/plan.ts';
+import { schedule } from '../../../conformance/verify/schedule.ts';
+import { isDrawn } from '../../../conformance/verify/specMutantTasks.ts';
+
+function modelOf(name: string, row: object): Model {
+  const cfg = `${name}.cfg`;
+  const given = modelRow.parse({ model: name, cfg, mode: 'check', ...row });
+  return { name, row: given, room: 'specs', module: `${name}.tla`, cfg, hash: name } as Model;
+}
+
+function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
+  return { row: { id, file: 'Lock.tla' }, kind, model, control: model } as Mutant;
+}
+
+const small = modelOf('Small', { expect: { generated: 100 } });
+const large = modelOf('Large', { seconds: 60 });
+const live = modelOf('Live', { mode: 'liveness', seconds: 10 });
+
+describe('the tasks of verify', () => {
+  const mutants = [
+    mutantOf('Starves', 'spec', live),
+    ...['C1', 'C2'].map((id) => mutantOf(id, 'code', large)),
+    ...['L1', 'L2'].map((id) => mutantOf(id, 'spec', large)),
+    mutantOf('S1', 'spec', small),
+  ];
+  const project = { models: [small, live, large], mutants } as Partial<Project> as Project;
+
+  it('begin with what the engine answers at once; then models, the longest first; then the other mutants', async () => {
+    const { tasks } = plan(project, { tier: 'fast', java: true });
+    const begun: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void begun.push(name));
+    await schedule(tasks, 1, run, new AbortController().signal);
+    expect(begun).toEqual([
+      'spec mutants of Small',
+      'spec mutants of Large',
+      'Large',
+      'Live',
+      'Small',
+      'Starves in Live',
+      'code mutants of Large',
+      'known-bad cases',
+    ]);
+  });
+
+  it('leave code mutants waiting for the graph of their model, however many slots are free', async () => {
+    const { tasks } = plan(project, { tier: 'fast', java: true });
+    const events: string[] = [];
+    const run = async ({ name }: { name: string }): Promise<void> => {
+      events.push(name);
+      await new Promise(setImmediate);
+      events.push(`end of ${name}`);
+    };
+    await schedule(tasks, tasks.length, run, new AbortController().signal);
+    expect(events.slice(events.indexOf('end of Large'))).toContain('code mutants of Large');
+  });
+});
+
+describe('the spec mutants that TLC judges too', () => {
+  const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
+  const drawn = (hash: string): string[] =>
+    ids.filter((id) => isDrawn(mutantOf(id, 'spec', { ...small, hash }), 1));
+
+  it('are about a tenth, and the same while the spec is', () => {
+    expect(drawn('one')).toEqual(drawn('one'));
+    expect(drawn('one').length).toBeGreaterThan(3);
+    expect(drawn('one').length).toBeLessThan(20);
+  });
+
+  it('are all of them in time, as the spec changes under one seed', () => {
+    const ever = new Set(Array.from({ length: 80 }, (_, edit) => drawn(`edit ${edit}`)).flat());
+    expect(ever.size).toBe(ids.length);
+  });
+});
