@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { TlcAsked } from '../model/partingText.ts';
+import type { Breach } from '../report/schemas/verifyReport.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -38,6 +39,8 @@ export interface MutantVerdict {
   readonly seconds: number;
   /** Of a spec mutant: who found it so. */
   readonly judgedBy?: JudgedBy;
+  /** Of a code mutant, where it was asked; null where it cannot be told. */
+  readonly breaks?: Breach | null;
 }
 
 export type JudgedBy = 'engine' | 'tlc' | 'engine and tlc';

@@ -72,6 +72,7 @@ function totals(report: VerifyReport): string[] {
       'Mutants',
       `${mutants.killed} of ${mutants.total} killed (${kinds(mutants.list)})${judges(mutants.list)}${cachedNote(mutants.list)}`,
     ],
+    ...named(mutants.list),
     ['Known bad', `${knownBad.rejected} of ${knownBad.total} cases rejected`],
   ];
   return columns(rows, { indent: '' });
@@ -103,6 +104,18 @@ function kinds(list: readonly MutantReport[]): string {
       list.filter(({ file }) => !file.endsWith('.tla')),
     ),
   ].join(', ');
+}
+
+/** A row where it was asked what code mutants break, as the long tier does. */
+function named(list: readonly MutantReport[]): string[][] {
+  const asked = list.filter(({ breaks }) => breaks !== undefined);
+  if (asked.length === 0) return [];
+  const [guards, effects, refusals] = (['guard', 'effect', 'refusal'] as const).map(
+    (what) => asked.filter(({ breaks }) => breaks?.what === what).length,
+  );
+  const all = asked.filter(({ breaks }) => breaks !== null).length;
+  const how = `${guards} by a false guard, ${effects} by a false effect, ${refusals} by the action that they refuse`;
+  return [['Code mutants', `${all} of ${asked.length} named: ${how}`]];
 }
 
 /** Without a word of TLC they are the engine's alone. */

@@ -49,10 +49,11 @@ export async function remembered(
 
 function reportOf({ row, model }: Mutant, judged: Judged): MutantReport {
   const { id, title, file, property } = row;
-  const { verdict, reason, cached, seconds, judgedBy } = judged;
+  const { verdict, reason, cached, seconds, judgedBy, breaks } = judged;
   return {
     ...{ id, title, file, model: model.name, property, verdict, reason, cached, seconds },
     ...(judgedBy && { judgedBy }),
+    ...(breaks !== undefined && { breaks }),
   };
 }
 

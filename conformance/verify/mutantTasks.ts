@@ -5,13 +5,13 @@
 import { basename, join, resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { brokenGuard } from '../mutate/brokenGuard.ts';
+import { breachText, brokenGuard } from '../mutate/brokenGuard.ts';
 import { withCodeMutant } from '../mutate/codeMutant.ts';
 import { copyFails } from '../mutate/control.ts';
 import { stageCode } from '../sources/stageCode.ts';
 import type { MutantVerdict } from '../mutate/specMutant.ts';
-import { replayGraph } from '../replay/pure/replayGraph.ts';
-import type { MutantReport } from '../report/schemas/verifyReport.ts';
+import { replayGraph, type Failure } from '../replay/pure/replayGraph.ts';
+import type { Breach, MutantReport } from '../report/schemas/verifyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import { loadBinding } from '../binding/loadBinding.ts';
 import { unjudged } from './emptyReport.ts';
@@ -149,31 +149,41 @@ async function judgeStaged(
   { row }: Mutant,
   { entry, graph, facts }: GraphAndFacts & { readonly entry: string },
 ): Promise<MutantVerdict> {
-  const { model, context, tools } = work;
+  const { context } = work;
   const begun = performance.now();
   const setting: Setting = {
     graph,
     facts,
     binding: await loadBinding(entry, join(context.temporary, 'transpiled')),
   };
-  const reason =
-    row.property === 'history'
-      ? (await historiesOf(model.name, setting, { seed: context.seed, tools, stopAtFirst: true }))
-          .problems[0]
-      : await firstFailure(work, setting);
+  const failure = await firstFailure(work, setting, row.property);
   const seconds = (performance.now() - begun) / 1_000;
-  if (reason !== undefined) return { verdict: 'killed', reason: firstLine(reason), seconds };
-  return { verdict: 'survived', reason: `${row.property} found nothing`, seconds };
+  if (failure === undefined)
+    return { verdict: 'survived', reason: `${row.property} found nothing`, seconds };
+  const reason = firstLine(typeof failure === 'string' ? failure : failure.summary);
+  if (!work.namesGuards) return { verdict: 'killed', reason, seconds };
+  const breaks = typeof failure === 'string' ? undefined : await breachOf(work, failure);
+  if (breaks === undefined) return { verdict: 'killed', reason, seconds, breaks: null };
+  return { verdict: 'killed', reason: `${reason}: ${breachText(breaks)}`, seconds, breaks };
 }
 
-async function firstFailure(work: CodeWork, setting: Setting): Promise<string | undefined> {
+/** Of a history there are words alone. */
+async function firstFailure(
+  { model, context, tools }: CodeWork,
+  setting: Setting,
+  property: string,
+): Promise<Failure | string | undefined> {
+  if (property === 'history') {
+    const options = { seed: context.seed, tools, stopAtFirst: true };
+    return (await historiesOf(model.name, setting, options)).problems[0];
+  }
   const options = { ...replayOptions(setting), stopAfter: 1 };
-  const [failure] = replayGraph(setting.graph, setting.binding, options).failures;
-  if (failure === undefined || !work.namesGuards) return failure?.summary;
+  return replayGraph(setting.graph, setting.binding, options).failures[0];
+}
+
+function breachOf(work: CodeWork, failure: Failure): Promise<Breach | undefined> {
   const { module, libraryPaths = [], jar = {} } = tlcOptions(work);
-  const cfgText = readCfgText(work.model.cfg);
-  const guard = await brokenGuard(failure, { module, libraryPaths, jar, cfgText });
-  return guard === undefined ? failure.summary : `${failure.summary}: ${guard} is false`;
+  return brokenGuard(failure, { module, libraryPaths, jar, cfgText: readCfgText(work.model.cfg) });
 }
 
 function firstLine(text: string): string {

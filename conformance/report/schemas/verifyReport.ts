@@ -36,6 +36,17 @@ const modelReport = z.object({
   warnings: z.array(z.string()).optional(),
 });
 
+const breach = z.object({
+  action: z.string(),
+  /**
+   * The code takes the action where a `guard` is false; or leads elsewhere than an `effect` says; or, a `refusal`,
+   * lacks a step that the action has.
+   */
+  what: z.enum(['guard', 'effect', 'refusal']),
+  /** Of the conjunct; of a refusal, of the action. */
+  location: z.object({ file: z.string(), line: count, column: count }),
+});
+
 const mutantReport = z.object({
   id: z.string(),
   title: z.string(),
@@ -48,6 +59,8 @@ const mutantReport = z.object({
   seconds: z.number(),
   /** Of a spec mutant: who found it so. */
   judgedBy: z.enum(['engine', 'tlc', 'engine and tlc']).optional(),
+  /** Of a code mutant that the long tier kills: what of the spec it breaks; null where that cannot be told. */
+  breaks: breach.nullable().optional(),
 });
 
 export const verifyReportSchema = z.object({
@@ -77,5 +90,6 @@ export const verifyReportSchema = z.object({
 });
 
 export type VerifyReport = z.output<typeof verifyReportSchema>;
+export type Breach = z.output<typeof breach>;
 export type ModelReport = z.output<typeof modelReport>;
 export type MutantReport = z.output<typeof mutantReport>;

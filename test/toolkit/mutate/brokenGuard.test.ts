@@ -1,27 +1,48 @@
-/** A step of the code that the model has not is told by the conjunct of its own action. */
+/** A step in which code and model differ is told by what it breaks of its own action. */
 import { describe, expect, it } from 'vitest';
-import { brokenGuard } from '../../../conformance/mutate/brokenGuard.ts';
+import { breachText, brokenGuard } from '../../../conformance/mutate/brokenGuard.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-const lock = String.raw`VARIABLE holder
-Init == holder = "none"
+// The history stands before the rest, so that it is the first to be false wherever it is not known.
+const lock = String.raw`VARIABLES holder, had, turn
+Init == holder = "none" /\ had = {} /\ turn = "a"
 Take(c) ==
+  /\ holder' \in {"a", "b"} /\ had' = had \cup {holder'}
   /\ holder = "none"
   /\ holder' = c
+  /\ UNCHANGED turn
 Next == \E c \in {"a", "b"} : Take(c)`;
 
-describe.skipIf(!hasJava)('the guard that a mutant breaks', () => {
+const free = { holder: '"none"', had: '{}', turn: '"a"' };
+const held = { ...free, holder: '"a"' };
+const guard = 'a guard of Take is false (Lock.tla:6:6)';
+const refusal = 'it breaks no guard, but refuses what Take allows (Lock.tla:4:1)';
+const effect = (line: number): string => `an effect of Take is false (Lock.tla:${line}:6)`;
+
+describe.skipIf(!hasJava)('what a mutant breaks', () => {
   it.each([
-    ['a guard', { holder: '"a"' }, { holder: '"b"' }, 'Lock.tla:5:6'],
-    ['an effect', { holder: '"none"' }, { holder: '"a"' }, 'Lock.tla:6:6'],
-    ['nothing, where variables are hidden', { holder: '"a"' }, {}, undefined],
-  ])('is %s', async (_, state, after, place) => {
+    ['a guard', 'forbidden', held, { ...held, holder: '"b"', had: '{"b"}' }, guard],
+    ['an effect', 'forbidden', free, { ...held, had: '{"a"}' }, effect(7)],
+    ['a guard behind a hidden effect', 'forbidden', held, { holder: '"b"', turn: '"a"' }, guard],
+    [
+      'an effect that a hidden one follows',
+      'forbidden',
+      free,
+      { holder: '"a"', turn: '"a"' },
+      effect(7),
+    ],
+    ['what is to stay unchanged', 'forbidden', free, { holder: '"b"', turn: '"b"' }, effect(8)],
+    ['no guard, where it lacks a step', 'missing', free, {}, refusal],
+    ['no guard, where it throws for a step', 'threw', free, {}, refusal],
+    ['the guard behind which it throws', 'threw', held, {}, guard],
+    ['not told, where its view is wrong', 'view', free, {}, undefined],
+  ] as const)('is %s', async (_, kind, state, after, text) => {
     const source = { module: await specIn('Lock', lock), cfgText: 'INIT Init\nNEXT Next\n' };
     const args = [{ name: 'c', value: '"b"' }];
-    const failure = { kind: 'forbidden', action: 'Take', args, state, after } as const;
-    expect(await brokenGuard(failure, source)).toBe(place);
+    const breach = await brokenGuard({ kind, action: 'Take', args, state, after }, source);
+    expect(breach && breachText(breach)).toBe(text);
   });
 });

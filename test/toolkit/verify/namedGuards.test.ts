@@ -1,5 +1,6 @@
 /** The long tier says which guard a mutant of the code breaks. With BISIM_LONG=1: it starts Java several times. */
 import { expect, it, onTestFinished } from 'vitest';
+import { verifyPage } from '../../../conformance/report/page.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 import { refuseOldBuild, toyFiles, ToyProject } from '../toyProject.ts';
 
@@ -16,10 +17,16 @@ it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant'
   const toy = new ToyProject({ 'specs/mutants.json': [tooSoon] });
   onTestFinished(() => toy.remove());
   const environment = { TLA2TOOLS_JAR: (await presentJar()).path };
-  const reasonOf = async (...args: string[]): Promise<string | undefined> =>
-    (await toy.verify(args, environment)).report.mutants.list[0]?.reason;
-  const plain = await reasonOf();
-  expect(plain).toContain('Answer');
-  // That is `call[c] = "applied"`. What the first run has kept must not answer for the second.
-  expect(await reasonOf('--tier', 'long')).toBe(`${plain}: Register.tla:11:14 is false`);
+  const { report: plain } = await toy.verify([], environment);
+  const { reason } = plain.mutants.list[0]!;
+  expect(reason).toContain('Answer');
+  expect(verifyPage(plain)).not.toContain('named');
+  // What the first run has kept must not answer for the second.
+  const { report } = await toy.verify(['--tier', 'long'], environment);
+  // That is `call[c] = "applied"`.
+  expect(report.mutants.list[0]).toMatchObject({
+    reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
+    breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },
+  });
+  expect(verifyPage(report)).toMatch(/Code mutants +1 of 1 named: 1 by a false guard, 0 by/);
 });
