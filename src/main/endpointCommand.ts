@@ -123,6 +123,7 @@ async function keysAskedFor(
   const asked = new AskedKeys({
     ask: async () => (await fetchPage(region.control, accessPage, { keys, kept })) as ClientKey[],
     clock: realClock,
+    nowMs: wallMs,
     failed: (err) => log.warn({ err }, 'the control plane does not say who has a key'),
   });
   await asked.ask();

@@ -36,7 +36,7 @@ const clock = {
 const asked = new AskedKeys({
   ask: async () =>
     (await fetchPage(region.control, accessPage, { keys: keysOf('client.pem') })) as ClientKey[],
-  ...{ clock, failed: (error) => void failures.push(error) },
+  ...{ clock, nowMs: () => 0, failed: (error) => void failures.push(error) },
 });
 
 beforeAll(async () => {
@@ -137,6 +137,20 @@ it('goes on without the control plane for half a day, and no longer', async () =
   control = await startControl(region, logger, keysOf('control.pem'), credentials);
   await asked.ask();
   expect(await told('A', 'ListTables', {})).toBe('TableNames');
+});
+
+it('counts the time that its machine slept', async () => {
+  let wallMs = 0;
+  const keys = new AskedKeys({
+    ask: async () => [],
+    clock,
+    nowMs: () => wallMs,
+    failed: () => undefined,
+  });
+  await keys.ask();
+  expect(keys.isBlind).toBe(false);
+  wallMs += trustedMs + 1;
+  expect(keys.isBlind).toBe(true);
 });
 
 it('tells no secrets where processes do not prove who they are', async () => {

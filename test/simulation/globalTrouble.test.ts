@@ -160,3 +160,19 @@ it('lets an item expire everywhere that is older than its global table', () =>
     await world.seconds(3);
     expect(await itemsOf(west)).toEqual({});
   }));
+
+it('begins no write that waited for its item while the machine slept', () =>
+  inRegions(three, async (world, east, west, north) => {
+    await create(east);
+    await replicate(world, east, [west, north], strong);
+    const endpoint = east.endpoints.all[0]!;
+    const held = holdMerge(endpoint);
+    void endpoint.ask('PutItem', itemOf('a', 'first'));
+    await world.until(() => held.length > 0);
+    const waiting = endpoint.ask('PutItem', itemOf('a', 'given up'));
+    await world.seconds(0.1);
+    endpoint.aheadMs += 60_000;
+    held[0]!();
+    expect((await waiting).error).toBe('ServiceUnavailable');
+    expect(await itemsOf(east)).toEqual({ a: 'first' });
+  }));

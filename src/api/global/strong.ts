@@ -13,6 +13,7 @@ import type { VoteAsked } from '../../services/global/proposer.ts';
 import { callMs } from '../../services/global/regionWire.ts';
 import { Unavailable } from '../../services/requests/client.ts';
 import type { Changed } from '../../services/requests/itemClient.ts';
+import { ageFromNow } from '../../world/age.ts';
 import type { Context } from '../context.ts';
 import { notThere, replicatedWriteConflict } from '../errors.ts';
 import type { MemberCalls, Stretch } from './calls.ts';
@@ -50,18 +51,14 @@ function proposerOf(context: Context, table: Replica, end: string): Proposer {
 }
 
 /** Writes of one endpoint would only take their promises from one another. */
-function inTurn<T>(
-  { regions: { turns }, clock }: Context,
-  key: string,
-  work: () => Promise<T>,
-): Promise<T> {
+function inTurn<T>(context: Context, key: string, work: () => Promise<T>): Promise<T> {
+  const { turns } = context.regions;
   const { last = Promise.resolve(), count = 0 } = turns.get(key) ?? {};
   if (count >= turnsMax) throw new Unavailable(`${turnsMax} writes wait for one item`);
-  const untilMs = clock.nowMs() + callMs;
+  const ageMs = ageFromNow(context);
   const unlessLate = (): Promise<T> => {
     // Its client may have given up, and written something else since.
-    if (clock.nowMs() > untilMs)
-      throw new Unavailable(`a write has waited ${callMs} ms for its item`);
+    if (ageMs() > callMs) throw new Unavailable(`a write has waited ${callMs} ms for its item`);
     return work();
   };
   const turn = last.then(unlessLate).finally(() => {

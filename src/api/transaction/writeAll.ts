@@ -8,6 +8,7 @@ import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Outcome, WriteAsk, WritePart } from '../../services/transactions/coordinator.ts';
 import type { Vote } from '../../services/transactions/steps.ts';
+import { ageFromNow } from '../../world/age.ts';
 import {
   consumedByAll,
   doubled,
@@ -202,12 +203,6 @@ async function admitted(
   if (bytes > transactionBytesMax) throw transactionTooLarge();
   const leastOf = (write: Write): number => 2 * writeUnits(itemBytes(write));
   return payFor(context, members, { kind: 'write', leastOf });
-}
-
-/** The wall clock may be set back, and the other one stands still while a machine sleeps. */
-function ageFromNow({ clock, nowMs }: Context): () => number {
-  const [sinceMs, sinceWallMs] = [clock.nowMs(), nowMs()];
-  return () => Math.max(clock.nowMs() - sinceMs, nowMs() - sinceWallMs);
 }
 
 /** Gives what the answer tells of capacity, and of item collections. */

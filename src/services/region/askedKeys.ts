@@ -3,16 +3,17 @@
  * hold: no request waits for the control plane; while it is away, what it said last counts, for half a day and no
  * longer.
  */
-import type { Clock, Timer } from '../../world/clock.ts';
+import { ageFromNow } from '../../world/age.ts';
+import type { BothClocks } from '../../world/age.ts';
+import type { Timer } from '../../world/clock.ts';
 import { clientKeysOf } from './clientKeys.ts';
 import type { ClientKey, ClientKeys, Rights } from './clientKeys.ts';
 
 const askMs = 5_000;
 export const trustedMs = 12 * 3_600_000;
 
-interface AskedKeysOptions {
+interface AskedKeysOptions extends BothClocks {
   readonly ask: () => Promise<readonly ClientKey[]>;
-  readonly clock: Clock;
   /** Told once each time that they begin not to be answered. */
   readonly failed: (error: unknown) => void;
 }
@@ -22,7 +23,7 @@ export class AskedKeys implements ClientKeys {
   readonly #timer: Timer;
   readonly #keys = clientKeysOf(() => this.#known);
   #known: readonly ClientKey[] = [];
-  #untilMs = -1;
+  #ageMs = (): number => Infinity;
   #isFailing = false;
 
   constructor(o: AskedKeysOptions) {
@@ -34,9 +35,10 @@ export class AskedKeys implements ClientKeys {
 
   /** They are asked for again and again by themselves, too. */
   async ask(): Promise<void> {
+    const ageMs = ageFromNow(this.#o);
     try {
       this.#known = await this.#o.ask();
-      this.#untilMs = this.#o.clock.nowMs() + trustedMs;
+      this.#ageMs = ageMs;
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) this.#o.failed(error);
@@ -45,7 +47,7 @@ export class AskedKeys implements ClientKeys {
   }
 
   get isBlind(): boolean {
-    return this.#o.clock.nowMs() > this.#untilMs;
+    return this.#ageMs() > trustedMs;
   }
 
   get(keyId: string): string | undefined {
