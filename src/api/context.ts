@@ -11,6 +11,7 @@ import type { Sweep } from '../services/transactions/sweep.ts';
 import type { Buckets } from '../services/backup/buckets.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Rights } from './authorization.ts';
+import type { JobQueue } from './backup/jobQueue.ts';
 import type { Json } from './errors.ts';
 import type { Feed } from './feed.ts';
 import type { Regions } from './global/regions.ts';
@@ -44,9 +45,9 @@ export interface Context {
         /** So far back it goes. */
         readonly days: number;
         /** The backups and restores that this endpoint is at. */
-        readonly jobs: Set<string>;
+        readonly jobs: JobQueue;
         /** Its exports, imports and bulk puts: slow ones keep no backup waiting. */
-        readonly transfers: Set<string>;
+        readonly transfers: JobQueue;
       }
     | undefined;
   /** See encryption.ts. */

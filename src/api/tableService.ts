@@ -22,6 +22,7 @@ import { answer } from './answer.ts';
 import { isUnanswered } from './awayGroups.ts';
 import { goOnAgeing } from './backup/ageing.ts';
 import { goOnBackingUp } from './backup/backupWork.ts';
+import { JobQueue } from './backup/jobQueue.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
 import { goOnExpiring } from './expiry.ts';
@@ -129,8 +130,8 @@ export class TableService {
         objects: new SealedObjects(o.archive.store),
         buckets: o.archive.buckets,
         days: o.archive.days,
-        jobs: new Set(),
-        transfers: new Set(),
+        jobs: new JobQueue(),
+        transfers: new JobQueue(),
       },
       feed: new Feed(items, clock),
       contributors: new Contributors(nowMs),

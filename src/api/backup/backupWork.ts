@@ -13,12 +13,11 @@ import { doJob } from '../transfer/jobWork.ts';
 import { archiveOf, untilArchived } from './backups.ts';
 import { claimed } from './claimed.ts';
 import { endFilling, putFirst } from './filling.ts';
+import type { JobQueue } from './jobQueue.ts';
 import { hasRemains, keepRemains } from './remains.ts';
 
 const tablesMs = 1_000;
 const writesAtOnce = 64;
-/** Of either kind. Each may have a copy of one group in a temporary folder, an incremental export two. */
-const jobsMax = 4;
 
 async function* itemsAt(
   context: Context,
@@ -87,46 +86,25 @@ async function restore(context: Context, { name, id }: Table, signal: AbortSigna
   );
 }
 
-/** Settled once it has begun, or is left to another endpoint: then its place here is free for the next one. */
-function begin(
-  context: Context,
-  { jobs, name }: { readonly jobs: Set<string>; readonly name: string },
-  work: () => Promise<void>,
-): Promise<void> {
-  if (jobs.has(name) || jobs.size >= jobsMax) return Promise.resolve();
-  jobs.add(name);
-  return new Promise((decided) => {
-    const begun = (): Promise<void> => {
-      decided();
-      return work();
-    };
-    claimed(context, name, begun)
-      .catch(context.failed)
-      .finally(() => {
-        jobs.delete(name);
-        decided();
-      });
-  });
-}
-
-async function beginDue(context: Context, table: Table, signal: AbortSignal): Promise<void> {
+function queueDue(context: Context, table: Table, signal: AbortSignal): void {
   const { jobs, transfers } = archiveOf(context);
+  // It is claimed when its turn has come: until then another endpoint may take it.
+  const add = (queue: JobQueue, name: string, work: () => Promise<void>): void =>
+    queue.add(name, async () => {
+      if (!signal.aborted) await claimed(context, name, work).catch(context.failed);
+    });
   for (const backup of table.backingUp ?? [])
-    await begin(context, { jobs, name: backup.id }, () => backUp(context, backup, signal));
-  if (table.restored?.isFilling)
-    await begin(context, { jobs, name: table.id }, () => restore(context, table, signal));
-  if (hasRemains(table))
-    await begin(context, { jobs, name: `${table.id} remains` }, () => keepRemains(context, table));
-  for (const job of table.jobs ?? []) {
-    const work = (): Promise<void> => doJob(context, { ...job, table: table.name }, signal);
-    await begin(context, { jobs: transfers, name: job.id }, work);
-  }
+    add(jobs, backup.id, () => backUp(context, backup, signal));
+  if (table.restored?.isFilling) add(jobs, table.id, () => restore(context, table, signal));
+  if (hasRemains(table)) add(jobs, `${table.id} remains`, () => keepRemains(context, table));
+  for (const job of table.jobs ?? [])
+    add(transfers, job.id, () => doJob(context, { ...job, table: table.name }, signal));
 }
 
 /** Until the endpoint ends. */
 export function goOnBackingUp(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: tablesMs, signal }, (table) =>
-    beginDue(context, table, signal),
+    Promise.resolve(queueDue(context, table, signal)),
   );
 }
 

@@ -5,6 +5,7 @@
 import type { Content } from '../../services/backup/tableBackups.ts';
 import { isLost, lost } from '../../services/backup/tableHistory.ts';
 import type { Point } from '../../services/backup/tableHistory.ts';
+import { Unavailable } from '../../services/requests/client.ts';
 import { lineageOf, rootsOf } from '../../services/requests/lineage.ts';
 import type { Context } from '../context.ts';
 import { backupsNotThere, noSuch, validation } from '../errors.ts';
@@ -19,7 +20,8 @@ import { isServed } from '../tables.ts';
 export type FoundBackup = Backup & Partial<Content>;
 
 const waitMs = 500;
-const waitsMax = 20;
+/** After half as many the groups are written to again. */
+const waitsMax = 40;
 const idForm = /^\d{14}-[0-9a-f]{8}$/;
 
 /** In their order older ones come first. */
@@ -87,6 +89,7 @@ async function markAgain(context: Context, point: Point): Promise<void> {
   await pointNow(context, table);
 }
 
+/** Throws `Unavailable` where that takes long: other jobs have their turn then, and this one is begun anew. */
 export async function untilArchived(
   context: Context,
   point: Point,
@@ -94,7 +97,8 @@ export async function untilArchived(
 ): Promise<void> {
   const { history } = archiveOf(context);
   for (let waits = 1; !(await history.reaches(point)); waits += 1) {
-    if (waits % waitsMax === 0) await markAgain(context, point);
+    if (waits === waitsMax) throw new Unavailable('the archive has not caught up with a table');
+    if (waits === waitsMax / 2) await markAgain(context, point);
     await pause(context.clock, waitMs, signal);
     signal.throwIfAborted();
   }

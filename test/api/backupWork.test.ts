@@ -1,0 +1,46 @@
+/** The turns of backups at one endpoint, where some never come to an end. */
+import { expect, it } from 'vitest';
+import { goOnBackingUp } from '../../src/api/backup/backupWork.ts';
+import { JobQueue } from '../../src/api/backup/jobQueue.ts';
+import type { Context } from '../../src/api/context.ts';
+import { pause } from '../../src/api/pause.ts';
+import { Events } from '../simulation/events.ts';
+import { ProcessLife } from '../simulation/processLife.ts';
+import { SeededRandom } from '../simulation/seededRandom.ts';
+
+const tableOf = (id: string, backups: number) => ({
+  id,
+  name: id,
+  backingUp: Array.from({ length: backups }, (_, i) => {
+    return { id: `${id}${i}`, table: { name: id }, point: { table: id } };
+  }),
+});
+
+it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s', async (how) => {
+  const events = new Events();
+  const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
+  const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
+  const { signal } = new AbortController();
+  const tables = [tableOf('a', 12), tableOf('z', 1)];
+  const begun: string[] = [];
+  const write = async (id: string, texts: AsyncGenerator<string>): Promise<never> => {
+    begun.push(id);
+    await (how === 'fail' ? pause(clock, 20_000, signal) : texts.next());
+    throw new Error('no room');
+  };
+  const context = {
+    ...{ clock, nowMs: clock.nowMs, failed: () => undefined },
+    items: { get: async () => null, change: async () => ({ isDone: true }), groupsOf: () => [] },
+    tables: {
+      all: async () => tables,
+      readAll: async () => tables,
+      find: async (name: string) => tables.find((table) => table.name === name),
+    },
+    archive: { jobs: new JobQueue(), backups: { write }, history: { reaches: async () => false } },
+  };
+  void goOnBackingUp(context as unknown as Context, signal);
+  await events.until(10_000_000);
+  expect(begun).toHaveLength(4);
+  await events.until(70_000_000);
+  expect(begun.indexOf('z0')).toBe(12);
+});
