@@ -15,7 +15,7 @@ import { GroupWrites } from './groupWrites.ts';
 import { Consumers } from './consumers.ts';
 import { controlMetrics } from './controlMetrics.ts';
 import { certificateLeftMs, keysHealth } from '../region/certificates.ts';
-import { fetchPage, keptAgents } from '../region/fetchPage.ts';
+import { dateAt, fetchPage, keptAgents } from '../region/fetchPage.ts';
 import type { Agents, FetchOptions } from '../region/fetchPage.ts';
 import { EndedArchives } from './endedArchives.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
@@ -38,6 +38,7 @@ import { Splitting, usualSplitBytes } from './splitting.ts';
 import { ItemClient } from '../requests/itemClient.ts';
 import { portsFree } from '../region/portsFree.ts';
 import { connect } from '../requests/client.ts';
+import { regionTime } from '../requests/regionTime.ts';
 import { regionStatus } from './regionStatus.ts';
 import type { RegionStatus } from './regionStatus.ts';
 import { instanceStatuses, tableStatuses } from './tableStatus.ts';
@@ -130,15 +131,17 @@ function splittingOf(
 }
 
 function endedOf(
-  { archive, backupDays = usualBackupDays }: RegionConfig,
-  placing: Placing,
+  region: RegionConfig,
   logger: Logger,
+  { keys, placing }: Pick<Shown, 'keys'> & { readonly placing: Placing },
 ): EndedArchives | undefined {
+  const { archive, control: own, backupDays = usualBackupDays } = region;
   if (archive === undefined) return undefined;
   return new EndedArchives({
     store: () => archiveStore(archive),
     there: () => placing.there,
     keepMs: backupDays * dayMs,
+    regionMs: regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) }),
     ...{ clock: realClock, nowMs: wallMs, logger },
   });
 }
@@ -241,7 +244,7 @@ export async function startControl(
   const splitting = splittingOf(region, logger, { keys, fetchLast });
   /** With the groups that tables have for themselves. */
   const whole = (): RegionConfig => ({ ...region, groups: [...region.groups, ...placing.groups] });
-  const ended = endedOf(region, placing, logger);
+  const ended = endedOf(region, logger, { keys, placing });
   const scrubbing = scrubbingOf(whole, logger, keys);
   const availability = availabilityOf(region, logger);
   const shown = { region, keys, agents, whole, splitting, scrubbing, placing, availability };

@@ -25,6 +25,8 @@ export interface EndedArchivesOptions {
   readonly clock: Clock;
   /** Of the wall clock. */
   readonly nowMs: () => number;
+  /** See requests/regionTime.ts. */
+  readonly regionMs: () => Promise<number>;
   readonly logger: Logger;
 }
 
@@ -41,25 +43,42 @@ async function* groupsIn(store: ObjectStore): AsyncGenerator<number> {
   }
 }
 
-/** When a group was first seen to be gone stands beside what it archived. */
+type Times = Pick<EndedArchivesOptions, 'nowMs' | 'regionMs' | 'keepMs'>;
+
+/**
+ * When a group was first seen to be gone stands beside what it archived. Its time begins by the later of this
+ * machine's clock and the region's, and ends by the earlier.
+ */
+async function removeIfEnded(
+  store: ObjectStore,
+  { group, isThere }: { readonly group: number; readonly isThere: boolean },
+  { nowMs, regionMs, keepMs }: Times,
+): Promise<void> {
+  const marks = `${groupName(group)}${endedMark}`;
+  const [mark] = await store.list(marks);
+  if (isThere) return mark === undefined ? undefined : store.delete(mark);
+  if (mark === undefined)
+    return store.put(marks + padded(Math.max(nowMs(), await regionMs()), 16), nothing);
+  const lastMs = Number(mark.split(endedMark)[1]) + keepMs;
+  if (!(nowMs() > lastMs && (await regionMs()) > lastMs)) return;
+  // The mark goes last: where this is broken off it goes on.
+  for (const name of await store.list(groupName(group)))
+    if (name !== mark) await store.delete(name);
+  await store.delete(mark);
+}
+
+/** A group that fails keeps no other from going: the first failure is thrown at the end. */
 export async function removeEnded(
   store: ObjectStore,
   there: ReadonlySet<number>,
-  { nowMs, keepMs }: { readonly nowMs: number; readonly keepMs: number },
+  times: Times,
 ): Promise<void> {
-  for await (const group of groupsIn(store)) {
-    const [mark] = await store.list(`${groupName(group)}${endedMark}`);
-    if (there.has(group)) {
-      if (mark !== undefined) await store.delete(mark);
-    } else if (mark === undefined) {
-      await store.put(`${groupName(group)}${endedMark}${padded(nowMs, 16)}`, nothing);
-    } else if (nowMs - Number(mark.split(endedMark)[1]) > keepMs) {
-      const names = await store.list(groupName(group));
-      // The mark goes last: where this is broken off it goes on.
-      for (const name of names) if (name !== mark) await store.delete(name);
-      await store.delete(mark);
-    }
-  }
+  const errors: unknown[] = [];
+  for await (const group of groupsIn(store))
+    await removeIfEnded(store, { group, isThere: there.has(group) }, times).catch(
+      (error: unknown) => errors.push(error),
+    );
+  if (errors.length > 0) throw errors[0];
 }
 
 /** Once a day. */
@@ -82,11 +101,11 @@ export class EndedArchives {
   }
 
   async #remove(): Promise<void> {
-    const { store, there, keepMs, nowMs } = this.#o;
+    const { store, there } = this.#o;
     const opened = await store();
     try {
       const groups = there();
-      if (groups !== undefined) await removeEnded(opened, groups, { nowMs: nowMs(), keepMs });
+      if (groups !== undefined) await removeEnded(opened, groups, this.#o);
     } finally {
       opened.close?.();
     }

@@ -22,6 +22,7 @@ import { archiveStore } from './archiving/archiveStore.ts';
 import { AsideStores } from './asideStores.ts';
 import { DiskFailed, endOf, ItemsSetAside } from './diskFailed.ts';
 import { FolderBehind } from './otherLogs.ts';
+import { dateAt } from '../region/fetchPage.ts';
 import { openHttpDoor } from '../region/httpDoor.ts';
 import { nodeStatuses, placedIn } from './nodeStatus.ts';
 import { nodePages } from './nodePages.ts';
@@ -31,6 +32,7 @@ import { certificateLeftMs } from '../region/certificates.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { portsFree } from '../region/portsFree.ts';
 import type { Wanted } from '../region/portsFree.ts';
+import { regionTime } from '../requests/regionTime.ts';
 import { Rejoining } from './rejoining.ts';
 import { RouteNews } from './routeNews.ts';
 import type { RouteNewsOptions } from './routeNews.ts';
@@ -66,11 +68,22 @@ interface Kept {
   readonly fail: (error: Error) => void;
 }
 
+function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () => Promise<number> {
+  const own = region.nodes.find(({ id }) => id === node)?.http;
+  const ask = regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) });
+  return () =>
+    ask().catch((err: unknown) => {
+      logger.warn({ err }, 'what is older than backupDays stays in the archive for now');
+      throw err;
+    });
+}
+
 /** The node itself, on a real network and clock; what becomes of it is written to the log. */
 function startStorage(
-  { region, node, fresh, logger, trace }: NodeProcessOptions,
+  o: NodeProcessOptions,
   { folder, itemsFolder, disk, store, wire, fail }: Kept,
 ): Promise<StorageNode> {
+  const { region, node, fresh, logger, trace } = o;
   return StorageNode.start({
     region,
     node,
@@ -96,7 +109,12 @@ function startStorage(
     damaged: (group, err) => logger.error({ group, err }, 'damaged items: never served or copied'),
     ...(trace !== undefined && { trace }),
     ...(store !== undefined && {
-      archive: { to: new Archive(store), failing: told(logger), stalled: () => store.stalled },
+      archive: {
+        to: new Archive(store),
+        failing: told(logger),
+        stalled: () => store.stalled,
+        regionMs: regionTimeOf(o),
+      },
     }),
   });
 }

@@ -11,14 +11,22 @@ const goodMs = 60_000;
 
 export interface RegionTimeOptions {
   readonly region: Pick<RegionConfig, 'control' | 'nodes'>;
+  /** The side door of who asks, if it has one: its own clock proves nothing. */
+  readonly own?: Address | undefined;
   readonly clock: Clock;
   /** What the wall clock of the process behind a side door says. */
   readonly dateOf: (address: Address) => Promise<number>;
 }
 
 /** What it gives throws where nobody answers. Nobody is asked before the time is wanted. */
-export function regionTime({ region, clock, dateOf }: RegionTimeOptions): () => Promise<number> {
-  const doors = [region.control, ...region.nodes.map(({ http }) => http)];
+export function regionTime({
+  region,
+  own,
+  clock,
+  dateOf,
+}: RegionTimeOptions): () => Promise<number> {
+  const all = [region.control, ...region.nodes.map(({ http }) => http)];
+  const doors = all.filter(({ host, port }) => port !== own?.port || host !== own.host);
   let known: { readonly untilMs: number; readonly aheadMs: Promise<number> } | undefined;
   const ask = async (): Promise<number> => {
     const answers = await Promise.allSettled(

@@ -49,13 +49,18 @@ export interface ArchivedPart {
   readonly marks: readonly Mark[];
 }
 
-interface Adding {
+export interface KeepFrom {
+  /** What was chosen before is listed no more, as far as a snapshot stands for it. */
+  readonly keepFromMs?: number;
+  /** Asked only where something is to leave by that time: then this one counts. */
+  readonly agreedFromMs?: () => Promise<number>;
+}
+
+interface Adding extends KeepFrom {
   /** Between two pieces of the work on the entries' bytes others have their turn. */
   readonly turn?: Turn;
   /** When the entries, and maybe some before them, were known to be chosen. */
   readonly marks?: readonly Mark[];
-  /** What was chosen before is listed no more, as far as a snapshot stands for it. */
-  readonly keepFromMs?: number;
 }
 
 export class Archive {
@@ -114,13 +119,13 @@ export class Archive {
   async add(
     group: number,
     entries: readonly ArchivedEntry[],
-    { turn = noTurn, marks = [], keepFromMs }: Adding = {},
+    { turn = noTurn, marks = [], ...keepFrom }: Adding = {},
   ): Promise<number> {
     const { bytes, digest } = await inTurns(encoding(group, entries), turn);
     const first = entries[0]?.slot ?? 0;
     const last = first + entries.length - 1;
     // Before the manifest is read that is written again: a snapshot takes long, and another one may lead by then.
-    const keptSlot = keepFromMs === undefined ? 0 : await this.#keptSlot(group, keepFromMs);
+    const keptSlot = await this.#keptSlot(group, keepFrom);
     const list = this.#list(group);
     let segments = contiguous((await list.read()) ?? []);
     const listed = lastOf(segments);
@@ -168,16 +173,22 @@ export class Archive {
    * From where on segments are needed to go back to that time, or any later one: the slot of the last whole snapshot
    * before it. That one stays: whoever goes on from there knows the archive by what it last chose.
    */
-  async #keptSlot(group: number, atMs: number): Promise<number> {
+  async #keptSlot(group: number, { keepFromMs, agreedFromMs }: KeepFrom): Promise<number> {
+    let slots = keepFromMs === undefined ? [] : await this.#snapshotsBefore(group, keepFromMs);
+    if (slots.length > 0 && agreedFromMs !== undefined)
+      slots = await this.#snapshotsBefore(group, await agreedFromMs());
+    for (const slot of slots) if (await this.snapshots(group).isWhole(slot)) return slot;
+    return 0;
+  }
+
+  /** The slots of those for which a segment could leave, the latest first. */
+  async #snapshotsBefore(group: number, atMs: number): Promise<readonly number[]> {
     const segments = contiguous((await this.#list(group).read()) ?? []);
     const then = (await this.#list(group).slotAt(segments, atMs))?.slot ?? 0;
     const slots = then === 0 ? [] : await this.snapshots(group).slots();
-    for (const snapshot of slots.filter((slot) => slot <= then).reverse()) {
-      // It is read only where something is to leave for it.
-      if (segments.every(({ last }) => last >= snapshot)) break;
-      if (await this.snapshots(group).isWhole(snapshot)) return snapshot;
-    }
-    return 0;
+    return slots
+      .filter((slot) => slot <= then && segments.some(({ last }) => last < slot))
+      .reverse();
   }
 
   /**

@@ -1,5 +1,5 @@
 /** What deleted tables left in the archive. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { removeEnded } from '../../../src/services/control/endedArchives.ts';
 import { groupName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
@@ -10,6 +10,11 @@ import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 const [there, gone] = [placedAfter + 1, placedAfter + 2];
 const dayMs = 86_400_000;
 const keepMs = 35 * dayMs;
+const at = (days: number, regionDays = days) => ({
+  nowMs: () => days * dayMs,
+  regionMs: vi.fn(async () => regionDays * dayMs),
+  keepMs,
+});
 
 it('leaves after as many days as one can go back, and nothing else does', async () => {
   const store = diskStore(memoryDisk());
@@ -17,7 +22,7 @@ it('leaves after as many days as one can go back, and nothing else does', async 
   for (const name of [...live, manifestName(gone), `${groupName(gone)}-1`])
     await store.put(name, Buffer.from(name));
   const after = async (days: number, groups: readonly number[]) => {
-    await removeEnded(store, new Set(groups), { nowMs: days * dayMs, keepMs });
+    await removeEnded(store, new Set(groups), at(days));
     return store.list('group-');
   };
   // A group that was made a moment ago is in the archive before it is in what was read.
@@ -38,6 +43,26 @@ it('does not ask for all names of a group that is there', async () => {
     listed += names.length;
     return names;
   };
-  await removeEnded({ ...plain, list }, new Set([there]), { nowMs: dayMs, keepMs });
+  await removeEnded({ ...plain, list }, new Set([there]), at(1));
   expect([listed, (await plain.list(groupName(gone))).length]).toEqual([1_000 + 1, 2]);
+});
+
+it("counts the days by the region's clocks too, and asks for them only when something is due", async () => {
+  const store = diskStore(memoryDisk());
+  await store.put(manifestName(gone), Buffer.alloc(0));
+  const [behind, early, ahead, alone] = [at(0, 100), at(101), at(200, 101), at(200)];
+  for (const times of [behind, early, ahead]) await removeEnded(store, new Set(), times);
+  alone.regionMs.mockRejectedValue(new Error('nobody answers'));
+  await expect(removeEnded(store, new Set(), alone)).rejects.toThrow('nobody answers');
+  expect(early.regionMs).not.toHaveBeenCalled();
+  expect(await store.list('group-')).toContain(manifestName(gone));
+});
+
+it('goes on beyond a group that cannot be removed', async () => {
+  const store = diskStore(memoryDisk());
+  for (const group of [gone, gone + 1]) await store.put(manifestName(group), Buffer.alloc(0));
+  await removeEnded(store, new Set(), at(1));
+  vi.spyOn(store, 'delete').mockRejectedValueOnce(new Error('denied'));
+  await expect(removeEnded(store, new Set(), at(40))).rejects.toThrow('denied');
+  expect(await store.list(groupName(gone + 1))).toEqual([]);
 });

@@ -9,11 +9,12 @@ import type { RegionTimeOptions } from '../../../src/services/requests/regionTim
 import { realClock } from '../../../src/world/clock.ts';
 
 /** Of a control plane and three nodes; undefined: that one is away. */
-function regionOf(datesMs: (number | undefined)[]) {
+function regionOf(datesMs: (number | undefined)[], own?: RegionTimeOptions['own']) {
   const here = { nowMs: 0 };
   const nodes = [1, 2, 3].map((port) => ({ http: { port } }));
   const regionMs = regionTime({
     region: { control: { port: 0 }, nodes } as unknown as RegionTimeOptions['region'],
+    own,
     clock: { ...realClock, nowMs: () => here.nowMs },
     dateOf: async ({ port }) => datesMs[port] ?? Promise.reject(new Error('away')),
   });
@@ -38,6 +39,11 @@ it('is not known until somebody answers', async () => {
   datesMs.push(5_000);
   here.nowMs += 60_000;
   expect(await regionMs()).toBe(5_000);
+});
+
+it('is not told by who asks', async () => {
+  const { regionMs } = regionOf([9e6], { port: 0 } as RegionTimeOptions['own']);
+  await expect(regionMs()).rejects.toThrow('HTTP addresses');
 });
 
 it('is told by a process that is not well, too', async () => {

@@ -1,5 +1,6 @@
 /** Snapshots: nobody replays what came before one, and what is older than it has to be leaves. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { Keeping } from '../../../src/services/node/archiving/keeping.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { hexOf } from '../../../src/storage/archive/archiveList.ts';
 import { manifestName } from '../../../src/storage/archive/archiveManifest.ts';
@@ -7,6 +8,7 @@ import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { RebuiltCopy, rebuiltChecksum } from '../../../src/storage/log/rebuild.ts';
+import { realClock } from '../../../src/world/clock.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
 import { entriesOf, writesOf } from './entries.ts';
 
@@ -130,6 +132,19 @@ describe('what is older than it has to be', () => {
     // Without its manifest it is found by its names.
     await disk.remove(manifestName(group));
     expect([await archive.through(group), await rebuilt(archive, 60)]).toEqual([90, right]);
+  });
+
+  it.each([
+    { when: 'nothing is due by the own clock', own: 10, region: 99, asks: 0, first: 1 },
+    { when: 'the own clock is ahead', own: 99, region: 25, asks: 1, first: 11 },
+    { when: "the region's is ahead", own: 25, region: 99, asks: 1, first: 11 },
+    { when: 'nobody else tells the time', own: 99, region: undefined, asks: 1, first: 1 },
+  ])('begins at slot $first where $when', async ({ own, region, asks, first }) => {
+    const { archive } = await filled(60, [20, 45]);
+    const regionMs = vi.fn(async () => (region ? atMs(region) : Promise.reject(new Error('away'))));
+    const keeping = new Keeping({ clock: realClock, wallMs: () => atMs(own), regionMs, keepMs: 0 });
+    expect(await archive.add(group, entriesOf(61, 70), keeping.from(group))).toBe(70);
+    expect([regionMs.mock.calls.length, await archive.firstOf(group)]).toEqual([asks, first]);
   });
 
   it('takes no times from what another leader has listed while a snapshot was read', async () => {

@@ -21,6 +21,8 @@ export interface Archiving {
   readonly failing: (error: Error | undefined) => void;
   /** See watchedStore.ts. */
   readonly stalled?: () => Error | undefined;
+  /** See keeping.ts. */
+  readonly regionMs?: () => Promise<number>;
 }
 
 export interface ArchivingNode {
@@ -38,7 +40,7 @@ export function archiverOf(
   itemsOf: (group: number) => ChildItems,
 ): Archiver | undefined {
   if (archive === undefined) return undefined;
-  const { to, failing, stalled } = archive;
+  const { to, failing, stalled, regionMs } = archive;
   const of = { archive: to, clock, replicas };
   const owner = () => introductions.terms;
   const where = placeOf(region.archive);
@@ -49,6 +51,7 @@ export function archiverOf(
     ...of,
     itemsOf,
     wallMs,
+    regionMs,
     keepMs,
     claim,
     failing,

@@ -1,4 +1,5 @@
 /** For how long the archive is kept: now and then what is older is to be listed no more. */
+import type { KeepFrom } from '../../../storage/archive/archive.ts';
 import type { Clock } from '../../../world/clock.ts';
 
 const everyMs = 3_600_000;
@@ -7,6 +8,8 @@ export interface KeepingOptions {
   readonly clock: Clock;
   /** Of the wall clock: the archive tells when something was chosen. */
   readonly wallMs: () => number;
+  /** See requests/regionTime.ts. Undefined: no other machine is asked. */
+  readonly regionMs?: (() => Promise<number>) | undefined;
   /** Undefined: for ever. */
   readonly keepMs?: number;
 }
@@ -20,10 +23,15 @@ export class Keeping {
   }
 
   /** From when on a group's archive is kept; nothing where that was asked for not long ago. */
-  from(group: number): { readonly keepFromMs?: number } {
-    const { clock, wallMs, keepMs } = this.#o;
+  from(group: number): KeepFrom {
+    const { clock, wallMs, regionMs, keepMs } = this.#o;
     if (keepMs === undefined || clock.nowMs() < (this.#nextMs.get(group) ?? 0)) return {};
     this.#nextMs.set(group, clock.nowMs() + everyMs);
-    return { keepFromMs: Math.max(0, wallMs() - keepMs) };
+    const keepFromMs = Math.max(0, wallMs() - keepMs);
+    if (regionMs === undefined) return { keepFromMs };
+    // Without the region's time all is kept, and archiving goes on.
+    const agreedFromMs = async (): Promise<number> =>
+      Math.min(keepFromMs, (await regionMs().catch(() => 0)) - keepMs);
+    return { keepFromMs, agreedFromMs };
   }
 }
