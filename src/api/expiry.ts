@@ -7,6 +7,7 @@ import type { Change } from '../item/change.ts';
 import { holds } from '../item/expressions/evaluate.ts';
 import type { Condition, Operand } from '../item/expressions/tree.ts';
 import type { Attributes } from '../item/value.ts';
+import { agreedMs } from './agreedTime.ts';
 import type { Context } from './context.ts';
 import { ApiError } from './errors.ts';
 import { ExpiryTurns } from './expiryTurns.ts';
@@ -61,11 +62,6 @@ async function remove(context: Context, table: Table, key: string, change: Chang
     // It was renewed, or somebody else deleted it.
     if (!(error instanceof ApiError)) throw error;
   }
-}
-
-/** The earlier of both: an item that is deleted by a wrong clock does not come back. */
-async function agreedMs({ nowMs, regionMs }: Context): Promise<number> {
-  return Math.min((await regionMs?.()) ?? Infinity, nowMs());
 }
 
 interface Looks {

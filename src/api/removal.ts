@@ -11,7 +11,7 @@ import { pause } from './pause.ts';
 import { knownMs } from './tables.ts';
 import type { Table } from './table.ts';
 import { forEachTable } from './tableRounds.ts';
-import { trimStream } from './stream/streamWork.ts';
+import { removeRecords } from './stream/streamWork.ts';
 
 const restMs = 1;
 /** Between two looks whether groups are gone. */
@@ -48,7 +48,7 @@ async function removeEach(context: Context, table: Table, signal: AbortSignal): 
     const asked = { table, ...(index && { index }), isEventual: false, restMs, signal };
     for await (const page of itemPages(context, asked)) await deletePage(context.items, page);
   }
-  for (const stream of table.streams ?? []) await trimStream(context, table, stream, Infinity);
+  for (const stream of table.streams ?? []) await removeRecords(context, table, stream);
   await forgotten;
   if (!signal.aborted) await context.tables.endDeletion(table);
 }

@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { keyOfItem } from '../../src/api/itemKeys.ts';
 import { KinesisFailed } from '../../src/services/kinesis/kinesis.ts';
 import type { Kinesis } from '../../src/services/kinesis/kinesis.ts';
+import { Unavailable } from '../../src/services/requests/client.ts';
 import { placeAfter } from '../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
@@ -131,4 +132,50 @@ it('gives up no records of other groups for one that is refused', () =>
     await until('"DISABLED"');
     expect(await told()).toContain('given up');
     expect(new Set(taken.map(({ eventID }) => eventID)).size).toBe(written);
+  }));
+
+it('gives nothing up by clocks that are ahead of the region', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, taken, service, until } = await forwarded(calm);
+    service.is = 'away';
+    await ask('UpdateItem', booking('a', 1, 0));
+    await until('ECONNREFUSED');
+    await ask('DisableKinesisStreamingDestination', destination);
+    const regionMs = calm.first.context.nowMs();
+    for (const endpoint of calm.endpoints.all) {
+      endpoint.aheadMs = 8 * 86_400_000;
+      Object.assign(endpoint.context, { regionMs: async () => regionMs });
+    }
+    await calm.seconds(3);
+    service.is = 'well';
+    await until('"DISABLED"');
+    expect(taken.length).toBeGreaterThan(0);
+  }));
+
+it('sends the records of other groups while one is away, and its own when it is back', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, taken, service, until } = await forwarded(calm);
+    await until('"ACTIVE"');
+    const [away] = (await calm.first.context.tables.get(TableName)).parts!;
+    service.is = 'away';
+    const accounts = [...'abcdefgh'];
+    for (const account of accounts) await ask('UpdateItem', booking(account, 1, 0));
+    const spies = calm.endpoints.all.map(({ context: { items } }) => {
+      const get = items.get.bind(items);
+      return vi
+        .spyOn(items, 'get')
+        .mockImplementation((key, isEventual, group, toll) =>
+          group === away!.group
+            ? Promise.reject(new Unavailable('away'))
+            : get(key, isEventual, group, toll),
+        );
+    });
+    await calm.seconds(0.5);
+    service.is = 'well';
+    await calm.seconds(3);
+    expect(taken.length).toBeGreaterThan(0);
+    expect(taken.length).toBeLessThan(accounts.length);
+    for (const spy of spies) spy.mockRestore();
+    await calm.seconds(2);
+    expect(taken).toHaveLength(accounts.length);
   }));

@@ -1,9 +1,10 @@
 /** What is kept for a time leaves after it. What must hold: no client is told of it any more by then, whenever it goes. */
+import { hasPassed } from '../agreedTime.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
 import { removeOldStreams } from '../stream/keptStreams.ts';
 import { JobRecords } from '../transfer/jobRecords.ts';
-import { archiveOf, isExpired, isRestoring, readableBackup } from './backups.ts';
+import { archiveOf, isRestoring, readableBackup } from './backups.ts';
 
 /** A process that begins has other things to do. */
 const firstMs = 600_000;
@@ -11,8 +12,8 @@ const everyMs = 3_600_000;
 
 async function removeIfExpired(context: Context, id: string): Promise<void> {
   const backup = await readableBackup(context, id);
-  if (backup && isExpired(backup, context.nowMs()) && !(await isRestoring(context, backup)))
-    await archiveOf(context).backups.remove(id);
+  if (backup?.expiresMs === undefined || !(await hasPassed(context, backup.expiresMs))) return;
+  if (!(await isRestoring(context, backup))) await archiveOf(context).backups.remove(id);
 }
 
 async function removeExpired(context: Context): Promise<void> {

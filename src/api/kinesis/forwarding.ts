@@ -5,13 +5,16 @@
  */
 import { KinesisFailed } from '../../services/kinesis/kinesis.ts';
 import type { KinesisRecord } from '../../services/kinesis/kinesis.ts';
-import { GroupGone } from '../../services/requests/client.ts';
+import { GroupGone, Unavailable } from '../../services/requests/client.ts';
 import { lineageOf, parentOf } from '../../services/requests/lineage.ts';
+import type { LineageGroup } from '../../services/requests/lineage.ts';
 import { endOfSlot, ShardReader } from '../../services/requests/shardReader.ts';
+import { hasPassed } from '../agreedTime.ts';
 import { claimed } from '../backup/claimed.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../fence.ts';
 import { pause } from '../pause.ts';
+import { trimAll, trimOld } from '../stream/trimming.ts';
 import type { Destination, Table } from '../table.ts';
 import {
   activate,
@@ -33,6 +36,10 @@ const turnMs = 60_000;
 /** While Kinesis fails records are kept so long, as AWS does; and so long by a destination that is to end. */
 const keptMs = 168 * 3_600_000;
 const endingMs = 60_000;
+/** Asking a group that is away takes seconds: so long the others may send before it is asked again. */
+const awayMs = 10_000;
+/** Before all sequence numbers: any record may be left in a group that is away. */
+const anyLeft = '';
 const givenUp = 'the last records were given up';
 
 interface Forwarding {
@@ -43,7 +50,13 @@ interface Forwarding {
   readonly signal: AbortSignal;
 }
 
-interface Round {
+interface Groups {
+  /** Without those that a group names which is away. */
+  readonly groups: readonly LineageGroup[];
+  readonly away: Set<number>;
+}
+
+interface Round extends Groups {
   /** Records are left of those that were there. */
   isMore: boolean;
   /** Kinesis has taken some. */
@@ -92,32 +105,56 @@ async function sendOldest(
   return records[taken]?.sequence ?? (isCut ? records.at(-1)!.sequence : undefined);
 }
 
-/** A page of each group. One that fails holds up its children alone. */
-async function sendRound(forwarding: Forwarding): Promise<Round> {
-  const groups = await lineageOf(forwarding.context.items, forwarding.table.id);
-  const round: Round = { isMore: false, hasSent: false, failures: new Map() };
+function noteAway(away: Set<number>, group: number, error: unknown): string {
+  if (!(error instanceof Unavailable) || error instanceof GroupGone) throw error;
+  away.add(group);
+  return anyLeft;
+}
+
+/** A page of each group. One that fails, or is away, holds up its children alone. */
+async function sendRound(forwarding: Forwarding, { groups, away }: Groups): Promise<Round> {
+  const round: Round = { groups, away, isMore: false, hasSent: false, failures: new Map() };
   const left = new Map<number, Promise<string | undefined>>();
   for (const each of groups) {
+    const { group, base } = each;
     const parent = parentOf(groups, each);
     const send = async (): Promise<string | undefined> => {
       const ofParent = parent && (await left.get(parent.group));
-      const isDue = ofParent === undefined || ofParent > endOfSlot(each.base);
-      return isDue ? sendOldest(forwarding, each.group, round) : ofParent;
+      if (ofParent !== undefined && ofParent <= endOfSlot(base)) return ofParent;
+      if (away.has(group)) return anyLeft;
+      return sendOldest(forwarding, group, round).catch((error: unknown) =>
+        noteAway(away, group, error),
+      );
     };
-    left.set(each.group, send());
+    left.set(group, send());
   }
   await Promise.allSettled(left.values());
   round.isMore = (await Promise.all(left.values())).some((sequence) => sequence !== undefined);
   return round;
 }
 
+/** One, unless a group is away. Gives the last. */
+async function sendRounds(forwarding: Forwarding): Promise<Round> {
+  const { context, table, signal } = forwarding;
+  const away = new Set<number>();
+  const groups = await lineageOf(context.items, table.id, (group, error) =>
+    noteAway(away, group, error),
+  );
+  for (const untilMs = context.clock.nowMs() + awayMs; ;) {
+    const round = await sendRound(forwarding, { groups, away });
+    if (away.size === 0 || !round.hasSent || round.failures.size > 0) return round;
+    if (signal.aborted || context.clock.nowMs() >= untilMs) return round;
+  }
+}
+
 /** A destination that is to end gives up the groups that fail, once nothing has been taken for a minute. */
-async function afterFailure(forwarding: Forwarding, { failures, hasSent }: Round): Promise<void> {
+async function afterFailure(forwarding: Forwarding, round: Round): Promise<void> {
+  const { groups, away, failures, hasSent } = round;
   const { context, table, destination: before, reader } = forwarding;
   const nowMs = context.nowMs();
   const { endedMs = Infinity } = before;
   const failedMs = hasSent && endedMs !== Infinity ? nowMs : (before.failedMs ?? nowMs);
-  const isOver = nowMs - Math.max(endedMs, failedMs) > endingMs;
+  const isOver = await hasPassed(context, Math.max(endedMs, failedMs) + endingMs);
   // This endpoint may have been held up, while another one found that records are taken again.
   const now = isOver ? await context.tables.find(table.name) : undefined;
   const isGivenUp = now?.id === table.id && liveDestination(now)?.failedMs === failedMs;
@@ -128,8 +165,11 @@ async function afterFailure(forwarding: Forwarding, { failures, hasSent }: Round
     context.failed(new Error(`the destination of ${table.name}: ${failure}`, { cause: error }));
   if (before.failure !== failure || before.failedMs !== failedMs)
     await changeDestination(context, table, { before, change: { failure, failedMs } });
-  for (const { group } of await lineageOf(context.items, table.id))
-    while (await reader.trim(group, isGivenUp && failures.has(group) ? Infinity : nowMs - keptMs));
+  for (const { group } of groups) {
+    if (isGivenUp && failures.has(group)) await trimAll(reader, group);
+    else if (!away.has(group))
+      await trimOld(context, reader, { group, keptMs }).catch(context.failed);
+  }
 }
 
 /** Gives how long to wait before the next one. */
@@ -144,11 +184,12 @@ async function step(forwarding: Forwarding): Promise<number> {
   await activate(context, table);
   // After it no record is written any more.
   if (before.until !== undefined) await raiseFence(context.items, table.id, before.until);
-  const round = await sendRound(forwarding);
+  const round = await sendRounds(forwarding);
   if (round.failures.size > 0) {
     await afterFailure(forwarding, round);
     return round.hasSent ? restMs : againMs;
   }
+  if (round.away.size > 0) return restMs;
   if (before.failure !== undefined) {
     // That records were given up stays told.
     const failure = before.failure?.endsWith(givenUp) === true ? before.failure : undefined;

@@ -6,6 +6,7 @@ import { severalText } from '../../item/change.ts';
 import { keptPrefix } from '../../services/backup/keptStream.ts';
 import { ownId } from '../../services/metadata/placements.ts';
 import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { hasPassed } from '../agreedTime.ts';
 import type { Context } from '../context.ts';
 import type { Stream, Table } from '../table.ts';
 
@@ -28,8 +29,9 @@ export interface KeptStream {
 const keyOf = ({ table, stream }: KeptStream): string =>
   `${prefix}${table.name}/${stream.createdMs}`;
 
-const isOver = ({ nowMs }: Context, { stream }: KeptStream): boolean =>
-  nowMs() - stream.endedMs! > keptMs;
+const lastMs = ({ stream }: KeptStream): number => stream.endedMs! + keptMs;
+
+const isOver = ({ nowMs }: Context, kept: KeptStream): boolean => nowMs() > lastMs(kept);
 
 /** The first one stands. */
 export async function addKept({ items }: Context, kept: KeptStream): Promise<void> {
@@ -70,10 +72,13 @@ export async function listKept(
   return all.filter((kept) => !isOver(context, kept));
 }
 
+async function removeIfOld(context: Context, kept: KeptStream): Promise<void> {
+  if (!(await hasPassed(context, lastMs(kept)))) return;
+  await context.archive?.objects.remove(keptPrefix(kept.stream.id));
+  await context.items.change(keyOf(kept), severalText({ value: null, also: [] }));
+}
+
 export async function removeOldStreams(context: Context): Promise<void> {
-  for (const kept of await allKept(context, '')) {
-    if (!isOver(context, kept)) continue;
-    await context.archive?.objects.remove(keptPrefix(kept.stream.id));
-    await context.items.change(keyOf(kept), severalText({ value: null, also: [] }));
-  }
+  for (const kept of await allKept(context, ''))
+    await removeIfOld(context, kept).catch(context.failed);
 }

@@ -2,7 +2,8 @@
  * Streams begin and end, and their records leave after a day. What must hold: a stream is said to have begun,
  * or ended, once all groups know; any endpoint can go on where another one has stopped.
  */
-import { lineageOf } from '../../services/requests/lineage.ts';
+import { forEachGroup } from '../../services/requests/lineage.ts';
+import { hasPassed } from '../agreedTime.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../fence.ts';
 import { forward } from '../kinesis/forwarding.ts';
@@ -10,6 +11,7 @@ import type { Stream, Table } from '../table.ts';
 import { forEachTable } from '../tableRounds.ts';
 import { keptMs } from './keptStreams.ts';
 import { liveStream, readerOf } from './streams.ts';
+import { trimAll, trimOld } from './trimming.ts';
 
 const tablesMs = 1_000;
 const trimMs = 60_000;
@@ -44,25 +46,26 @@ export async function tellGroups(context: Context, table: Table): Promise<void> 
   await replace(context, table, stream, [told]);
 }
 
-export async function trimStream(
-  context: Context,
-  table: Table,
-  stream: Stream,
-  beforeMs: number,
-): Promise<void> {
+export function removeRecords(context: Context, table: Table, stream: Stream): Promise<void> {
   const reader = readerOf(context, table, stream);
-  for (const { group } of await lineageOf(context.items, table.id))
-    while (await reader.trim(group, beforeMs));
+  return forEachGroup(context.items, table.id, (group) => trimAll(reader, group));
+}
+
+async function trimStream(context: Context, table: Table, stream: Stream): Promise<void> {
+  if (await hasPassed(context, (stream.endedMs ?? Infinity) + keptMs)) {
+    await removeRecords(context, table, stream);
+    return replace(context, table, stream, []);
+  }
+  const reader = readerOf(context, table, stream);
+  await forEachGroup(context.items, table.id, (group) =>
+    trimOld(context, reader, { group, keptMs }),
+  );
 }
 
 async function trimTable(context: Context, table: Table): Promise<void> {
-  const beforeMs = context.nowMs() - keptMs;
-  for (const stream of table.streams ?? []) {
-    if (table.status !== 'ACTIVE' || stream.createdMs >= beforeMs) continue;
-    const isOver = (stream.endedMs ?? Infinity) < beforeMs;
-    await trimStream(context, table, stream, isOver ? Infinity : beforeMs);
-    if (isOver) await replace(context, table, stream, []);
-  }
+  for (const stream of table.streams ?? [])
+    if (table.status === 'ACTIVE' && stream.createdMs < context.nowMs() - keptMs)
+      await trimStream(context, table, stream).catch(context.failed);
 }
 
 /** Of what an endpoint did not come to the end of; destinations are found by the same look at the tables. */

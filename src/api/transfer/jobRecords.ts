@@ -6,6 +6,8 @@ import { hash } from 'node:crypto';
 import { severalText } from '../../item/change.ts';
 import { ownId } from '../../services/metadata/placements.ts';
 import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { hasPassed } from '../agreedTime.ts';
+import type { WallClocks } from '../agreedTime.ts';
 import type { Context } from '../context.ts';
 import type { JobName } from '../table.ts';
 import { partInArn } from '../tableArn.ts';
@@ -31,9 +33,9 @@ function tokenKey({ kind, request }: Pick<Job, 'kind' | 'request'>): string | un
 }
 
 export class JobRecords {
-  readonly #context: Pick<Context, 'items' | 'nowMs'>;
+  readonly #context: Pick<Context, 'items'> & WallClocks;
 
-  constructor(context: Pick<Context, 'items' | 'nowMs'>) {
+  constructor(context: Pick<Context, 'items'> & WallClocks) {
     this.#context = context;
   }
 
@@ -42,12 +44,8 @@ export class JobRecords {
     return text === null ? undefined : (JSON.parse(text) as Job);
   }
 
-  #ageMs({ startMs }: Job): number {
-    return this.#context.nowMs() - startMs;
-  }
-
   #isKnown(job: Job): boolean {
-    return job.status !== 'NEW' && this.#ageMs(job) < keptMs;
+    return job.status !== 'NEW' && this.#context.nowMs() - job.startMs < keptMs;
   }
 
   find(table: string, job: JobName): Promise<Job | undefined> {
@@ -68,7 +66,8 @@ export class JobRecords {
     const key = tokenKey(asked);
     const stands = key === undefined ? null : await this.#context.items.get(key, false);
     const job = stands === null ? undefined : await this.#get(stands);
-    return { stands, ...(job && this.#ageMs(job) < tokenMs && { job }) };
+    const isFree = job === undefined || (await hasPassed(this.#context, job.startMs + tokenMs));
+    return isFree ? { stands } : { stands, job };
   }
 
   /** False: its token has been given to another one meanwhile. */
@@ -129,6 +128,6 @@ export class JobRecords {
   async removeOld(): Promise<void> {
     for (const kind of ['export', 'import', 'bulk'] as const)
       for await (const job of this.#all(kind, ''))
-        if (this.#ageMs(job) >= keptMs) await this.remove(job);
+        if (await hasPassed(this.#context, job.startMs + keptMs)) await this.remove(job);
   }
 }
