@@ -21,16 +21,23 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
   const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
   const { signal } = new AbortController();
-  const tables = [tableOf('a', 12), tableOf('z', 1)];
+  const tables = [tableOf('a', 12)];
   const begun: string[] = [];
+  const claims = new Map<string, string>();
   const write = async (id: string, texts: AsyncGenerator<string>): Promise<never> => {
     begun.push(id);
-    await (how === 'fail' ? pause(clock, 20_000, signal) : texts.next());
+    // Places become free one at a time.
+    const failsMs = 20_000 + 3_000 * (begun.length % 4);
+    await (how === 'fail' ? pause(clock, failsMs, signal) : texts.next());
     throw new Error('no room');
   };
   const context = {
     ...{ clock, nowMs: clock.nowMs, failed: () => undefined },
-    items: { get: async () => null, change: async () => ({ isDone: true }), groupsOf: () => [] },
+    items: {
+      get: async (key: string) => claims.get(key) ?? null,
+      change: async (key: string) => (claims.set(key, String(clock.nowMs())), { isDone: true }),
+      groupsOf: () => [],
+    },
     tables: {
       all: async () => tables,
       readAll: async () => tables,
@@ -41,6 +48,7 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
   void goOnBackingUp(context as unknown as Context, signal);
   await events.until(10_000_000);
   expect(begun).toHaveLength(4);
-  await events.until(70_000_000);
+  tables.push(tableOf('z', 1));
+  await events.until(90_000_000);
   expect(begun.indexOf('z0')).toBe(12);
 });
