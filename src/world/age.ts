@@ -9,6 +9,7 @@ export interface BothClocks {
 
 /** The wall clock may be set back, and the other one stands still while a machine sleeps. */
 export function ageFromNow({ clock, nowMs }: BothClocks): () => number {
-  const [sinceMs, sinceWallMs] = [clock.nowMs(), nowMs()];
+  const sinceMs = clock.nowMs();
+  const sinceWallMs = nowMs();
   return () => Math.max(clock.nowMs() - sinceMs, nowMs() - sinceWallMs);
 }

@@ -18,16 +18,6 @@ export interface Clock {
 /** Of the wall clock: it goes on while the machine is suspended, and is set now and then. */
 export const wallMs = (): number => Date.now();
 
-/**
- * Gives how long ago it was called, at most: the wall clock may be set back, and the other one stands still
- * while a machine sleeps.
- */
-export function stopwatch(clock: Pick<Clock, 'nowMs'>, wall: () => number): () => number {
-  const sinceMs = clock.nowMs();
-  const sinceWallMs = wall();
-  return () => Math.max(clock.nowMs() - sinceMs, wall() - sinceWallMs);
-}
-
 /** Since this process began, with parts of milliseconds. */
 export const processMs = (): number => performance.now();
 

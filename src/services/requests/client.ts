@@ -5,7 +5,9 @@
  * `OutcomeUnknown` says so. Keys take 2 KB and values 1 MB; what is no text, or larger, is refused
  * before anything is sent: a TypeError or a RangeError.
  */
-import { realClock, stopwatch, wallMs } from '../../world/clock.ts';
+import { ageFromNow } from '../../world/age.ts';
+import type { BothClocks } from '../../world/age.ts';
+import { realClock, wallMs } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { randomBelow, randomName } from '../../world/random.ts';
 import { securedWire } from '../../world/wire.ts';
@@ -111,7 +113,7 @@ export class Client {
   readonly #region: string;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
-  readonly #wallMs: () => number;
+  readonly #clocks: BothClocks;
   /** By group. Each kind can succeed where the one before cannot, and so does not wait behind it. */
   readonly #rooms = {
     writes: new Map<number, CallRoom>(),
@@ -130,7 +132,7 @@ export class Client {
     this.#groups = groups;
     this.#timeoutMs = timeoutMs;
     this.#clock = clock;
-    this.#wallMs = o.wallMs ?? (clock === realClock ? wallMs : () => 0);
+    this.#clocks = { clock, nowMs: o.wallMs ?? (clock === realClock ? wallMs : () => 0) };
     const linkTo = (id: string, address: Address): NodeLink =>
       new NodeLink({ id, address, region, wire, clock });
     this.#nodes = new KnownNodes(nodes, linkTo);
@@ -241,12 +243,7 @@ export class Client {
 
   async #call(key: string, called: Called): Promise<Response> {
     const { group, endMs, signal, toll } = called;
-    let {
-      op,
-      ageMs = stopwatch(this.#clock, this.#wallMs),
-      unsure = false,
-      overdue = false,
-    } = called;
+    let { op, ageMs = ageFromNow(this.#clocks), unsure = false, overdue = false } = called;
     const writes = 'token' in op;
     const isEventual = isEventualRead(op);
     let attempts: Attempts | undefined;
@@ -280,7 +277,7 @@ export class Client {
       unsure ||= overdue || (writes && outcome === 'unknown');
       if ('token' in op && outcome === 'expired' && !unsure) {
         // Nothing of it is anywhere: it begins anew.
-        ageMs = stopwatch(this.#clock, this.#wallMs);
+        ageMs = ageFromNow(this.#clocks);
         op = { ...op, token: randomName() };
       }
       attempts ??= new Attempts(this.#links, group);
