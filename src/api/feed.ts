@@ -10,6 +10,7 @@ import type { Several } from '../item/change.ts';
 import { entryOf, hasEntry } from '../item/indexes.ts';
 import type { Mark } from '../item/indexes.ts';
 import { readStored, storedText } from '../item/storedText.ts';
+import { isUnanswered } from '../services/requests/client.ts';
 import {
   keyInGroup,
   partitionPrefix,
@@ -19,7 +20,7 @@ import {
 import type { ItemClient } from '../services/requests/itemClient.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomName } from '../world/random.ts';
-import { AwayGroups, isUnanswered } from './awayGroups.ts';
+import { AwayGroups } from './awayGroups.ts';
 import type { Absence } from './awayGroups.ts';
 import { entryKey, marksRange } from './indexing.ts';
 

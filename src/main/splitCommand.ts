@@ -6,7 +6,7 @@ import { Splitter, SplitRefused } from '../services/control/splitter.ts';
 import type { SplitDone } from '../services/control/splitter.ts';
 import { nodeStatuses, withoutLeft } from '../services/node/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
-import { connect, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
+import { connect, isUnanswered } from '../services/requests/client.ts';
 import { isPlace, ItemClient } from '../services/requests/itemClient.ts';
 import { realClock } from '../world/clock.ts';
 import { securedWire } from '../world/wire.ts';
@@ -29,8 +29,7 @@ const hopelessMs = 2_000;
 /** `down`: the storage nodes that do not answer. */
 function explained(error: unknown, down: readonly string[]): unknown {
   if (error instanceof SplitRefused) return new BadConfig(error.message, { cause: error });
-  const isAway = error instanceof Unavailable || error instanceof OutcomeUnknown;
-  if (!isAway || down.length === 0) return error;
+  if (!isUnanswered(error) || down.length === 0) return error;
   const why = `a group that it needs has no leader while these nodes are down: ${down.join(', ')}`;
   return new Error(`${why}. Start them; a split that has begun goes on then.`, { cause: error });
 }

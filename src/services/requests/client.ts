@@ -72,6 +72,10 @@ export class WrongRegion extends Unavailable {
   override readonly name = 'WrongRegion';
 }
 
+/** Whatever became of the operation, the region has not answered it. */
+export const isUnanswered = (error: unknown): boolean =>
+  error instanceof Unavailable || error instanceof OutcomeUnknown;
+
 /**
  * The condition does not hold, where it was asked last. A request that was sent before and not
  * answered may have found it to hold, or may still.
