@@ -20,13 +20,18 @@ const textOf = (json: object): string => (json === nothing ? '' : JSON.stringify
 
 const newId = (): string => randomName().toUpperCase() + idEnd;
 
-const headersOf = (body: Buffer, type?: string) => ({
-  server: 'Server',
-  'x-amzn-requestid': newId(),
-  'x-amz-crc32': crc32(body),
-  'content-length': body.length,
-  ...(type !== undefined && { 'content-type': type }),
-});
+type Headers = Record<string, string | number>;
+
+function headersOf(body: Buffer, type?: string): Headers {
+  const headers: Headers = {
+    server: 'Server',
+    'x-amzn-requestid': newId(),
+    'x-amz-crc32': crc32(body),
+    'content-length': body.length,
+  };
+  if (type !== undefined) headers['content-type'] = type;
+  return headers;
+}
 
 function send(
   response: ServerResponse,
@@ -52,10 +57,11 @@ export function wholeAnswer(
   const length = Buffer.byteLength(text);
   const bytes = Buffer.allocUnsafe(headBytesMax + length);
   bytes.write(text, headBytesMax, length === text.length ? 'latin1' : 'utf8');
-  const head =
-    `HTTP/1.1 ${status} ${o.reason}\r\nserver: Server\r\nx-amzn-requestid: ${newId()}\r\n` +
-    `x-amz-crc32: ${crc32(bytes.subarray(headBytesMax))}\r\ncontent-length: ${length}\r\n` +
-    `content-type: ${jsonType}\r\nDate: ${dateAt(o.nowMs)}\r\n` +
+  const headers = headersOf(bytes.subarray(headBytesMax), jsonType);
+  let head = `HTTP/1.1 ${status} ${o.reason}\r\n`;
+  for (const name in headers) head += `${name}: ${headers[name]}\r\n`;
+  head +=
+    `Date: ${dateAt(o.nowMs)}\r\n` +
     `Connection: keep-alive\r\nKeep-Alive: timeout=${o.idleMs / 1_000}\r\n\r\n`;
   const whole = bytes.subarray(headBytesMax - head.length);
   whole.write(head, 'latin1');
