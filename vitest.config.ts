@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin } from 'vitest/config';
@@ -22,11 +22,23 @@ const built: Plugin = {
   },
 };
 
+/**
+ * Tests that stop or set the time. All periodic work of a process shares one timer: what another test has left
+ * behind would have it set by their clock, and no later region in that process would choose a leader.
+ */
+const ownTime = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((name) => `test/${name}`)
+  .filter((path) => path.endsWith('.test.ts'))
+  .filter((path) =>
+    /useFakeTimers|spyOn\(performance/.test(readFileSync(join(root, path), 'utf8')),
+  );
+
 /** Tests that change what a process has one of, or run so long that a start of their own costs nothing. */
 const apart = [
   'test/{process,released,simulation}/**/*.test.ts',
   'test/toolkit/{commands,mutate,recording,replay,tlc,verify,vitest}/**/*.test.ts',
   'test/toolkit/*.test.ts',
+  ...ownTime,
 ];
 
 /** Tests that load modules anew, or in place of others: vitest can do that with sources alone. */
