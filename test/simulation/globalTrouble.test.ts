@@ -176,3 +176,21 @@ it('begins no write that waited for its item while the machine slept', () =>
     expect((await waiting).error).toBe('ServiceUnavailable');
     expect(await itemsOf(east)).toEqual({ a: 'first' });
   }));
+
+it.for(['answers', 'fails'])(
+  'carries on while the list of tables is short, and a second look at it %s',
+  (how) =>
+    inRegions(['east', 'west'], async (world, east, west) => {
+      await create(east);
+      await replicate(world, east, [west]);
+      for (const { context } of east.endpoints.all) {
+        vi.spyOn(context.tables, 'all').mockResolvedValue([]);
+        if (how === 'fails')
+          vi.spyOn(context.tables, 'readAll').mockRejectedValue(new Unavailable('away'));
+      }
+      await world.seconds(2);
+      await ask(east, 'PutItem', itemOf('a', 'first'));
+      await world.seconds(2);
+      expect(await itemsOf(west)).toEqual({ a: 'first' });
+    }),
+);
