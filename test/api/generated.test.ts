@@ -190,8 +190,16 @@ describe('an endpoint', () => {
     return [statusCode, json.__type ?? ''];
   }
 
-  // Tables that are gone would answer nothing else.
-  const operations = [...inputs].filter(([operation]) => operation !== 'DeleteTable');
+  /** One that stays away would answer nothing else. */
+  async function makeAgain({ TableName }: { readonly TableName?: unknown }): Promise<void> {
+    const table = shared.find((each) => 'TableName' in each && each.TableName === TableName);
+    if (table !== undefined) expect(await answerTo('CreateTable', table)).toEqual([200, '']);
+  }
+
+  // The last one: the others are to find the tables, and what was written to them.
+  const isLast = ([operation]: readonly [string, Structure]): number =>
+    Number(operation === 'DeleteTable');
+  const operations = [...inputs].sort((a, b) => isLast(a) - isLast(b));
   it.each(operations)(
     'answers whatever %s is asked',
     async (operation, input) => {
@@ -199,6 +207,8 @@ describe('an endpoint', () => {
       const requests = fc.asyncProperty(any, async (request) => {
         const answer = await answerTo(operation, request);
         expect(answer.join(' ')).toMatch(/^(200 |400 .*#[A-Z][A-Za-z]+Exception)$/);
+        if (operation === 'DeleteTable' && answer[1].endsWith('#ResourceNotFoundException'))
+          await makeAgain(request);
       });
       await fc.assert(requests, { seed, numRuns });
       expect(endpoint.warned).toEqual([]);

@@ -34,6 +34,28 @@ it('keeps what is written to a table that was made anew by another endpoint', as
   expect(found).toEqual({ Item: { ...k, n: { N: '2' } } });
 });
 
+it('leaves nothing of a table that is deleted while both write to it', async () => {
+  let written = 0;
+  const writeUntilRefused = async (url: string): Promise<unknown> => {
+    for (;;) {
+      const Item = { k: { S: `k${(written += 1)}` } };
+      const { __type: refusal } = await send(url, 'PutItem', { TableName, Item });
+      if (refusal !== undefined) return refusal;
+    }
+  };
+  const writers = [endpoint.url, other, other].map(writeUntilRefused);
+  await expect.poll(() => written, { timeout: 20_000 }).toBeGreaterThan(10);
+  await send(endpoint.url, 'DeleteTable', { TableName });
+  for (const refusal of await Promise.all(writers))
+    expect(refusal).toMatch(/#ResourceNotFoundException$/);
+  let made: object = {};
+  while (!('TableDescription' in made)) made = await send(endpoint.url, 'CreateTable', table);
+  expect(await send(other, 'Scan', { TableName, ConsistentRead: true })).toMatchObject({
+    Count: 0,
+  });
+  expect(endpoint.warned).toEqual([]);
+});
+
 it('comes to the end of a deletion whose endpoint has ended for good', async () => {
   await send(endpoint.url, 'DeleteTable', { TableName });
   await endpoint.endFirst();
