@@ -3,7 +3,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
-import type { TableDescription } from '@aws-sdk/client-dynamodb';
+import type {
+  DynamoDBServiceException,
+  TableDescription,
+  UpdateTableInput,
+} from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Reply } from '../../src/api/global/calls.ts';
@@ -35,7 +39,7 @@ afterAll(async () => {
   expect(started.flatMap(({ warned }) => warned)).toEqual([]);
 });
 
-const soon = (check: () => Promise<void>): Promise<void> =>
+const soon = <T>(check: () => Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 120_000, interval: 200 });
 const described = async (client: DynamoDB, TableName: string): Promise<TableDescription> =>
   (await client.describeTable({ TableName })).Table!;
@@ -58,6 +62,31 @@ async function untilActive(TableName: string, ...clients: DynamoDB[]): Promise<v
       expect(await described(client, TableName)).toMatchObject({ TableStatus: 'ACTIVE' }),
     );
 }
+
+/**
+ * For a request that cannot be done twice. Where a region was taken for away the client sends it again, and may
+ * meet what its first try has done, or has not yet taken back. Undefined: the answer to that try was lost.
+ */
+function doneOnce<T>(
+  send: () => Promise<T>,
+  isDone: () => Promise<boolean>,
+): Promise<T | undefined> {
+  return send().catch((error: DynamoDBServiceException) => {
+    if (error.$metadata.attempts === 1) throw error;
+    return soon(async () => ((await isDone()) ? undefined : send()));
+  });
+}
+
+/** Of the table in the east. `regions`: those that have a replica afterwards. */
+const changeReplicas = (request: UpdateTableInput, ...regions: string[]) =>
+  doneOnce(
+    () => east.updateTable(request),
+    async () => {
+      const { Replicas = [] } = await described(east, request.TableName!);
+      const staying = Replicas.filter(({ ReplicaStatus }) => ReplicaStatus !== 'DELETING');
+      return staying.length === regions.length;
+    },
+  );
 
 async function recordsIn(url: string, StreamArn: string | undefined): Promise<readonly unknown[]> {
   const streams = new DynamoDBStreams(clientConfig(url));
@@ -90,17 +119,17 @@ it.concurrent(
       RegionName: 'west',
       ProvisionedThroughputOverride: { ReadCapacityUnits: 9 },
     };
-    const { TableDescription } = await east.updateTable({
-      TableName,
-      ReplicaUpdates: [{ Create: override }],
-    });
-    expect(TableDescription).toMatchObject({
+    const made = await changeReplicas(
+      { TableName, ReplicaUpdates: [{ Create: override }] },
+      'west',
+    );
+    expect(made?.TableDescription ?? (await described(east, TableName))).toMatchObject({
       GlobalTableVersion: '2019.11.21',
       GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
       Replicas: [
         {
           ...override,
-          ReplicaStatus: 'CREATING',
+          ...(made && { ReplicaStatus: 'CREATING' }),
           GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
         },
       ],
@@ -166,7 +195,7 @@ it.concurrent(
     ).toHaveLength(2);
 
     await west.deleteItem({ TableName, Key });
-    await east.updateTable({ TableName, ReplicaUpdates: deleting('west') });
+    await changeReplicas({ TableName, ReplicaUpdates: deleting('west') });
     await soon(async () =>
       expect(await errorOf(described(west, TableName))).toMatch(/^ResourceNotFound/),
     );
@@ -178,7 +207,7 @@ it.concurrent(
 it.concurrent('leaves a replica that is disassociated as a table of its own', async () => {
   const TableName = 'parted';
   await east.createTable(plainTable(TableName));
-  await east.updateTable({ TableName, ReplicaUpdates: creating('north') });
+  await changeReplicas({ TableName, ReplicaUpdates: creating('north') }, 'north');
   await untilActive(TableName, north);
   const Disassociate = { RegionName: 'north', DisassociationMode: 'WAIT_FOR_REPLICATION' } as const;
   const part = () => north.updateTable({ TableName, ReplicaUpdates: [{ Disassociate }] });
@@ -203,11 +232,14 @@ it.concurrent(
     expect(
       await errorOf(east.updateTable({ ...strong, ReplicaUpdates: creating('west') })),
     ).toMatch(/two more replicas/);
-    await east.updateTable({ ...strong, ReplicaUpdates: creating('west', 'north') });
+    await changeReplicas({ ...strong, ReplicaUpdates: creating('west', 'north') }, 'west', 'north');
     await untilActive(TableName, east, west, north);
     const large = { ...Key, v: { S: '"\u0001'.repeat(200_000) } };
     const first = { TableName, Item: large, ConditionExpression: 'attribute_not_exists(k)' };
-    await west.putItem(first);
+    await doneOnce(
+      () => west.putItem(first),
+      async () => (await west.getItem({ TableName, Key, ConsistentRead: true })).Item !== undefined,
+    );
     expect(await errorOf(north.putItem(first))).toMatch(/^ConditionalCheckFailed/);
     const { Responses } = await east.batchGetItem({
       RequestItems: { strong: { Keys: [Key], ConsistentRead: true } },
@@ -225,7 +257,7 @@ it.concurrent(
     ])
       expect(await errorOf(refused())).toMatch(/^ValidationException: .*STRONG/);
     await north.putItem({ TableName, Item });
-    await east.updateTable({ TableName, ReplicaUpdates: deleting('west', 'north') });
+    await changeReplicas({ TableName, ReplicaUpdates: deleting('west', 'north') });
     await soon(async () => expect(await described(east, TableName)).not.toHaveProperty('Replicas'));
     expect(await east.getItem({ TableName, Key, ConsistentRead: true })).toMatchObject({ Item });
   },
@@ -240,7 +272,9 @@ it.concurrent('joins empty tables by the operations of 2017', async () => {
   expect(await errorOf(create())).toMatch(/^TableNotFoundException/);
   await Promise.all([west.createTable(table), north.createTable(table)]);
   await untilActive(TableName, west, north);
-  await create();
+  const isMember = async (client: DynamoDB): Promise<boolean> =>
+    (await errorOf(client.describeGlobalTable({ GlobalTableName }))) === 'none';
+  await doneOnce(create, async () => (await isMember(east)) && isMember(west));
   expect(await errorOf(create())).toMatch(/^GlobalTableAlreadyExists/);
   expect(await west.listGlobalTables({})).toMatchObject({
     GlobalTables: [{ GlobalTableName, ReplicationGroup }],
@@ -250,7 +284,10 @@ it.concurrent('joins empty tables by the operations of 2017', async () => {
     west.updateGlobalTable({ GlobalTableName, ReplicaUpdates });
   expect(await errorOf(update(creating('east')))).toMatch(/^ReplicaAlreadyExists/);
   expect(await errorOf(update(deleting('north')))).toMatch(/^ReplicaNotFound/);
-  await update([...creating('north'), ...deleting('east')]);
+  await doneOnce(
+    () => update([...creating('north'), ...deleting('east')]),
+    async () => !(await isMember(east)),
+  );
   await soon(async () => expect(await north.getItem({ TableName, Key })).toMatchObject({ Item }));
   await soon(async () =>
     expect(await errorOf(east.describeGlobalTable({ GlobalTableName }))).toMatch(
