@@ -1,18 +1,23 @@
 /**
  * Networks between real processes that are cut, in both directions or in one, under load: the
- * majority serves, nothing acknowledged is lost, nothing read is stale.
+ * majority serves, nothing acknowledged is lost, nothing read is stale. With BISIM_LONG=1 there are
+ * 1,000 cuts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { makeCuts } from './cuts.ts';
 import type { Cuts } from './cuts.ts';
 import { processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import type { Workload } from './workload.ts';
 
-const rounds = process.env['BISIM_LONG'] === '1' ? 50 : 5;
+const isLong = process.env['BISIM_LONG'] === '1';
+/** Each slice has a history of its own, which is checked at its end. */
+const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 3];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
@@ -33,31 +38,53 @@ afterAll(async () => {
 
 const others = (node: string): string[] => nodes.filter((each) => each !== node);
 
-/** Where a cut is made, of the leader's links. */
-const kinds: Readonly<Record<string, (leader: string) => void>> = {
-  'all of the leader': (leader) => {
-    for (const other of others(leader)) {
-      cuts.cut(leader, other);
-      cuts.cut(other, leader);
-    }
+function part(a: string, b: string): void {
+  cuts.cut(a, b);
+  cuts.cut(b, a);
+}
+
+async function untilReplaced(leader: string, workload: Workload): Promise<void> {
+  // The next write may be of before the cut, when the leader still has its lease.
+  while ((await region.leaderOf(1)) === leader) await workload.nextWrite();
+}
+
+/** Each ends when the others have been seen to serve. */
+const kinds: Readonly<Record<string, (leader: string, workload: Workload) => Promise<void>>> = {
+  'of all of the leader': (leader, workload) => {
+    for (const other of others(leader)) part(leader, other);
+    return untilReplaced(leader, workload);
   },
-  'what the leader sends': (leader) => {
+  'of what the leader sends': (leader, workload) => {
     for (const other of others(leader)) cuts.cut(leader, other);
+    return untilReplaced(leader, workload);
   },
-  'what the leader receives': (leader) => {
+  'of what the leader receives': (leader, workload) => {
     for (const other of others(leader)) cuts.cut(other, leader);
+    return untilReplaced(leader, workload);
+  },
+  'that the third node bridges': async (leader, workload) => {
+    part(leader, others(leader)[0]!);
+    // For so long that the one that does not hear the leader would stand for election.
+    const untilMs = performance.now() + region.dev.region.leaseMs;
+    while (performance.now() < untilMs) await workload.nextWrite();
+  },
+  'that comes and goes': async (leader, workload) => {
+    // Healed before the leader is suspected, and at about the end of its lease.
+    for (const share of [0.3, 0.9]) {
+      for (const other of others(leader)) part(leader, other);
+      await setTimeout(share * region.dev.region.leaseMs);
+      cuts.healAll();
+      await workload.nextWrite();
+    }
   },
 };
 
-describe.each(Object.entries(kinds))('a cut of %s', (name, cut) => {
-  it('makes another one lead, and loses nothing', { timeout: limitMs }, async () => {
-    const workload = startWorkload({ client: region.client, name });
+describe.each(Object.entries(kinds))('a cut %s', { timeout: limitMs }, (name, cut) => {
+  it.each(slices)('leaves the majority serving, and loses nothing (%i)', async (slice) => {
+    const workload = startWorkload({ client: region.client, name: `${name} ${slice} ` });
     for (let round = 0; round < rounds; round += 1) {
       await workload.nextWrite();
-      const leader = await region.leaderOf(1);
-      cut(leader);
-      // The next write may be of before the cut, when the leader still has its lease.
-      while ((await region.leaderOf(1)) === leader) await workload.nextWrite();
+      await cut(await region.leaderOf(1), workload);
       cuts.healAll();
     }
     await workload.nextWrite();

@@ -1,7 +1,7 @@
 /**
  * Members that are lost for good, or for long: the group gets others in their places while it
- * serves, and what was acknowledged is there. A tenth of the rounds runs here, all of them with
- * BISIM_LONG=1.
+ * serves, and what was acknowledged is there. A few rounds run here; with BISIM_LONG=1 200
+ * disks are wiped.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,7 +11,10 @@ import { processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
-const rounds = process.env['BISIM_LONG'] === '1' ? 20 : 2;
+const isLong = process.env['BISIM_LONG'] === '1';
+const rounds = isLong ? 20 : 2;
+/** Each has a history of its own, which is checked at its end. */
+const slices = Array.from({ length: isLong ? 10 : 1 }, (_, i) => i + 1);
 const limitMs = 900_000;
 
 let region: ProcessRegion;
@@ -21,27 +24,31 @@ beforeAll(async () => {
 afterAll(() => region.close());
 
 describe('a group under load', () => {
-  it('gets a new replica for one whose disk was wiped', { timeout: limitMs }, async () => {
-    const workload = startWorkload({ client: region.client, name: 'wiped' });
-    const names = new Set<string>();
-    for (let round = 0; round < rounds; round += 1) {
+  it.each(slices)(
+    'gets a new replica for a wiped one (%i)',
+    { timeout: limitMs },
+    async (slice) => {
+      const workload = startWorkload({ client: region.client, name: `wiped-${slice}-` });
+      const names = new Set<string>();
+      for (let round = 0; round < rounds; round += 1) {
+        await workload.nextWrite();
+        const node = round % 2 === 0 ? await region.leaderOf(1) : 'n1';
+        let lost = '';
+        await membersAre(region, (members) => (lost = on(members, node)?.replica ?? '') !== '');
+        names.add(lost);
+        await region.wipe(node);
+        await membersAre(region, (members) => {
+          const back = on(members, node);
+          const stands = back !== undefined && !names.has(back.replica);
+          return stands && allUp(members) && allStorage(members);
+        });
+      }
       await workload.nextWrite();
-      const node = round % 2 === 0 ? await region.leaderOf(1) : 'n1';
-      let lost = '';
-      await membersAre(region, (members) => (lost = on(members, node)?.replica ?? '') !== '');
-      names.add(lost);
-      await region.wipe(node);
-      await membersAre(region, (members) => {
-        const back = on(members, node);
-        const stands = back !== undefined && !names.has(back.replica);
-        return stands && allUp(members) && allStorage(members);
-      });
-    }
-    await workload.nextWrite();
-    const { verdict, reason } = await workload.end();
-    expect([verdict, reason]).toEqual(['ok', undefined]);
-    expect(names.size).toBe(rounds);
-  });
+      const { verdict, reason } = await workload.end();
+      expect([verdict, reason]).toEqual(['ok', undefined]);
+      expect(names.size).toBe(rounds);
+    },
+  );
 
   it(
     'gets a log replica for a node that is dead for long, and lives without one more',

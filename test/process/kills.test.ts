@@ -1,6 +1,6 @@
 /**
  * Real processes killed under load: what was acknowledged is there, and nothing read is stale. A
- * tenth of the rounds runs here, all of them with BISIM_LONG=1.
+ * few rounds run here; with BISIM_LONG=1 there are 5,000 kills and 500 stops.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { processRegion } from './processRegion.ts';
@@ -8,7 +8,10 @@ import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
 const long = process.env['BISIM_LONG'] === '1';
-const rounds = (all: number): number => (long ? all : all / 10);
+/** Each has a history of its own, which is checked at its end. */
+const slices = (count: number): number[] =>
+  Array.from({ length: long ? count : 1 }, (_, i) => i + 1);
+const rounds = (few: number): number => (long ? 50 : few);
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
@@ -18,24 +21,25 @@ beforeAll(async () => {
 });
 afterAll(() => region.close());
 
-describe('a region under load', () => {
-  it('loses nothing when its leader is killed, again and again', { timeout: limitMs }, async () => {
-    const workload = startWorkload({ client: region.client, name: 'leader' });
-    let killed = 0;
-    for (let round = 0; round < rounds(100); round += 1) {
+describe('a region under load', { timeout: limitMs }, () => {
+  it.each(slices(50))(
+    'loses nothing when its leader is killed, again and again (%i)',
+    async (i) => {
+      const workload = startWorkload({ client: region.client, name: `leader-${i}-` });
+      for (let round = 0; round < rounds(10); round += 1) {
+        await workload.nextWrite();
+        region.kill(await region.leaderOf(1), 'SIGKILL');
+      }
       await workload.nextWrite();
-      region.kill(await region.leaderOf(1), 'SIGKILL');
-      killed += 1;
-    }
-    await workload.nextWrite();
-    const { verdict, reason, operations } = await workload.end();
-    expect([verdict, reason]).toEqual(['ok', undefined]);
-    expect([killed, operations > 10 * killed]).toEqual([rounds(100), true]);
-  });
+      const { verdict, reason, operations } = await workload.end();
+      expect([verdict, reason]).toEqual(['ok', undefined]);
+      expect(operations).toBeGreaterThan(10 * rounds(10));
+    },
+  );
 
-  it('loses nothing when all its processes are killed at once', { timeout: limitMs }, async () => {
-    const workload = startWorkload({ client: region.client, name: 'all' });
-    for (let round = 0; round < rounds(50); round += 1) {
+  it.each(slices(50))('loses nothing when all its processes are killed at once (%i)', async (i) => {
+    const workload = startWorkload({ client: region.client, name: `all-${i}-` });
+    for (let round = 0; round < rounds(5); round += 1) {
       await workload.nextWrite();
       for (const node of nodes) region.kill(node, 'SIGKILL');
     }
@@ -44,20 +48,16 @@ describe('a region under load', () => {
     expect([verdict, reason]).toEqual(['ok', undefined]);
   });
 
-  it(
-    'reads nothing stale from a leader that slept beyond its lease',
-    { timeout: limitMs },
-    async () => {
-      const workload = startWorkload({ client: region.client, name: 'slept' });
-      for (let round = 0; round < rounds(50); round += 1) {
-        await workload.nextWrite();
-        const leader = await region.leaderOf(1);
-        region.kill(leader, 'SIGSTOP');
-        await workload.nextWrite();
-        region.kill(leader, 'SIGCONT');
-      }
-      const { verdict, reason } = await workload.end();
-      expect([verdict, reason]).toEqual(['ok', undefined]);
-    },
-  );
+  it.each(slices(10))('reads nothing stale from a leader that slept too long (%i)', async (i) => {
+    const workload = startWorkload({ client: region.client, name: `slept-${i}-` });
+    for (let round = 0; round < rounds(5); round += 1) {
+      await workload.nextWrite();
+      const leader = await region.leaderOf(1);
+      region.kill(leader, 'SIGSTOP');
+      await workload.nextWrite();
+      region.kill(leader, 'SIGCONT');
+    }
+    const { verdict, reason } = await workload.end();
+    expect([verdict, reason]).toEqual(['ok', undefined]);
+  });
 });

@@ -69,6 +69,14 @@ export class Machine {
     return ready && notes.length === 0;
   }
 
+  /** Its clocks go on from where they stand, each at another pace. */
+  pace(nowUs: number, to: { readonly rate: number; readonly wallRate: number }): void {
+    const { clocks } = this;
+    clocks.stoodStillUs += nowUs * (to.rate - clocks.rate);
+    clocks.setUs -= nowUs * (to.wallRate - (clocks.wallRate ?? clocks.rate));
+    Object.assign(clocks, to);
+  }
+
   /** As its file system shows it now. */
   copy(): Folder {
     return { disk: this.disk.copy(), tables: this.tables.copy() };

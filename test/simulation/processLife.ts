@@ -10,7 +10,9 @@ import type { SeededRandom } from './seededRandom.ts';
 /** Where a machine's clocks stand, and how fast they run. */
 export interface MachineClocks {
   /** Of a second of the world, the machine's clocks see so many. */
-  readonly rate: number;
+  rate: number;
+  /** The same of the wall clock, where it has a pace of its own. */
+  wallRate?: number;
   /** What the clock that only moves forward has missed. */
   stoodStillUs: number;
   /** By how much the wall clock was set. */
@@ -59,8 +61,10 @@ export class ProcessLife {
     return this.#events.nowUs * this.#clocks.rate - this.#clocks.stoodStillUs;
   }
 
-  readonly wallMs = (): number =>
-    startedMs + Math.floor((this.#events.nowUs * this.#clocks.rate + this.#clocks.setUs) / 1_000);
+  readonly wallMs = (): number => {
+    const { rate, wallRate = rate, setUs } = this.#clocks;
+    return startedMs + Math.floor((this.#events.nowUs * wallRate + setUs) / 1_000);
+  };
 
   /** How often anything has happened in it. */
   get turns(): number {

@@ -10,8 +10,8 @@ import { enumerateStates, judge } from './crashStates.ts';
 import { fixedWorkload, groups, options, Recovered, run, workloads } from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const statesMin = isLong ? 100_000 : 10_000;
-const timeout = isLong ? 3_600_000 : 120_000;
+const statesMin = isLong ? 1_000_000 : 10_000;
+const timeout = isLong ? 14_400_000 : 120_000;
 
 /** A disk that skips some operations it is asked for, and says that they are done. */
 class LyingDisk extends SimulatedDisk {

@@ -12,7 +12,7 @@ import { sectorBytes, SimulatedDisk } from '../../simulation/disk.ts';
 import { entryOf, fixedWorkload, groups, imageKind, options, Recovered, run } from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const timeout = isLong ? 3_600_000 : 120_000;
+const timeout = isLong ? 14_400_000 : 120_000;
 
 /** Leaves more segments than two. */
 const batches = fixedWorkload.filter((action) => typeof action !== 'string');
@@ -81,18 +81,18 @@ describe('damage at rest', () => {
     expect(outcomes.get('seen')).toBeGreaterThan(1_000);
   });
 
-  it('that leaves any other value in any byte of a segment is seen', { timeout }, async () => {
+  it('that leaves any other value in any byte of any file is seen', { timeout }, async () => {
     const { disk, asked } = await written();
-    const [name = ''] = segmentsOf(disk);
-    const length = disk.files.get(name)?.durable.length ?? 0;
     let values = 0;
-    for (let at = 0; at < length; at += isLong ? 1 : 97) {
-      for (let by = 1; by < 256; by += isLong ? 1 : 19) {
-        const other = changed(disk, name, (bytes) => {
-          bytes[at] = (bytes[at] ?? 0) ^ by;
-        });
-        expect(await isSeen(other, asked)).toBe('seen');
-        values += 1;
+    for (const [name, { durable }] of disk.files) {
+      for (let at = 0; at < durable.length; at += isLong ? 1 : 293) {
+        for (let by = 1; by < 256; by += isLong ? 1 : 19) {
+          const other = changed(disk, name, (bytes) => {
+            bytes[at] = (bytes[at] ?? 0) ^ by;
+          });
+          expect(await isSeen(other, asked)).toBe('seen');
+          values += 1;
+        }
       }
     }
     expect(values).toBeGreaterThan(100);

@@ -1,0 +1,104 @@
+/**
+ * What reads the parts of a request, against damaged ones: each is read, or refused by an error that a client is
+ * told, within a CPU second. BISIM_LONG=1 gives each a million; BISIM_SEED repeats a run.
+ */
+import { expect, it } from 'vitest';
+import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
+import { statementsIn } from '../../src/api/policy/document.ts';
+import { Signatures } from '../../src/api/signature.ts';
+import { wholeRequest } from '../../src/api/wholeRequests.ts';
+import { Expressions } from '../../src/item/expressions/expressions.ts';
+import { attributesOf } from '../../src/item/json.ts';
+import { statementOf } from '../../src/item/partiql/statement.ts';
+import { Refused } from '../../src/item/refused.ts';
+import { fuzzParser } from '../toolkit/parserFuzz.ts';
+import type { FuzzTarget } from '../toolkit/parserFuzz.ts';
+import { pick } from '../toolkit/parserFuzzInputs.ts';
+import { signerOf } from './signer.ts';
+
+const isLong = process.env['BISIM_LONG'] === '1';
+const runs = isLong ? 1_000_000 : 300;
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+
+const targetOf = (valid: readonly string[], read: (text: string) => unknown): FuzzTarget => ({
+  valid: (random) => pick(random, valid),
+  read: (bytes) => void read(Buffer.from(bytes).toString()),
+  isRefusal: (error) => apiErrorOf(error, () => undefined).status === 400,
+});
+
+const values = attributesOf({ ':n': { N: '1' }, ':s': { SS: ['a'] }, ':l': { L: [] } });
+const expressions = (): Expressions => new Expressions(new Map([['#a', 'a']]), values);
+
+/** The endpoint refuses what is no JSON before anything reads it. */
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Refused('no JSON');
+  }
+}
+
+const nowMs = Date.UTC(2026, 0, 1);
+const signed = await signerOf('local', 'local').sign(
+  {
+    ...{ method: 'POST', protocol: 'http:', hostname: 'here', path: '/', body: '{}' },
+    headers: { host: 'here', 'x-amz-target': 'DynamoDB_20120810.ListTables' },
+  },
+  { signingDate: new Date(nowMs) },
+);
+const signatures = new Signatures(new Map([['local', 'local']]));
+
+const targets: Readonly<Record<string, FuzzTarget>> = {
+  conditions: targetOf(
+    [
+      '#a.b[1] BETWEEN :n AND :n OR NOT (size(c) >= :n AND attribute_exists(d))',
+      '(a IN (:n, :s, b[0]) OR contains(#a, :n)) AND begins_with(c, d) AND e <> :l',
+    ],
+    (text) => expressions().condition('ConditionExpression', text),
+  ),
+  updates: targetOf(
+    [
+      'SET #a = if_not_exists(#a, :n) + :n, b[2].c = list_append(d, :l) REMOVE e[0], f',
+      'ADD a :n, b :s DELETE c.d :s SET e = f - :n',
+    ],
+    (text) => expressions().update(text),
+  ),
+  projections: targetOf(['#a, b.c[10].d, e[0][1]'], (text) => expressions().projection(text)),
+  statements: targetOf(
+    [
+      `SELECT a, b.c[1] FROM "t"."i" WHERE k IN ['a', ?] AND (n BETWEEN 1 AND 2e3 OR b IS MISSING) ORDER BY k DESC`,
+      `INSERT INTO t VALUE {'k': ?, 'l': [1.5, true, null, {'s': <<'a', 'b'>>}]}`,
+      `UPDATE t SET a = a + 1 SET l = list_append(l, [?]) REMOVE b WHERE k = 'it''s' RETURNING ALL NEW *`,
+    ],
+    (text) => statementOf(text, [{ S: 'a' }]),
+  ),
+  items: targetOf(
+    ['{"a":{"N":"-1.5e10"},"b":{"L":[{"B":"YQ=="},{"M":{"c":{"NS":["1","20"]}}},{"NULL":true}]}}'],
+    (text) => attributesOf(jsonOf(text)),
+  ),
+  policies: targetOf(
+    [
+      '{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":{"AWS":["*"]},"Action":"dynamodb:Get*",' +
+        '"Resource":"*","Condition":{"Bool":{"aws:SecureTransport":"false"}}}]}',
+    ],
+    statementsIn,
+  ),
+  signatures: targetOf([signed.headers['authorization']!], (authorization) => {
+    const headers = { ...signed.headers, authorization };
+    return signatures.check({ path: '/', headers, body: Buffer.from('{}'), nowMs });
+  }),
+  heads: targetOf(['POST / HTTP/1.1\r\nHost: here\r\nContent-Length: 2\r\n\r\n{}'], (text) => {
+    if (wholeRequest(Buffer.from(text)) === undefined) throw new Refused("left to Node's server");
+  }),
+};
+
+it.each(Object.entries(targets))(
+  'damaged %s are read or refused in time',
+  { timeout: 14_400_000 },
+  (_, target) => {
+    const { refused, broken } = fuzzParser(target, runs, seed);
+    expect(broken).toEqual([]);
+    // One that refuses nothing, or all, is not being fuzzed.
+    expect([refused > runs / 10, refused < runs]).toEqual([true, true]);
+  },
+);
