@@ -5,7 +5,6 @@
 import type { Content } from '../../services/backup/tableBackups.ts';
 import { isLost, lost } from '../../services/backup/tableHistory.ts';
 import type { Point } from '../../services/backup/tableHistory.ts';
-import { Unavailable } from '../../services/requests/client.ts';
 import { lineageOf, rootsOf } from '../../services/requests/lineage.ts';
 import type { Context } from '../context.ts';
 import { backupsNotThere, noSuch, validation } from '../errors.ts';
@@ -89,7 +88,7 @@ async function markAgain(context: Context, point: Point): Promise<void> {
   await pointNow(context, table);
 }
 
-/** Throws `Unavailable` where that takes long: other jobs have their turn then, and this one is begun anew. */
+/** Throws where that takes long: other jobs have their turn then, and this one is begun anew. */
 export async function untilArchived(
   context: Context,
   point: Point,
@@ -97,7 +96,10 @@ export async function untilArchived(
 ): Promise<void> {
   const { history } = archiveOf(context);
   for (let waits = 1; !(await history.reaches(point)); waits += 1) {
-    if (waits === waitsMax) throw new Unavailable('the archive has not caught up with a table');
+    if (waits === waitsMax)
+      throw new Error(
+        `the archive is behind the table with id ${point.table}: see its nodes' logs`,
+      );
     if (waits === waitsMax / 2) await markAgain(context, point);
     await pause(context.clock, waitMs, signal);
     signal.throwIfAborted();

@@ -154,9 +154,11 @@ async function afterFailure(forwarding: Forwarding, round: Round): Promise<void>
   const nowMs = context.nowMs();
   const { endedMs = Infinity } = before;
   const failedMs = hasSent && endedMs !== Infinity ? nowMs : (before.failedMs ?? nowMs);
-  const isOver = await hasPassed(context, Math.max(endedMs, failedMs) + endingMs);
+  const isOver = await hasPassed(context, Math.max(endedMs, failedMs) + endingMs).catch(
+    context.failed,
+  );
   // This endpoint may have been held up, while another one found that records are taken again.
-  const now = isOver ? await context.tables.find(table.name) : undefined;
+  const now = isOver === true ? await context.tables.find(table.name) : undefined;
   const isGivenUp = now?.id === table.id && liveDestination(now)?.failedMs === failedMs;
   const error = failures.get(Math.min(...failures.keys()))!;
   const hasLost = isGivenUp || before.failure?.endsWith(givenUp) === true;
