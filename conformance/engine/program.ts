@@ -6,8 +6,8 @@ import { isEndless, LimitReached, NoValue } from './refused.ts';
 import * as arithmetic from './value/arithmetic.ts';
 import * as functions from './value/functions.ts';
 import * as given from './value/given.ts';
-import * as moved from './value/moved.ts';
-import * as recent from './value/recent.ts';
+import { Moved } from './value/moved.ts';
+import { Recent } from './value/recent.ts';
 import * as sets from './value/sets.ts';
 import * as values from './value/value.ts';
 import type { TlcOrder, Value } from './value/value.ts';
@@ -65,7 +65,7 @@ export interface Program {
   compiled(): Buffer;
 }
 
-const runtime = { ...arithmetic, ...functions, ...sets, ...values, ...given, ...moved, ...recent };
+const runtime = { ...arithmetic, ...functions, ...sets, ...values, ...given, Moved, Recent };
 
 /** What the text of a program may call. */
 export const runtimeNames: readonly string[] = Object.keys(runtime);
@@ -95,10 +95,7 @@ function judges(
   made: Made,
   { allowing, refusing }: Written,
 ): Pick<Program, 'judge' | 'judged' | 'reasons'> {
-  const set = (now: readonly Value[], next: readonly Value[]): void => {
-    made['set']!(now);
-    made['setNext']!(next);
-  };
+  const set = made['setStep']!;
   const tried = (): Leaf | undefined => allowing[made['lastTried']!() as number];
   return {
     judged: new Set(allowing.map(({ action }) => action)),

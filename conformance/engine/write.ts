@@ -127,20 +127,23 @@ class Writer {
       `const { ${runtime.join(', ')} } = runtime;`,
       ...c.literals.map((_, i) => `const k${i} = literals[${i}];`),
       ...c.objects.map((_, i) => `const d${i} = objects[${i}];`),
-      `let ${list('s')}; let ${list('n')}; let onFound;`,
+      // Of a `let` each use asks whether it has a value yet.
+      `var ${list('s')}, ${list('n')}, onFound;`,
       `function found() { ${assign((i) => `if (n${i} === undefined) lacks(${i}); next[${i}] = n${i};`)} onFound(); }`,
-      `function set(now) { ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
-      `function leave(isNext) { const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
+      `function set(now) { touched = -1; ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
+      `function leave(isNext) { touched = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
       `function comeBack(all) { [${list('s')}, ${list('n')}] = all; }`,
-      'let moved = 0; const places = new Moved();',
-      `function setNext(next) { tried = 0; moved = 0; places.clear(); ${assign((i) => `n${i} = next[${i}]; if (s${i} !== n${i} && differ(s${i}, n${i})) { moved |= ${variableBit(i)}; places.add(${variableBit(i)}, s${i}, n${i}); }`)} }`,
-      'let tried = 0; function lastTried() { return tried; }',
+      // Of a step that is judged: the variables that may have changed, and those that have for certain.
+      'var touched = -1, moved = 0; const places = new Moved();',
+      `function touch(bit, old, value) { touched |= bit; if (differ(old, value)) { moved |= bit; places.add(bit, old, value); } }`,
+      `function setStep(now, next) { tried = 0; touched = 0; moved = 0; places.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
+      'var tried = 0; function lastTried() { return tried; }',
       'function listen(to) { onFound = to; }',
       'let near = -1; let failed = -1;',
       'function noted(place, find) { try { return find(); } catch (error) { if (failed < 0) failed = place; throw error; } }',
       'function place() { return failed < 0 ? near : failed; }',
       c.code.text,
-      `return { set, setNext, listen, place, lastTried, ${exported.join(', ')} };`,
+      `return { set, setStep, listen, place, lastTried, ${exported.join(', ')} };`,
     ].join('\n');
   }
 }

@@ -3,6 +3,7 @@
 import { Refused } from '../refused.ts';
 import type { Binder, Parameter, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
+import { endChosen } from './endChosen.ts';
 import { withNames, type Named, type Scope } from './scope.ts';
 import { formOf } from './setForm.ts';
 import { isEndlessSet } from './standard.ts';
@@ -77,14 +78,20 @@ function loopsOf(
   });
 }
 
+/** Names for an element, and for its place. */
+interface Element {
+  readonly item: string;
+  readonly at: string;
+}
+
 function inLoops(
   c: Compiler,
   [loop, ...others]: readonly Loop[],
   scope: Scope,
-  write: (scope: Scope, item: string) => void,
-  item = '',
+  write: (scope: Scope, last: Element) => void,
+  last: Element = { item: '', at: '' },
 ): void {
-  if (loop === undefined) return write(scope, item);
+  if (loop === undefined) return write(scope, last);
   const { code } = c;
   const [i, x] = [code.fresh('i'), code.fresh('x')];
   code.add(`spend(${loop.set}.length);`);
@@ -94,7 +101,7 @@ function inLoops(
       loop.param === undefined
         ? taken(c, loop.binder, x, scope)
         : withNames(scope, [[loop.param.id, value(x, scope)]]);
-    inLoops(c, others, inside, write, x);
+    inLoops(c, others, inside, write, { item: x, at: i });
   });
 }
 
@@ -103,7 +110,7 @@ export function each(
   c: Compiler,
   binders: readonly Binder[],
   scope: Scope,
-  write: (scope: Scope, item: string) => void,
+  write: (scope: Scope) => void,
 ): void {
   inLoops(c, loopsOf(c, binders, scope), scope, write);
 }
@@ -163,20 +170,29 @@ const subsetOf: Write = (c, { binders, args }, scope) => {
     const test = asFunction(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
     return `restricted(${c.value(domain, scope)}, ${test})`;
   }
-  const all = c.code.fresh('m');
-  c.code.add(`const ${all} = [];`);
-  each(c, binders, scope, (inside, item) => {
-    c.code.add(`if (${c.truth(args[0]!, inside)}) ${all}.push(${item});`);
+  const { code } = c;
+  let whole = '';
+  const itemsOf: ItemsOf = (_c, _set, js) => `${(whole = code.name(`asSet(${js}).made()`))}.items`;
+  const loops = loopsOf(c, binders, scope, itemsOf);
+  const kept = code.fresh('m');
+  code.add(`let ${kept};`);
+  inLoops(c, loops, scope, (inside, { item, at }) => {
+    code.add(`if (${c.truth(args[0]!, inside)}) ${kept}?.push(${item});`);
+    code.add(`else ${kept} ??= firstOf(${whole}.items, ${at});`);
   });
-  // What is left of a sorted set is sorted.
-  return `new SetValue(${all})`;
+  return `partOf(${whole}, ${kept})`;
 };
 
-const choose: Write = (c, { binders, args }, scope) => {
+const choose: Write = (c, term, scope) => {
+  const { binders, args } = term;
   const [binder] = binders;
   if (binder?.domain === undefined) throw new Refused('an unbounded CHOOSE');
-  const set = c.value(binder.domain, scope);
-  return `choose(${set}, ${asFunction(c, [binder], args[0]!, scope, (t, s) => c.truth(t, s))}, tlcOrder)`;
+  const end = c.places === undefined ? endChosen(c, term) : undefined;
+  const value = c.value(binder.domain, scope);
+  const set = end === undefined ? value : c.code.name(value);
+  const holds = asFunction(c, [binder], args[0]!, scope, (t, s) => c.truth(t, s));
+  const chosen = `choose(${set}, ${holds}, tlcOrder)`;
+  return end === undefined ? chosen : `(extreme(${set}, ${end === 'least'}) ?? ${chosen})`;
 };
 
 /** Of one argument: the name, or the tuple that all names together are. */

@@ -3,6 +3,7 @@
 import { Refused } from '../refused.ts';
 import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
+import { variableBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
 import type { Scope } from './scope.ts';
 
@@ -13,6 +14,16 @@ const by =
   (name: string): Write =>
   (c, args, scope) =>
     `${name}(${args.map((each) => c.value(each, scope)).join(', ')})`;
+
+const equals: Write = (c, [a, b], scope) => {
+  const [one, other] = [c.value(a!, scope), c.value(b!, scope)];
+  return `${c.equalTo(other)}(${one}, ${other})`;
+};
+
+const applied: Write = (c, [f, argument], scope) => {
+  const [whole, key] = [c.value(f!, scope), c.value(argument!, scope)];
+  return `${c.isAtom(key) ? 'field' : 'apply'}(${whole}, ${key})`;
+};
 
 /** Each operand only as far as the ones before leave the answer open. */
 const junction =
@@ -110,7 +121,7 @@ function changedAt(
   const { code } = c;
   const [place, value, old] = [code.fresh('i'), code.fresh('u'), code.fresh('o')];
   code.add(`let ${value} = asFunction(${whole});`);
-  code.add(`const ${place} = ${value}.domain.at(${key});`);
+  code.add(`const ${place} = placeOf(${value}, ${key});`);
   code.block(`if (${place} >= 0)`, () => {
     code.add(`const ${old} = ${value}.values[${place}];`);
     code.add(`${value} = changed(${value}, ${place}, ${changedAt(c, old, others, by)});`);
@@ -123,14 +134,20 @@ function changedAt(
 const unchanged: Write = (c, [term], scope) => {
   if (scope.isNext) throw new Refused('UNCHANGED of the next state', term!.span);
   const parts = c.places === undefined ? tupleOf(c, term!, scope) : undefined;
-  if (parts !== undefined && parts.length > 0)
-    return `(${parts.map((each) => unchanged(c, [each], scope, each)).join(' && ')})`;
-  const now = c.value(term!, scope);
-  const isEqual = `equal(${now}, ${c.value(term!, { ...scope, isNext: true })})`;
+  const all = parts === undefined || parts.length === 0 ? [term!] : parts;
   const isOwn = scope.given === undefined && c.places === undefined;
-  const index = isOwn && term?.kind === 'variable' ? c.declared.variables.get(term.id) : undefined;
-  // Mostly it is the very same object, which is seen without a call.
-  return index === undefined ? isEqual : `(s${index} === n${index} || ${isEqual})`;
+  const indexes = all.map((each) =>
+    isOwn && each.kind === 'variable' ? c.declared.variables.get(each.id) : undefined,
+  );
+  const tests = all.map((each, i) => {
+    const isEqual = `equal(${c.value(each, scope)}, ${c.value(each, { ...scope, isNext: true })})`;
+    const index = indexes[i];
+    // Mostly it is the very same object, which is seen without a call.
+    return index === undefined ? isEqual : `(s${index} === n${index} || ${isEqual})`;
+  });
+  if (indexes.includes(undefined)) return `(${tests.join(' && ')})`;
+  const bits = indexes.reduce<number>((found, each) => found | variableBit(each), 0);
+  return `((touched & ${bits}) === 0 || (${tests.join(' && ')}))`;
 };
 
 /** Of variables, and of tuples of them alone: what else there is may have no value. */
@@ -141,9 +158,10 @@ function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undef
     return isOwn && !scope.names.has(id) ? tupleOf(c, body, scope) : undefined;
   }
   if (term.kind !== 'builtin' || term.name !== '$Tuple') return undefined;
-  const isPlain = (part: Term): boolean =>
-    part.kind === 'variable' || tupleOf(c, part, scope) !== undefined;
-  return term.args.every(isPlain) ? term.args : undefined;
+  const parts = term.args.map((each) =>
+    each.kind === 'variable' ? [each] : tupleOf(c, each, scope),
+  );
+  return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }
 
 export const builtins: Readonly<Record<string, Write>> = {
@@ -151,8 +169,8 @@ export const builtins: Readonly<Record<string, Write>> = {
   FALSE: () => 'false',
   BOOLEAN: () => 'booleans',
   STRING: () => 'allStrings',
-  '=': by('equal'),
-  '/=': negated(by('equal')),
+  '=': equals,
+  '/=': negated(equals),
   '\\lnot': (c, [a], scope) => `!${c.truth(a!, scope)}`,
   '\\neg': (c, [a], scope) => `!${c.truth(a!, scope)}`,
   '\\land': junction(true),
@@ -188,7 +206,7 @@ export const builtins: Readonly<Record<string, Write>> = {
   $SetEnumerate: (c, args, scope) =>
     args.length === 0
       ? 'emptySet'
-      : `setOf([${args.map((each) => c.value(each, scope)).join(', ')}])`,
+      : `${args.length === 1 ? 'new SetValue' : 'setOf'}([${args.map((each) => c.value(each, scope)).join(', ')}])`,
   $Tuple: (c, args, scope) =>
     args.length === 0
       ? 'emptyTuple'
@@ -204,8 +222,8 @@ export const builtins: Readonly<Record<string, Write>> = {
     const [domain, ranges] = record(c, args, scope);
     return `recordsOf(${c.constantObject(domain)}, ${ranges})`;
   },
-  $RcdSelect: by('apply'),
-  $FcnApply: by('apply'),
+  $RcdSelect: applied,
+  $FcnApply: applied,
   $Except: except,
   $IfThenElse: (c, [condition, yes, no], scope) =>
     either(
@@ -219,7 +237,12 @@ export const builtins: Readonly<Record<string, Write>> = {
   $SquareAct: (c, [action, subscript], scope, term) =>
     junction(false)(c, [action!, same(subscript!, term)], scope, term),
   $AngleAct: (c, [action, subscript], scope, term) =>
-    `(${c.truth(action!, scope)} && !${c.truth(same(subscript!, term), scope)})`,
+    either(
+      c,
+      c.truth(action!, scope),
+      () => `!${c.truth(same(subscript!, term), scope)}`,
+      () => 'false',
+    ),
 };
 
 const unchangedTerms = new WeakMap<Term, Term>();

@@ -10,6 +10,18 @@ import { Remembered } from './remembered.ts';
 import { isStandard, standardOperator } from './standard.ts';
 
 const inlineMax = 100;
+/** Letters of a definition that is written where it is asked for: a function costs whether it is called or not. */
+const shortMax = 500;
+
+/** A name for a value, and what finds it. */
+interface Kept {
+  readonly js: string;
+  readonly lines: string;
+  readonly result: string;
+}
+
+const keeping = ({ js, lines, result }: Kept): string =>
+  `(() => {\nif (${js} !== undefined) return ${js};\n${lines}\nreturn (${js} = ${result});\n})`;
 
 export class Calls {
   readonly #c: Compiler;
@@ -72,6 +84,7 @@ export class Calls {
     }
     if (named.kind === 'value') return named.js;
     if (named.kind === 'lazy') return `${named.js}()`;
+    if (named.kind === 'short') return this.#short(named);
     if (this.primesState(named.operator, args, scope))
       throw new Refused(
         `${named.operator.name}, which calls itself and primes`,
@@ -83,6 +96,12 @@ export class Calls {
         : this.#lazy(each, scope),
     );
     return `${named.js}(${given.join(', ')})`;
+  }
+
+  #short({ js, lines, result }: Extract<Named, { kind: 'short' }>): string {
+    if (lines === '') return `(${js} ??= ${result})`;
+    this.#c.code.add(`if (${js} === undefined) {\n${lines}\n${js} = ${result};\n}`);
+    return js;
   }
 
   /** An operator that was given as an argument of a constant operator. */
@@ -149,13 +168,20 @@ export class Calls {
 
   /** Found once, unless the search may give it another value by the next time. */
   #lazy(term: Term, scope: Scope): string {
+    if (this.#isOpen(term, scope)) return `(${this.#c.later(() => this.#c.value(term, scope))})`;
+    return keeping(this.#kept(term, scope));
+  }
+
+  #isOpen(term: Term, scope: Scope): boolean {
+    return scope.isSearching && speaksOfNext(this.#c.level(term, scope), scope);
+  }
+
+  #kept(term: Term, scope: Scope): Kept {
     const { code } = this.#c;
-    if (scope.isSearching && speaksOfNext(this.#c.level(term, scope), scope))
-      return `(${this.#c.later(() => this.#c.value(term, scope))})`;
-    const kept = code.fresh('v');
-    const { lines, result } = code.apart(() => this.#c.value(term, scope));
-    code.add(`let ${kept};`);
-    return `(() => {\nif (${kept} !== undefined) return ${kept};\n${lines}\nreturn (${kept} = ${result});\n})`;
+    const js = code.fresh('v');
+    const written = code.apart(() => this.#c.value(term, scope));
+    code.add(`let ${js};`);
+    return { js, ...written };
   }
 
   /** It has a value for certain, and costs nothing. */
@@ -227,9 +253,12 @@ export class Calls {
     if (mayPrime) return { kind: 'operator', operator, scope };
     if (analysis.surely(body, id))
       return { kind: 'value', js: code.name(this.#c.value(operator.body, scope)), ...found };
-    const js = code.fresh('l');
-    code.add(`const ${js} = ${this.#lazy(operator.body, scope)};`);
-    return { kind: 'lazy', js, ...found };
+    if (this.#isOpen(operator.body, scope))
+      return { kind: 'lazy', js: code.name(this.#lazy(operator.body, scope)), ...found };
+    const kept = this.#kept(operator.body, scope);
+    const isShort = kept.lines.length + kept.result.length <= shortMax;
+    if (isShort && this.#c.places === undefined) return { kind: 'short', ...kept, ...found };
+    return { kind: 'lazy', js: code.name(keeping(kept)), ...found };
   }
 
   /** One that calls itself, and needs names from around it. */

@@ -4,7 +4,7 @@
 import { Refused } from '../refused.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Term } from '../term.ts';
-import { string, type Domain, type Value } from '../value/value.ts';
+import { Atom, string, type Domain, type Value } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
 import { Analysis } from './analysis.ts';
 import { bindings } from './bindings.ts';
@@ -20,6 +20,12 @@ export interface Declared {
   /** By id, what a cfg gives to constants, and to operators in place of their own definition. */
   readonly values: ReadonlyMap<string, Value>;
   readonly operators: ReadonlyMap<string, Operator>;
+}
+
+/** The id of what a term names, if it is a name and no more. */
+function nameOf(term: Term): string | undefined {
+  if (term.kind === 'call' && term.args.length === 0) return term.operator.id;
+  return term.kind === 'constant' && term.args.length === 0 ? term.id : undefined;
 }
 
 export class Compiler {
@@ -56,6 +62,17 @@ export class Compiler {
     return name;
   }
 
+  /** The function that says whether something equals what `js` stands for. */
+  equalTo(js: string): string {
+    if (/^\(\d+\)$/.test(js)) return 'isInteger';
+    return this.isAtom(js) ? 'isAtom' : 'equal';
+  }
+
+  /** It names a string or a model value. */
+  isAtom(js: string): boolean {
+    return /^k\d+$/.test(js) && this.literals[Number(js.slice(1))] instanceof Atom;
+  }
+
   /** The same for what is no value of TLA+. */
   constantObject(object: Domain): string {
     const name = `d${this.objects.indexOf(object)}`;
@@ -72,7 +89,8 @@ export class Compiler {
   /** The same, of TRUE or FALSE. */
   truth(term: Term, scope: Scope): string {
     const value = this.value(term, scope);
-    return this.analysis.isTruth(term) ? value : `truth(${value})`;
+    const isTruth = this.analysis.isTruth(term) || value === 'true' || value === 'false';
+    return isTruth ? value : `truth(${value})`;
   }
 
   level(term: Term, scope: Scope): Level {
@@ -80,25 +98,41 @@ export class Compiler {
   }
 
   #isConstant(term: Term, { given }: Scope): boolean {
-    if (!['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind)) return false;
+    // What a cfg puts a definition in the place of is that definition.
+    const isDefined = term.kind === 'constant' && this.declared.operators.has(term.id);
+    if (!isDefined && !['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind))
+      return false;
+    if (isDefined && given !== undefined) return false;
     if (term.kind === 'builtin' && term.args.length === 0) return false;
     const { free, readsState } = this.analysis.needs(term);
     return free.size === 0 && !readsState && given?.isConstant !== false;
   }
 
   #constant(term: Term, scope: Scope): string {
-    const isName = term.kind === 'call' && term.args.length === 0;
-    const key = `${isName ? term.operator.id : `term ${this.idOf(term)}`} ${scope.given?.key ?? ''}`;
+    const written = this.#writtenOut(term);
+    if (written !== undefined) return this.computed(written, scope);
+    const key = `${nameOf(term) ?? `term ${this.idOf(term)}`} ${scope.given?.key ?? ''}`;
     const known = this.#constants.get(key);
     if (known !== undefined) return `(${known}v ?? ${known}())`;
     const name = this.code.fresh('c');
     this.#constants.set(key, name);
-    this.code.outside(`let ${name}v;`);
+    this.code.outside(`var ${name}v;`);
     this.code.functionNamed(name, [], () => {
       const inside = { ...outermost, given: scope.given };
       this.code.add(`return (${name}v = ${this.computed(term, inside)});`);
     });
     return `(${name}v ?? ${name}())`;
+  }
+
+  /** Of a name for a string or a number, as `None == "none"` is. */
+  #writtenOut(term: Term): Term | undefined {
+    if (term.kind !== 'call' || term.args.length > 0 || this.places !== undefined) return undefined;
+    const { operator } = term;
+    const { values, operators } = this.declared;
+    if (values.has(operator.id) || operators.has(operator.id)) return undefined;
+    if (this.calls.isStandard(operator)) return undefined;
+    const { body } = operator;
+    return body.kind === 'string' || body.kind === 'number' ? body : undefined;
   }
 
   idOf(term: Term): number {

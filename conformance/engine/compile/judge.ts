@@ -17,6 +17,8 @@ export class Judge {
   readonly leaves: Leaf[] = [];
   /** Passes over what leaves alone a variable that the step changes. */
   #isChoosy = false;
+  /** By id of a name, the variables by whose changes its loop is narrowed already. */
+  readonly #narrowedBy = new Map<string, number>();
 
   constructor(c: Compiler) {
     this.#c = c;
@@ -55,7 +57,7 @@ export class Judge {
       if (arg.kind !== 'parameter') return [];
       const named = scope.names.get(arg.id);
       const there = this.#changedOnlyAt(arg.id, leaf, scope);
-      return there === 0 || named?.kind !== 'value'
+      return there === 0 || named?.kind !== 'value' || this.#narrowedBy.get(arg.id) === there
         ? []
         : [`!places.elsewhere(${there}, ${named.js})`];
     });
@@ -199,6 +201,7 @@ export class Judge {
       // Where a step changes something at one argument, the others are not gone through.
       const narrowed = ({ id }: Parameter, items: string): string => {
         const there = this.#changedOnlyAt(id, body, scope);
+        this.#narrowedBy.set(id, there);
         return there === 0 ? items : `places.among(${there}, ${items})`;
       };
       const write = (inside: Scope): void => this.#walk(body, inside, leaf);

@@ -51,7 +51,7 @@ export class Remembered {
     const { code } = this;
     const [own, known] = [code.fresh('g'), code.fresh('r')];
     code.outside(`const ${known} = new Recent();`);
-    if (reads.length > 0) code.outside(`let ${reads.map((each) => `${known}${each}`).join(', ')};`);
+    if (reads.length > 0) code.outside(`var ${reads.map((each) => `${known}${each}`).join(', ')};`);
     const differs = reads.map((each) => `${known}${each} !== ${each}`).join(' || ');
     const given = param ?? '0';
     code.functionNamed(`${known}f`, [], () => {

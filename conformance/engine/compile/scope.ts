@@ -19,6 +19,13 @@ export type Named =
   | ({ readonly kind: 'value'; readonly js: string } & Found)
   /** One that is called for it. */
   | ({ readonly kind: 'lazy'; readonly js: string } & Found)
+  /** One that holds it once `lines` and `result` have found it, which stand wherever it is asked for. */
+  | ({
+      readonly kind: 'short';
+      readonly js: string;
+      readonly lines: string;
+      readonly result: string;
+    } & Found)
   /** One that is called with arguments. */
   | ({ readonly kind: 'function'; readonly js: string; readonly operator: Operator } & Found)
   /** An operator, and where it was defined. */

@@ -6,6 +6,8 @@ import { hashText } from './hash.ts';
 export class Atom {
   readonly form = 0;
   readonly hash: number;
+  /** See keyPlaces.ts. */
+  column = 0;
 
   constructor(
     readonly text: string,

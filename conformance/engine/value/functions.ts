@@ -2,6 +2,8 @@
 
 import { NoValue, Refused } from '../refused.ts';
 import { mix } from './hash.ts';
+import { keysMax, knownPlace, notePlace } from './keyPlaces.ts';
+import { begin } from './kinds.ts';
 import { asSet } from './sets.ts';
 import {
   emptyTuple,
@@ -17,13 +19,16 @@ import {
   show,
   string,
   tuple,
+  type Atom,
   type SetLike,
   type Value,
 } from './value.ts';
 
 /** Far cheaper to ask than `instanceof`. */
-const isMade = (value: Value): value is Fcn =>
+export const isMade = (value: Value): value is Fcn =>
   (value as Partial<Fcn> | undefined)?.values !== undefined;
+
+const isKey = (value: Value): value is Atom => (value as Partial<Atom> | undefined)?.form === 0;
 
 export function asFunction(value: Value): Fcn {
   return isMade(value) ? value : madeFunction(value);
@@ -36,18 +41,36 @@ function madeFunction(value: Value): Fcn {
 
 /** Short, and without what is rare, so that V8 puts it where it is called. */
 export function apply(value: Value, argument: Value): Value {
-  if (isMade(value)) {
-    const { domain, values } = value;
-    if (typeof argument !== 'number') {
-      const { atoms } = domain;
-      for (let i = 0; i < atoms.length; i++) if (atoms[i] === argument) return values[i]!;
-    } else if (domain.isSequence && argument >= 1 && argument <= values.length)
-      return values[argument - 1]!;
-  }
-  return applied(value, argument);
+  const values = (value as Partial<Fcn> | undefined)?.values;
+  if (values === undefined) return applied(value, argument);
+  const { domain } = value as Fcn;
+  let at = -1;
+  if (typeof argument !== 'number') at = isKey(argument) ? knownPlace(domain, argument) : -1;
+  else if (domain.isSequence && argument <= values.length) at = argument - 1;
+  return at >= 0 ? values[at]! : applied(value, argument);
+}
+
+/** The same where the spec names the argument. */
+export function field(value: Value, name: Atom): Value {
+  const values = (value as Partial<Fcn> | undefined)?.values;
+  if (values === undefined) return applied(value, name);
+  const at = knownPlace((value as Fcn).domain, name);
+  return at >= 0 ? values[at]! : applied(value, name);
+}
+
+/** Of EXCEPT; -1: it is no argument. */
+export function placeOf({ domain }: Fcn, key: Value): number {
+  if (!isKey(key)) return domain.at(key);
+  const known = knownPlace(domain, key);
+  if (known >= 0) return known;
+  const at = domain.at(key);
+  if (at >= 0 && domain.size <= keysMax) notePlace(domain, key, at);
+  return at;
 }
 
 function applied(value: Value, argument: Value): Value {
+  const at = isMade(value) ? placeOf(value, argument) : -1;
+  if (at >= 0) return (value as Fcn).values[at]!;
   if (value instanceof FcnLike) return value.apply(argument);
   throw new NoValue(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
 }
@@ -84,6 +107,7 @@ export class Rule extends FcnLike {
 
   constructor(over: SetLike, rule: (argument: Value, self: Rule) => Value) {
     super();
+    begin(this, 2);
     this.over = over;
     this.rule = rule;
     this.known = new Map();
@@ -125,6 +149,9 @@ const textOf = (value: Value): string | undefined =>
   typeof value === 'object' && value.form === 0 && !value.isModel ? value.text : undefined;
 
 export const length = (value: Value): number =>
+  isMade(value) && value.domain.isSequence ? value.values.length : otherLength(value);
+
+const otherLength = (value: Value): number =>
   textOf(value)?.length ?? asSequence(value).values.length;
 
 export function append(value: Value, last: Value): Fcn {
@@ -139,14 +166,15 @@ export function concat(a: Value, b: Value): Value {
   const one = textOf(a);
   const other = textOf(b);
   if (one !== undefined && other !== undefined) return string(one + other);
-  const [first, second] = [asSequence(a), asSequence(b)];
+  const first = asSequence(a);
+  const second = asSequence(b);
   if (first.values.length === 0) return second;
   if (second.values.length === 0) return first;
-  return tuple([...first.values, ...second.values]);
+  return tuple(first.values.concat(second.values));
 }
 
 export function head(value: Value): Value {
-  const [first] = asSequence(value).values;
+  const first = asSequence(value).values[0];
   if (first !== undefined) return first;
   throw new NoValue('Head of the empty sequence');
 }
@@ -167,7 +195,8 @@ export function subSequence(value: Value, from: Value, to: Value): Value {
   if (from > to) return text === undefined ? emptyTuple : string('');
   if (from < 1 || to > values.length)
     throw new NoValue(`SubSeq from ${from} to ${to} of ${values.length} elements`);
-  return text === undefined ? tuple(values.slice(from - 1, to)) : string(text.slice(from - 1, to));
+  if (text !== undefined) return string(text.slice(from - 1, to));
+  return to - from + 1 === values.length ? asSequence(value) : tuple(values.slice(from - 1, to));
 }
 
 /** f @@ g: where both have a value, f's. */

@@ -20,7 +20,7 @@ import {
 } from './value.ts';
 
 export function truth(value: Value): boolean {
-  return typeof value === 'boolean' ? value : noTruth(value);
+  return value === true || (value !== false && noTruth(value));
 }
 
 function noTruth(value: Value): never {
@@ -77,6 +77,19 @@ export function choose(from: Value, holds: (each: Value) => boolean, order: TlcO
   const items = set.items.length < 2 ? set.items : set.ordered(order);
   for (let i = 0; i < items.length; i++) if (holds(items[i]!)) return items[i]!;
   throw new NoValue(`a CHOOSE of which no element of ${show(set)} is one`);
+}
+
+/** The least or the greatest of integers; undefined of any other set. */
+export function extreme(from: Value, isLeast: boolean): number | undefined {
+  const items = elements(from);
+  spend(items.length);
+  let found: number | undefined;
+  for (let i = 0; i < items.length; i++) {
+    const each = items[i]!;
+    if (typeof each !== 'number') return undefined;
+    if (found === undefined || each < found === isLeast) found = each;
+  }
+  return found;
 }
 
 export const onePair = (key: Value, value: Value): Fcn => fromPairs([[key, value]]);

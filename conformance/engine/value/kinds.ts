@@ -8,8 +8,8 @@ import { mix } from './hash.ts';
 export type Value = number | boolean | Atom | Composite;
 
 /**
- * What has parts. Its fields are declared, and written by constructors: initializers of fields took a third of all
- * time where values are made by the million.
+ * What has parts. Its fields are declared, and written by the constructor of each class that is made: initializers of
+ * fields, and constructors that call others, take a third of all time where values are made by the million.
  */
 export abstract class Composite {
   /** 0: not known yet. */
@@ -19,18 +19,19 @@ export abstract class Composite {
   declare owner: object | undefined;
 
   /** 1: a set, 2: a function; an atom has 0. A field is read several times faster than `instanceof` answers. */
-  declare readonly form: 1 | 2;
-
-  constructor(form: 1 | 2) {
-    this.form = form;
-    this.hash = 0;
-    this.id = -1;
-    this.owner = undefined;
-  }
+  declare form: 1 | 2;
 
   abstract hashOf(): number;
   abstract same(other: Composite): boolean;
   abstract shown(): string;
+}
+
+/** The first thing that a constructor does. */
+export function begin(value: Composite, form: 1 | 2): void {
+  value.form = form;
+  value.hash = 0;
+  value.id = -1;
+  value.owner = undefined;
 }
 
 export const hashOf = (value: Value): number => {
@@ -73,6 +74,13 @@ export function equal(a: Value, b: Value): boolean {
   if (typeof a === 'number' && typeof b === 'number') return a === b;
   return typeof a === typeof b ? a === b : ofOtherKinds(a, b);
 }
+
+/** `equal` where the spec names one side: so short that V8 puts it wherever it is called. */
+export const isAtom = (value: Value, atom: Atom): boolean =>
+  value === atom || ((value as Partial<Atom> | undefined)?.form !== 0 && equal(value, atom));
+
+export const isInteger = (value: Value, integer: number): boolean =>
+  typeof value === 'number' ? value === integer : equal(value, integer);
 
 /** `===`, as fast as in `equal`. */
 export function isIdentical(a: Value, b: Value | undefined): boolean {

@@ -1,7 +1,8 @@
 // At which arguments a step gives functions other values. What must hold: what is told is certain; where a function
 // changes at several places, or is another one altogether, nothing is.
 
-import { Composite, Fcn, hashOf, isIdentical, type Value } from './value.ts';
+import { isMade } from './functions.ts';
+import { Composite, hashOf, isIdentical, type Value } from './value.ts';
 
 const none: readonly Value[] = [];
 
@@ -10,20 +11,24 @@ export class Moved {
   /** By key, the variables that change there alone. */
   declare private readonly bits: number[];
   declare private count: number;
+  /** All of them. */
+  declare private known: number;
 
   constructor() {
     this.keys = [];
     this.bits = [];
     this.count = 0;
+    this.known = 0;
   }
 
   clear(): void {
     this.count = 0;
+    this.known = 0;
   }
 
   /** Of a variable that has changed. */
   add(bit: number, old: Value, now: Value): void {
-    if (!(old instanceof Fcn && now instanceof Fcn) || old.domain !== now.domain) return;
+    if (!isMade(old) || !isMade(now) || old.domain !== now.domain) return;
     const before = old.values;
     const after = now.values;
     let place = -1;
@@ -45,10 +50,15 @@ export class Moved {
       this.count++;
     }
     this.bits[at]! |= bit;
+    this.known |= bit;
   }
 
   /** Of some arguments those that the variables may have changed at alone: all, one or none. */
   among(variables: number, all: readonly Value[]): readonly Value[] {
+    return (this.known & variables) === 0 ? all : this.#among(variables, all);
+  }
+
+  #among(variables: number, all: readonly Value[]): readonly Value[] {
     for (let i = 0; i < this.count; i++) {
       if ((this.bits[i]! & variables) === 0) continue;
       const key = this.keys[i]!;
@@ -59,6 +69,10 @@ export class Moved {
 
   /** One of the variables has changed at another argument. */
   elsewhere(variables: number, key: Value): boolean {
+    return (this.known & variables) !== 0 && this.#elsewhere(variables, key);
+  }
+
+  #elsewhere(variables: number, key: Value): boolean {
     for (let i = 0; i < this.count; i++)
       if ((this.bits[i]! & variables) !== 0 && !isIdentical(key, this.keys[i])) return true;
     return false;

@@ -1,41 +1,42 @@
-// What an operator was worth for its last arguments. What must hold: only the same argument gives the same value, and as
-// many are known at a time as can be looked through faster than the operator finds its value anew.
+// What an operator was worth for its last arguments. What must hold: only the same argument gives the same value; each
+// has one place, so that looking for it costs less than the operator does.
 
 import { isIdentical, type Value } from './value.ts';
 
-const most = 24;
+const places = 64;
+
+/** No hash is found for this: what has none yet was mostly made just now, and comes once. */
+const placeOf = (given: Value): number =>
+  (typeof given === 'object' ? given.hash : Number(given)) & (places - 1);
 
 export class Recent {
-  declare private readonly given: Value[];
-  declare private readonly found: Value[];
-  declare private count: number;
-  declare private next: number;
+  /** For each place the round in which it was written, the argument and the value. */
+  declare private readonly kept: Value[];
+  declare private round: number;
 
   constructor() {
-    this.given = [];
-    this.found = [];
-    this.count = 0;
-    this.next = 0;
+    this.kept = [];
+    for (let i = 0; i < places; i++) this.kept.push(0, false, false);
+    this.round = 1;
   }
 
   /** Undefined: it is not known. */
   of(given: Value): Value | undefined {
-    const all = this.given;
-    for (let i = 0; i < this.count; i++) if (isIdentical(given, all[i])) return this.found[i];
-    return undefined;
+    const { kept } = this;
+    const at = placeOf(given) * 3;
+    return kept[at] === this.round && isIdentical(given, kept[at + 1]) ? kept[at + 2] : undefined;
   }
 
   keep(given: Value, found: Value): Value {
-    const at = this.next;
-    this.given[at] = given;
-    this.found[at] = found;
-    this.next = at + 1 === most ? 0 : at + 1;
-    if (this.count < most) this.count++;
+    const { kept } = this;
+    const at = placeOf(given) * 3;
+    kept[at] = this.round;
+    kept[at + 1] = given;
+    kept[at + 2] = found;
     return found;
   }
 
   forget(): void {
-    this.count = 0;
-    this.next = 0;
+    this.round++;
   }
 }

@@ -3,8 +3,10 @@
 
 import { NoValue, Refused } from '../refused.ts';
 import { spend } from './budget.ts';
+import { begin } from './kinds.ts';
 import {
   Atom,
+  before,
   elementsMax,
   emptySet,
   Fcn,
@@ -32,13 +34,19 @@ function noSet(value: Value): never {
 
 /** Elements in any order, each once. */
 export const elements = (value: Value): readonly Value[] =>
-  (asSet(value) as Partial<SetValue>).items ?? (value as SetLike).made().items;
+  (value as Partial<SetValue> | undefined)?.items ?? asSet(value).made().items;
 
 export const isIn = (value: Value, set: Value): boolean => asSet(set).has(value);
 
 abstract class Described extends SetLike {
   declare private elements: SetValue | undefined;
   protected abstract make(): SetValue;
+
+  constructor() {
+    super();
+    begin(this, 1);
+    this.elements = undefined;
+  }
 
   made(): SetValue {
     return (this.elements ??= this.make());
@@ -253,7 +261,26 @@ function together(a: SetValue, b: SetValue): SetValue {
   if (b.items.length === 0) return a;
   if (b.items.length === 1) return withOne(a, b.items[0]!);
   if (a.items.length === 1) return withOne(b, a.items[0]!);
-  return setOf([...a.items, ...b.items]);
+  const all = merged(a.items, b.items);
+  if (all.length === a.items.length) return a;
+  return all.length === b.items.length ? b : new SetValue(all);
+}
+
+function merged(ours: readonly Value[], theirs: readonly Value[]): readonly Value[] {
+  if (ours.length + theirs.length > elementsMax) return setOf([...ours, ...theirs]).items;
+  // Throws where TLC makes no such set.
+  comparableWith(ours, theirs.find((each) => !isModel(each)) ?? theirs[0]!);
+  const all: Value[] = [];
+  let i = 0;
+  let j = 0;
+  while (i < ours.length && j < theirs.length) {
+    const by = before(ours[i]!, theirs[j]!);
+    all.push(by <= 0 ? ours[i++]! : theirs[j]!);
+    if (by >= 0) j++;
+  }
+  while (i < ours.length) all.push(ours[i++]!);
+  while (j < theirs.length) all.push(theirs[j++]!);
+  return all;
 }
 
 function withOne(set: SetValue, value: Value): SetValue {
@@ -263,10 +290,10 @@ function withOne(set: SetValue, value: Value): SetValue {
   // Throws where TLC makes no such set.
   comparableWith(set.items, value);
   const { items } = set;
-  const all: Value[] = [];
-  for (let i = 0; i < place; i++) all.push(items[i]!);
-  all.push(value);
-  for (let i = place; i < items.length; i++) all.push(items[i]!);
+  const all = new Array<Value>(items.length + 1);
+  for (let i = 0; i < place; i++) all[i] = items[i]!;
+  all[place] = value;
+  for (let i = place; i < items.length; i++) all[i + 1] = items[i]!;
   return new SetValue(all);
 }
 
@@ -305,13 +332,29 @@ export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
   if (!(of instanceof SetValue) && !of.isFinite()) return restrictedBy(of, by, isWanted);
   const whole = of.made();
   const { items } = whole;
-  const kept: Value[] = [];
-  for (let i = 0; i < items.length; i++) if (by.has(items[i]!) === isWanted) kept.push(items[i]!);
-  return kept.length === items.length ? whole : new SetValue(kept);
+  let kept: Value[] | undefined;
+  for (let i = 0; i < items.length; i++) {
+    if (by.has(items[i]!) === isWanted) kept?.push(items[i]!);
+    else kept ??= firstOf(items, i);
+  }
+  return partOf(whole, kept);
 }
 
 const restrictedBy = (of: SetLike, by: SetLike, isWanted: boolean): SetLike =>
   new Restricted(of, (value) => by.has(value) === isWanted);
+
+/** Of a set the elements that were kept, in their order; undefined: all were. The same object is compared at once. */
+export function partOf(whole: SetValue, kept: readonly Value[] | undefined): SetValue {
+  if (kept === undefined) return whole;
+  return kept.length === 0 ? emptySet : new SetValue(kept);
+}
+
+/** The elements before the first one that is not kept. */
+export function firstOf(items: readonly Value[], count: number): Value[] {
+  const kept: Value[] = [];
+  for (let i = 0; i < count; i++) kept.push(items[i]!);
+  return kept;
+}
 
 export function isSubset(a: Value, b: Value): boolean {
   const by = asSet(b);

@@ -7,6 +7,7 @@ import { NoValue, Refused } from '../refused.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 import {
+  begin,
   comparable,
   comparableWith,
   Composite,
@@ -27,7 +28,9 @@ export {
   Composite,
   equal,
   hashOf,
+  isAtom,
   isIdentical,
+  isInteger,
   isModel,
   kindOf,
   show,
@@ -36,10 +39,6 @@ export {
 
 /** Sets known by a test alone: of infinitely many elements, or of too many to be made in vain. */
 export abstract class SetLike extends Composite {
-  constructor() {
-    super(1);
-  }
-
   abstract has(value: Value): boolean;
   /** Throws where it cannot be made. */
   abstract made(): SetValue;
@@ -63,6 +62,8 @@ export abstract class SetLike extends Composite {
 
 /** More elements TLC makes no set of. */
 export const elementsMax = 1_000_000;
+/** So many are looked through faster than searched. */
+const fewMax = 8;
 
 export class SetValue extends SetLike {
   /** Sorted by `before`, without repeats. */
@@ -72,6 +73,7 @@ export class SetValue extends SetLike {
 
   constructor(items: readonly Value[]) {
     super();
+    begin(this, 1);
     this.items = items;
     this.asDomain = undefined;
     this.inOrder = undefined;
@@ -116,11 +118,12 @@ export class SetValue extends SetLike {
   has(value: Value): boolean {
     const { items } = this;
     if (items.length === 0) return false;
-    if (items.length <= 4) {
+    if (items.length <= fewMax && typeof value === 'object' && value.form === 0) {
+      for (let i = 0; i < items.length; i++) if (value === items[i]) return true;
+    } else if (items.length <= 4) {
       for (let i = 0; i < items.length; i++) if (equal(items[i]!, value)) return true;
       return false;
-    }
-    if (this.find(value) >= 0) return true;
+    } else if (this.find(value) >= 0) return true;
     comparableWith(items, value);
     return false;
   }
@@ -172,7 +175,7 @@ function partsOf(value: Composite): readonly Value[] {
   return [...domain.keys, ...values];
 }
 
-const before = (a: Value, b: Value): number => hashOf(a) - hashOf(b) || order(a, b);
+export const before = (a: Value, b: Value): number => hashOf(a) - hashOf(b) || order(a, b);
 
 const byHash = { compare: before };
 
@@ -197,9 +200,6 @@ export function setOf(elements: Value[]): SetValue {
 
 export const emptySet = new SetValue([]);
 
-const fewMax = 8;
-const noAtoms: readonly Value[] = [];
-
 /** What functions of one kind have in common: their arguments, in the order in which values stand. */
 export class Domain {
   #index: Map<Value, number> | undefined;
@@ -208,8 +208,8 @@ export class Domain {
   shape: Shape | undefined;
   readonly hash: number;
   readonly #isPlain: boolean;
-  /** The keys where they are a few strings or model values, as most are: looking through them is fastest. */
-  readonly atoms: readonly Value[];
+  /** See keyPlaces.ts. */
+  row = 0;
 
   constructor(
     readonly keys: readonly Value[],
@@ -220,7 +220,6 @@ export class Domain {
     this.#set = set;
     this.hash = isSequence ? mix(5, keys.length) : mix(7, hashOf(this.set));
     this.#isPlain = keys.every((key) => !(key instanceof Composite));
-    this.atoms = keys.length <= fewMax && keys.every((key) => key instanceof Atom) ? keys : noAtoms;
   }
 
   get size(): number {
@@ -297,9 +296,10 @@ export const isRecord = ({ keys }: Domain): boolean =>
 
 /** Other arguments: TLC looks at those of as many, and at all of a record. */
 function otherDomain(a: Domain, b: Domain): false {
-  const [[ours], [theirs]] = [a.keys, b.keys];
-  const isLookedAt = a.size === b.size || (b.isSequence && isRecord(a));
-  if (!isLookedAt || ours === undefined || theirs === undefined) return false;
+  if (a.size === 0 || b.size === 0) return false;
+  if (a.size !== b.size && !(b.isSequence && isRecord(a))) return false;
+  const ours = a.keys[0]!;
+  const theirs = b.keys[0]!;
   comparable(ours, theirs);
   // TLC stops there or not, by how the tuple or the record was made.
   if ((isModel(ours) && b.isSequence) || (isModel(theirs) && (a.isSequence || isRecord(a))))
@@ -309,10 +309,6 @@ function otherDomain(a: Domain, b: Domain): false {
 
 /** A function that may be known by its rule alone. */
 export abstract class FcnLike extends Composite {
-  constructor() {
-    super(2);
-  }
-
   abstract apply(argument: Value): Value;
   /** Throws where it cannot be made. */
   abstract made(): Fcn;
@@ -337,6 +333,7 @@ export class Fcn extends FcnLike {
 
   constructor(domain: Domain, values: readonly Value[]) {
     super();
+    begin(this, 2);
     this.domain = domain;
     this.values = values;
   }

@@ -116,6 +116,9 @@ describe.skipIf(!hasJava)('the engine', () => {
         ...['{n \\in {1, 4} : n \\in {m \\in Nat : m > 2}}', 'IsFiniteSet(SUBSET Nat)'],
         ...['-1 \\in (Nat \\cup {-1}) \\ {0}', 'BagToSet(SetToBag({4, 5}) (+) SetToBag({4}))'],
         ...['[x \\in {1}, <<y, z>> \\in {<<2, 3>>} |-> x + y + z][1, <<2, 3>>]'],
+        ...['Ends({4, -2, 9, 0})', 'Ends(3..3)', 'Unlike({1, 5, 7}, {4, 5})'],
+        ...['Asked(<<>>)', 'Asked(<<{1, 2, 3}>>)', '{None, 1, 2} \\cup {2, 3, None}'],
+        ...['{[a |-> 1], [b |-> 1]} \\cup {[b |-> 1], [a |-> 2], [a |-> 1]}'],
       ],
       String.raw`
 f == [x \in 1..3 |-> 0]
@@ -129,6 +132,11 @@ outer[n \in 0..3] ==
   LET inner[m \in 0..3] == IF m = 0 THEN 100 ELSE outer[m - 1] + inner[m - 1]
   IN IF n = 0 THEN 1 ELSE inner[n]
 First(q) == LET h == Head(q) IN CASE q # <<>> -> h [] OTHER -> 0
+Ends(S) == <<CHOOSE x \in S : \A y \in S : x <= y, CHOOSE x \in S : \A y \in S : x >= y,
+             CHOOSE x \in S : \A y \in S : y <= x, CHOOSE x \in S : \A y \in S : y >= x>>
+Unlike(S, T) == <<CHOOSE x \in S : \A y \in T : x >= y, CHOOSE x \in S : \A y \in S : x >= x>>
+Asked(q) == LET big == {n \in Head(q) : n > 1}
+            IN <<q # <<>> /\ 2 \in big, IF q = <<>> THEN {} ELSE big \cup {n + 1 : n \in big}>>
 ---- MODULE Within ----
 CONSTANT N
 Get(n) == <<N, n>>

@@ -103,6 +103,18 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
     }
   });
 
+  it('takes UNCHANGED within ENABLED for that of its own steps', async () => {
+    const body = String.raw`
+EXTENDS Naturals
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`;
+    const module = await specIn('Inner', body);
+    const inner = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
+    const allows = (y: number): boolean => new Oracle(inner).allows([0, y], [1, y]) !== undefined;
+    expect([allows(0), allows(1)]).toEqual([true, false]);
+  });
+
   it('names the action and its arguments', () => {
     const [a, none] = [string('a'), string('none')];
     const step = oracle.allows([none, tuple([]), 0], [none, tuple([a]), 0]);

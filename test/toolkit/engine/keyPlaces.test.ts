@@ -1,0 +1,22 @@
+/** A field is found in its own record, however many names and shapes there are. */
+import { describe, expect, it } from 'vitest';
+import { fromTla } from '../../../conformance/engine/fromTla.ts';
+import { NoValue } from '../../../conformance/engine/refused.ts';
+import { apply, field } from '../../../conformance/engine/value/functions.ts';
+import { string } from '../../../conformance/engine/value/value.ts';
+
+describe('the places of keys', () => {
+  it('stay right beyond the names and shapes that are kept', () => {
+    const count = 700;
+    const records = Array.from({ length: count }, (_, i) =>
+      fromTla({ shared: -1 - i, [`own${i}`]: i }),
+    );
+    for (const [i, record] of [...records.entries(), ...records.entries()]) {
+      const [earlier, own] = [i >> 1, string(`own${i}`)];
+      expect([field(record, own), apply(record, own)]).toEqual([i, i]);
+      expect(field(records[earlier]!, string('shared'))).toBe(-1 - earlier);
+      expect(field(records[earlier]!, string(`own${earlier}`))).toBe(earlier);
+      expect(() => field(records[(i + 1) % count]!, own)).toThrow(NoValue);
+    }
+  });
+});
