@@ -37,7 +37,7 @@ export interface Program {
   readonly behaviour: Asked;
   /** Calls `found` for each initial state, which then stands in `next`. */
   init(found: () => void): void;
-  /** The same for each next state of the one that was set. */
+  /** The same for each next state of the one that was set. `found` may ask claims, but judges no step. */
   step(now: readonly Value[], found: () => void): void;
   /** The same of one of the actions that were asked for, by number; a set for each argument, empty if it is open. */
   act(action: number, now: readonly Value[], given: readonly Value[], found: () => void): void;

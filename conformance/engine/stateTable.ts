@@ -9,6 +9,8 @@ export class Numbered {
   readonly #plain = new Map<Value, number>();
   #slots = new Int32Array(1 << 12);
   #composites = 0;
+  /** Not the table itself: a value that all searches share would keep it, and all in it, alive. */
+  readonly #mark = {};
 
   of(value: Value): number {
     if (!(value instanceof Composite)) {
@@ -16,7 +18,7 @@ export class Numbered {
       if (id === undefined) this.#plain.set(value, (id = this.#add(value)));
       return id;
     }
-    if (value.owner === this) return value.id;
+    if (value.owner === this.#mark) return value.id;
     return this.#composite(value);
   }
 
@@ -31,14 +33,14 @@ export class Numbered {
       const known = this.values[id - 1] as Composite;
       if (known.hash === value.hash && known.same(value)) {
         value.id = id - 1;
-        value.owner = this;
+        value.owner = this.#mark;
         return id - 1;
       }
       slot = (slot + 1) & mask;
     }
     const id = this.#add(value);
     value.id = id;
-    value.owner = this;
+    value.owner = this.#mark;
     this.#slots[slot] = id + 1;
     if (++this.#composites * 2 > this.#slots.length) this.#grow();
     return id;

@@ -14,7 +14,7 @@ export type Value = number | boolean | Atom | Composite;
 export abstract class Composite {
   /** 0: not known yet. */
   declare hash: number;
-  /** Its number in the table that `owner` is, where it stands in one. */
+  /** Its number in the table that `owner` stands for, where it stands in one. */
   declare id: number;
   declare owner: object | undefined;
 

@@ -5,9 +5,12 @@ import { isIdentical, type Value } from './value.ts';
 
 const places = 64;
 
+/** Round numbers, by which a recursion may step, would all have one place. */
+const folded = (n: number): number => n ^ (n >> 6) ^ (n >> 12);
+
 /** No hash is found for this: what has none yet was mostly made just now, and comes once. */
 const placeOf = (given: Value): number =>
-  (typeof given === 'object' ? given.hash : Number(given)) & (places - 1);
+  (typeof given === 'object' ? given.hash : folded(Number(given))) & (places - 1);
 
 export class Recent {
   /** For each place the round in which it was written, the argument and the value. */
