@@ -36,12 +36,20 @@ class Storms {
 }
 
 describe('a table in a simulated region', () => {
-  const storms = new Storms((seed) => ({ seed, clients: 2, tables: true, splits: seed % 4 === 0 }));
+  const storms = new Storms((seed) => ({
+    seed,
+    clients: 2,
+    tables: true,
+    splits: seed % 4 === 0,
+    held: seed % 8 === 0,
+  }));
 
   it.each(seeds(12))(
     'is as its clients left it, and so are its indexes, with seed %i',
     async (seed) => {
-      expect((await storms.run(seed)).failure).toBeUndefined();
+      const { failure, held } = await storms.run(seed);
+      expect(failure).toBeUndefined();
+      expect(held.map(({ judged }) => judged > 0)).toEqual(seed % 8 === 0 ? [true, true] : []);
     },
   );
 
