@@ -167,6 +167,14 @@ export class Calls {
     return answers ? items.snapshot(place) : undefined;
   }
 
+  /** False: the write that has waited longest is not chosen yet, or none waits. */
+  replyFirst(nowMs: number): boolean {
+    const { waiting, commit } = this.#o.state();
+    const [first] = waiting;
+    if (first === undefined || first.slot > commit) return false;
+    return this.#o.act('Reply', actions.Reply, { call: first.call, nowMs });
+  }
+
   reply({ call, status, value }: ReplyOutput): void {
     const waiting = this.#waiting.get(call);
     this.#waiting.delete(call);

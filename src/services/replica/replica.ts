@@ -53,6 +53,7 @@ export class Replica {
   #durableWrites = 0;
   /** It serves nobody, and stands for no election: it was left out of an epoch, or is damaged. */
   #isOut = false;
+  #isClosed = false;
   /** A tick before has nothing to do but to see whether the leader, or its lease, is there. */
   #idleUntilMs = 0;
   readonly #watch = new LeaseWatch();
@@ -287,19 +288,15 @@ export class Replica {
 
   /** Does what finished fsyncs and messages allow: once after each batch of them. */
   settle(): void {
+    // An fsync may end after its group was dropped: there are no items to apply it to.
+    if (this.#isClosed) return;
     const writes = this.#durableWrites;
     this.#durableWrites = 0;
     if (writes > 0) this.#act('Persisted', actions.Persisted, { writes });
     if (this.state.phase !== 'leader') return;
     const nowMs = this.#o.nowMs();
     if (this.state.commit < this.state.log.length) this.#act('Commit', actions.Commit, { nowMs });
-    while (this.#replyFirst(nowMs));
-  }
-
-  #replyFirst(nowMs: number): boolean {
-    const [first] = this.state.waiting;
-    if (first === undefined || first.slot > this.state.commit) return false;
-    return this.#act('Reply', actions.Reply, { call: first.call, nowMs });
+    while (this.calls.replyFirst(nowMs));
   }
 
   /** Renews the lease this replica leads by, together with those of other groups. */
@@ -383,6 +380,7 @@ export class Replica {
 
   /** Settled when nothing is written of it any more that comes from elsewhere. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#leases.changed();
     this.#itemsSource.close();
     await this.#catchUp.end();

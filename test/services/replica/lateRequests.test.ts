@@ -107,3 +107,16 @@ describe('a client whose machine was suspended', () => {
     expect(await outcomeOf(other.get('k'))).toBe('new');
   });
 });
+
+describe('a leader whose group is dropped', () => {
+  it('applies no write that becomes durable afterwards: its items are gone by then', async () => {
+    const replica = region.nodes.get(leader())!.replicas.get(group)!;
+    const { commit } = replica.state;
+    replica.calls.put({ token: 'a call', key: 'k', value: 'v' }, () => undefined);
+    await replica.close();
+    await region.pass(100);
+
+    expect(replica.state.log.length).toBe(commit + 1);
+    expect(replica.state.commit).toBe(commit);
+  });
+});
