@@ -40,7 +40,10 @@ it('leaves nothing of a table that is deleted while both write to it', async () 
     for (;;) {
       const Item = { k: { S: `k${(written += 1)}` } };
       const { __type: refusal } = await send(url, 'PutItem', { TableName, Item });
-      if (refusal !== undefined) return refusal;
+      if (refusal === undefined) continue;
+      // Nobody knows of one that was under way as its group went. AWS's clients send it again.
+      const isUnknown = (refusal as string).endsWith('#InternalServerError');
+      return isUnknown ? (await send(url, 'PutItem', { TableName, Item }))['__type'] : refusal;
     }
   };
   const writers = [endpoint.url, other, other].map(writeUntilRefused);
@@ -54,7 +57,8 @@ it('leaves nothing of a table that is deleted while both write to it', async () 
     Count: 0,
   });
   expect(endpoint.warned).toEqual([]);
-});
+  // Half of the time for which the endpoint's client would ask a group that is no more.
+}, 30_000);
 
 it('comes to the end of a deletion whose endpoint has ended for good', async () => {
   await send(endpoint.url, 'DeleteTable', { TableName });

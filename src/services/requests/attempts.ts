@@ -77,6 +77,11 @@ export class Attempts {
     );
   }
 
+  /** And it never comes again, as one may that a crash has taken before it was durable. */
+  get isGoneForGood(): boolean {
+    return this.#isDropped && this.isGone;
+  }
+
   /** Every address, with what it answered last. */
   get text(): string {
     const each = this.#links.map((link) => {

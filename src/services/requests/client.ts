@@ -260,6 +260,7 @@ export class Client {
       if (asked.has(link)) {
         if (!unsure && group > placedAfter && attempts?.isGone === true)
           throw new GroupGone(`group ${group} is no more`);
+        if (unsure && attempts?.isGoneForGood === true) throw forgotten(key, attempts);
         // All were asked in vain, or name each other: they are given time.
         await this.#pause();
         asked.clear();
