@@ -149,6 +149,8 @@ export class Replica {
 
   /** Takes an action; what it changed of the durable image goes to the log. */
   readonly #act = <A extends object>(name: string, action: Action<A>, args: A): boolean => {
+    // An fsync, a split or an election may come after its end: its items are gone, and its log is another's.
+    if (this.#isClosed) return false;
     const before = this.state;
     if (!this.#drive.act(name, action, args)) return false;
     const after = this.state;
@@ -288,8 +290,6 @@ export class Replica {
 
   /** Does what finished fsyncs and messages allow: once after each batch of them. */
   settle(): void {
-    // An fsync may end after its group was dropped: there are no items to apply it to.
-    if (this.#isClosed) return;
     const writes = this.#durableWrites;
     this.#durableWrites = 0;
     if (writes > 0) this.#act('Persisted', actions.Persisted, { writes });

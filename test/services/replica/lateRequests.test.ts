@@ -119,4 +119,16 @@ describe('a leader whose group is dropped', () => {
     expect(replica.state.log.length).toBe(commit + 1);
     expect(replica.state.commit).toBe(commit);
   });
+
+  it('takes no write that was about to come, as that of a split may', async () => {
+    const replica = region.nodes.get(leader())!.replicas.get(group)!;
+    const { log } = replica.state;
+    await replica.close();
+    const answer = await new Promise((done) =>
+      replica.calls.put({ token: 'a call', key: 'k', value: 'v' }, done),
+    );
+
+    expect(answer).toMatchObject({ status: 'notLeader' });
+    expect(replica.state.log).toBe(log);
+  });
 });
