@@ -77,7 +77,7 @@ export class Attempts {
     );
   }
 
-  /** And it never comes again, as one may that a crash has taken before it was durable. */
+  /** A node was told to drop it. Without that it may come again: a crash can take a child until its parent splits anew. */
   get isGoneForGood(): boolean {
     return this.#isDropped && this.isGone;
   }
