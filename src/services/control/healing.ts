@@ -256,7 +256,8 @@ export class Healing {
     const { epoch, members, storage, commit } = leader.status;
     // What is there of an older epoch ends first.
     if (waiting !== undefined && waiting.epoch > 0) return undefined;
-    if (waiting === undefined || commit - waiting.copied > lagMax) {
+    // One that copies items has nothing until it has them all, however short the log is.
+    if (waiting === undefined || waiting.copied === 0 || commit - waiting.copied > lagMax) {
       const op = { kind: 'build', source: leader.node } as const;
       return { node: target.id, group: number, op };
     }

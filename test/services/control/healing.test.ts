@@ -119,6 +119,19 @@ describe('a group that misses a member', () => {
     });
   });
 
+  it('keeps its log replica until the next one has the items, however short the log is', () => {
+    const epoch = { epoch: 2, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
+    const asked = (copied: number) =>
+      deeds({
+        n1: [replica('n1-1', { ...epoch, serving: true })],
+        n2: [replica('n2-a', { epoch: 0, members: [], storage: [], copied })],
+        n3: [replica('n3-1', epoch)],
+        l1: [replica('l1-a', epoch)],
+      });
+    expect(asked(0)).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
+    expect(asked(1)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
+  });
+
   it('gets one at once where the node is there and has lost it', () => {
     expect(deeds({ n1: [leader], n2: [], n3: [follower] })).toEqual({
       found: [['l1', { kind: 'build', source: 'n1' }]],
