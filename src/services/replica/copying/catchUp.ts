@@ -57,6 +57,8 @@ export class CatchUp {
   #start: number;
   #entries: Command[];
   #askedMs = -Infinity;
+  /** When it last asked somebody whom it heard to know of more. */
+  #toldMs = -Infinity;
   #source: string | undefined;
   #heardMs = -Infinity;
   /** Of an epoch that others are in. */
@@ -102,14 +104,23 @@ export class CatchUp {
 
   tick(): void {
     this.#itemsCopy?.tick();
-    if (this.#source !== undefined && this.#o.state().epoch === 0) this.behind(this.#source);
+    if (this.#source === undefined || this.#o.state().epoch > 0) return;
+    this.#behind = true;
+    if (this.#itemsCopy === undefined && this.#o.nowMs() - this.#askedMs >= askMs)
+      this.#ask(this.#source);
   }
 
-  /** Somebody on this node knows of more. */
+  /**
+   * Somebody on this node knows of more. Questions to a source that is silent do not keep it from being
+   * asked: its group may have no leader until this replica is there.
+   */
   behind(node: string): void {
     this.#behind = true;
+    this.#itemsCopy?.couldAsk(node);
     const nowMs = this.#o.nowMs();
-    if (nowMs - this.#askedMs < askMs || this.#itemsCopy !== undefined) return;
+    if (this.#itemsCopy !== undefined || nowMs - Math.max(this.#toldMs, this.#heardMs) < askMs)
+      return;
+    this.#toldMs = nowMs;
     this.#ask(node);
   }
 

@@ -21,6 +21,8 @@ import type { Turn } from './turns.ts';
 const askMs = 500;
 const askMsMax = 4_000;
 const asksMax = 6;
+/** As many, where another node that has the items is heard meanwhile. */
+const asksBesideMax = 3;
 /** Pieces that are here and not written yet. */
 const aheadMax = 2;
 
@@ -160,6 +162,11 @@ export class ItemsCopy {
     }
     this.#patienceMs = Math.min(askMsMax, 2 * this.#patienceMs);
     this.#ask();
+  }
+
+  /** That node has the items too, and is there. */
+  couldAsk(node: string): void {
+    if (node !== this.#o.node && this.#asks > asksBesideMax) this.#endSoon();
   }
 
   /** Whoever waits for the copy is told by what it settles with, not from here. */

@@ -14,8 +14,8 @@ const write = (slot: number) => {
   return { kind: 'write', call: `c${slot}`, key: 'k', value: `v${slot}` } as const;
 };
 
-/** A replica that has copied slots 1 and 2 from node a, and is told by it to copy items. */
-async function copier() {
+/** A replica that has copied slots 1 and 2 from node a, and is told by it to copy items, if it has dropped the rest. */
+async function copier(isDropped = true) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   const items = new Items(store, 1, () => 0);
   const asked: [string, GroupMessage['type']][] = [];
@@ -34,7 +34,7 @@ async function copier() {
   catchUp.follow('a');
   catchUp.tick();
   catchUp.receive({ type: 'copy', start: 0, entries: [write(1), write(2)] }, 'a');
-  catchUp.receive({ type: 'takeUp', slot: 7, from }, 'a');
+  if (isDropped) catchUp.receive({ type: 'takeUp', slot: 7, from }, 'a');
   const piece = (key: string, after: string | null, more: Partial<ItemsMessage>): ItemsMessage => {
     const held = [{ key, value: 'v9' }];
     const sum = sumOf(held);
@@ -88,6 +88,32 @@ describe('a replica that copies items', () => {
     catchUp.receive(piece('k', null, { last: true }), 'b');
     await turns(() => items.applied === 9);
     expect(items.get('k')).toBe('v9');
+    await store.close();
+  });
+});
+
+describe('a replica whose source has fallen silent', () => {
+  // Nodes of one machine tick together: what a candidate sends comes just after a question has left.
+  it.each([
+    ['the log', false, 100],
+    ['the items', true, 4_000],
+  ])('asks a candidate for %s', async (_, isDropped, withinMs) => {
+    const { store, asked, catchUp, later } = await copier(isDropped);
+    for (let ms = 0; ms < withinMs; ms += 100) {
+      later(100);
+      catchUp.behind('b');
+    }
+    expect(asked).toContainEqual(['b', 'copyAsk']);
+    await store.close();
+  });
+
+  it('goes on with a copy of items whose source is merely slow', async () => {
+    const { store, asked, catchUp, later } = await copier();
+    for (let ms = 0; ms < 3_000; ms += 100) {
+      later(100);
+      catchUp.behind('b');
+    }
+    expect(asked.map(([node]) => node)).not.toContain('b');
     await store.close();
   });
 });
