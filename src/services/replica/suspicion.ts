@@ -178,9 +178,16 @@ export class Suspicion {
     this.#stand(nowMs);
   }
 
-  /** Another one stands for election, and this replica has promised it: that one is given time. */
+  /**
+   * Another one stands for election, and this replica has promised it: that one is given time, whatever
+   * is answered to a question of before. Two that win one after the other cost a lease.
+   */
   yields(nowMs: number): void {
     this.#catchUp();
+    if (this.#state.phase === 'asking') {
+      this.#advance(nowMs);
+      this.#begin(this.#silent());
+    }
     this.#nextMs = Math.max(this.#nextMs, nowMs + this.#retryMs() + this.#patience());
   }
 

@@ -66,6 +66,30 @@ describe('an election that comes to nothing', () => {
   });
 });
 
+describe('a follower that has promised a candidate', () => {
+  it('does not stand against it for an answer to what it asked before', () => {
+    const stoodMs: number[] = [];
+    const asked: number[] = [];
+    let nowMs = 0;
+    const follower = new Suspicion({
+      ...{ self: 'a', members, candidates: members, times, nowMs },
+      ask: ({ number }) => asked.push(number),
+      elect: () => stoodMs.push(nowMs),
+    });
+    const answerLast = (): void =>
+      follower.receiveAnswer(
+        { type: 'answer', from: 'b', number: asked.at(-1)!, hears: false },
+        nowMs,
+      );
+    follower.tick(nowMs);
+    follower.yields(nowMs);
+    answerLast();
+    follower.tick((nowMs = times.retryMs));
+    answerLast();
+    expect(stoodMs).toEqual([times.retryMs]);
+  });
+});
+
 describe('a leader that hands over', () => {
   const candidates = ['a', 'b', 'c'];
 
