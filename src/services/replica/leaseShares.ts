@@ -4,6 +4,7 @@
  * of groups at rest most are looked at once in several rounds. What must hold: a share is taken as of
  * the time when its round came, and before anything that came later.
  */
+import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { GrantMessage, Message, Renew } from '../../protocol/replication/state.ts';
 import type { State } from '../../protocol/membership/state.ts';
 import { actions, received } from './actions.ts';
@@ -127,6 +128,17 @@ export class LeaseShares {
       if (message?.type === 'renew' && round.changes === changes) return Infinity;
     }
     return dueMs;
+  }
+
+  /** Whether a quorum grants it the lease in good time, round after round: the node says when that ceases. */
+  isGranted({ members, leaseMs }: State['group']): boolean {
+    const { changes } = this.#o.rounds;
+    let grantors = 1;
+    for (const { round, message } of this.#shares) {
+      const isInTime = round.nowMs - round.sentAtMs < leaseMs / 3;
+      if (message?.type === 'grant' && round.changes === changes && isInTime) grantors += 1;
+    }
+    return isQuorum(grantors, members.length);
   }
 
   /** Takes what is due; where a round came several times the last one tells all. */

@@ -1,12 +1,12 @@
 /**
- * Whether a leader is of any use: one that has long been without a lease may be heard by its
- * members, and hears too few of them. What must hold: it gives up, so that another one may lead.
+ * Whether a leader is of any use: one that stays without a lease may be heard by its members, and
+ * hears too few of them. What must hold: it gives up, so that another one may lead within a second.
  */
 import { hasLease } from '../../protocol/replication/operators.ts';
 import type { State } from '../../protocol/replication/state.ts';
 
-/** Leases that it may be without its own. */
-const uselessLeases = 1.5;
+/** The other half of that second is for the election. */
+const patienceMs = 500;
 
 /** When the lease runs out that a quorum has granted. */
 function leaseEndMs({ group: { members }, held }: State): number {
@@ -15,24 +15,26 @@ function leaseEndMs({ group: { members }, held }: State): number {
 }
 
 export class LeaseWatch {
-  /** Until when it held the lease, or when it began to lead. */
-  #heldMs = 0;
+  /** The end of a lease that was seen to be over. Patience counts from then: a process that was stopped has not asked yet. */
+  #missedMs = -1;
   #dueMs = 0;
 
-  /** It leads from now on. */
-  begin(nowMs: number): void {
-    this.#heldMs = nowMs;
-    this.#dueMs = nowMs;
+  /** It leads from now on, and has a lease's time to get its first one. */
+  begin({ group }: Pick<State, 'group'>, nowMs: number): void {
+    this.#missedMs = -1;
+    this.#dueMs = nowMs + group.leaseMs;
   }
 
   isUseless(state: State, nowMs: number): boolean {
-    this.#heldMs = Math.max(this.#heldMs, leaseEndMs(state));
-    const { leaseMs } = state.group;
-    this.#dueMs = this.#heldMs + uselessLeases * leaseMs + 1;
     if (nowMs < this.#dueMs) return false;
+    const endMs = leaseEndMs(state);
     // Who has the lease is decided in one place.
-    if (!hasLease(state, nowMs)) return true;
-    this.#dueMs = nowMs + leaseMs / 2;
+    if (hasLease(state, nowMs)) this.#dueMs = endMs > nowMs ? endMs : nowMs + patienceMs;
+    else if (endMs === this.#missedMs) return true;
+    else {
+      this.#missedMs = endMs;
+      this.#dueMs = nowMs + patienceMs;
+    }
     return false;
   }
 

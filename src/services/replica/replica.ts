@@ -172,7 +172,7 @@ export class Replica {
   };
 
   #lead(nowMs: number): void {
-    this.#watch.begin(nowMs);
+    this.#watch.begin(this.lasting, nowMs);
     this.renew(nowMs);
   }
 
@@ -314,8 +314,9 @@ export class Replica {
 
   /** The time itself is put off by what the leader sends, or by what is granted to it. */
   get #dueMs(): number {
-    const seenMs = this.#leads ? this.#watch.dueMs : this.#leases.dueOf(this.#suspicion);
-    return Math.min(this.#idleUntilMs, seenMs);
+    if (!this.#leads) return Math.min(this.#idleUntilMs, this.#leases.dueOf(this.#suspicion));
+    if (this.#leases.isGranted(this.lasting.group)) return this.#idleUntilMs;
+    return Math.min(this.#idleUntilMs, this.#watch.dueMs);
   }
 
   /** Suspects the leader, or sends again what seems lost; tells when the next tick counts. */
