@@ -66,11 +66,10 @@ it('a leader that was stopped beyond its lease answers nothing by it', { timeout
 
 describe('a cut', { timeout }, () => {
   it.each([
-    ['all around the leader', 'isolate', failoverMs],
-    ['of what the leader sends', 'mute', failoverMs],
-    // The others still hear it, and wait until it has given up: see leaseWatch.ts.
-    ['of what the leader receives', 'deafen', failoverMs + 2.5 * leaseMs],
-  ] as const)('%s has the others serve, and it refuse', async (_, kind, withinMs) => {
+    ['all around the leader', 'isolate'],
+    ['of what the leader sends', 'mute'],
+    ['of what the leader receives', 'deafen'],
+  ] as const)('%s has the others serve, and it refuse', async (_, kind) => {
     const times = await badDays(rounds(200), async (day) => {
       const { leader } = day.region;
       const heal = day.ground.befall(kind, leader, hourUs);
@@ -79,7 +78,19 @@ describe('a cut', { timeout }, () => {
       heal();
       return pauseMs;
     });
-    expect(p99(times)).toBeLessThanOrEqual(withinMs);
+    expect(p99(times)).toBeLessThanOrEqual(failoverMs);
+  });
+
+  it('that is too short for links to be given up leaves its node not ready', async () => {
+    await badDays(1, async ({ region, ground }) => {
+      // By now all have answered on their links.
+      await ground.pass(leaseUs);
+      const { leader } = region;
+      ground.befall('isolate', leader, 1.9 * leaseUs);
+      await ground.pass(1.9 * leaseUs);
+      const { node, ready } = region.machine(leader);
+      expect([node?.connectedPeers.length, ready]).toEqual([3, false]);
+    });
   });
 
   /** The longest pause of writes in so long a time. */

@@ -168,7 +168,7 @@ export class SimulatedRegion {
     const region = machine.config ?? this.config;
     const [wire, { clock }] = [this.network.wireOf(life), life];
     const about = { region, node: machine.id, replicas: node.replicas, wire, clock };
-    const connected = () => node.connectedPeers;
+    const connected = () => node.answeringPeers;
     const ask = this.#pages.fetcherOf(life);
     const placed = async () =>
       this.controls.some(({ isPlacing }) => isPlacing)

@@ -137,7 +137,7 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
   };
   try {
     const { replicas } = node;
-    const connected = () => node.connectedPeers;
+    const connected = () => node.answeringPeers;
     const about = { region, node: o.node, replicas, wire, clock: realClock };
     const placed = async () => placedIn(region, await nodeStatuses(region, keys));
     const rejoining = new Rejoining({ ...about, connected, placed });

@@ -30,6 +30,8 @@ export type Lack = keyof typeof lacks;
 export interface Own extends Where {
   /** The slots that its log holds. */
   readonly length: number;
+  /** The leader whose log that is. */
+  readonly follows: string;
   /** What it granted before it was started is not known: the next leader waits for that. */
   readonly granted: boolean;
 }
@@ -63,7 +65,9 @@ export function lackOf(
   if (own?.replica !== mine) return 'lost';
   const leader = known.find((each) => each.serving && each.epoch === epoch);
   if (leader === undefined) return 'leaderless';
-  if (own.epoch < epoch || own.length < leader.commit) return 'behind';
+  // A leader that was cut off has gone on writing what nobody has chosen.
+  const held = own.follows === leader.replica ? own.length : own.commit;
+  if (own.epoch < epoch || held < leader.commit) return 'behind';
   return own.granted ? 'granted' : undefined;
 }
 
@@ -80,7 +84,7 @@ export interface RejoiningOptions {
   readonly replicas: ReadonlyMap<number, Replica> & Pick<Replicas, 'changes'>;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** The other nodes that it has a link to. */
+  /** The other nodes that it has a link to, on which they answer. */
   readonly connected: () => readonly string[];
   /**
    * The groups that were made while the region ran, as the other nodes tell; undefined: too few of them
@@ -228,11 +232,12 @@ export class Rejoining {
   }
 
   #own({ state, serving }: Replica): Own {
-    const { group, epoch, commit, log, grants } = state;
+    const { group, epoch, commit, log, logBallot, grants } = state;
     const nowMs = this.#o.clock.nowMs();
     const granted = grants.some((to) => sameBallot(to.ballot, noBallot) && to.untilMs > nowMs);
     const { id: replica, members, storage } = group;
-    return { replica, serving, epoch, storage, members, commit, length: log.length, granted };
+    const held = { length: log.length, follows: logBallot.replica };
+    return { replica, serving, epoch, storage, members, commit, ...held, granted };
   }
 
   async #where(link: NodeLink, group: number): Promise<Where | undefined> {

@@ -328,6 +328,10 @@ export class StorageNode {
     return this.#links.peers.connected;
   }
 
+  get answeringPeers(): readonly string[] {
+    return this.#links.peers.answering;
+  }
+
   get mode(): LogMode {
     return this.#readOnly ? 'readOnly' : (this.#storage?.mode ?? 'down');
   }

@@ -1,5 +1,6 @@
 /** When a node that was started is back, by what it holds and what the others say of it. */
 import { describe, expect, it } from 'vitest';
+import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { lackOf, Rejoining } from '../../../src/services/node/rejoining.ts';
 import type { Own } from '../../../src/services/node/rejoining.ts';
 import type { Where } from '../../../src/services/node/scrubAnswers.ts';
@@ -15,7 +16,7 @@ const where = (replica: string, more: Partial<Where> = {}): Where => {
   return { replica, serving: false, epoch: 1, members: all, storage: all, commit: 9, ...more };
 };
 const own = (more: Partial<Own> = {}): Own => {
-  return { ...where('n1-1'), length: 9, granted: false, ...more };
+  return { ...where('n1-1'), length: 9, follows: 'n2-1', granted: false, ...more };
 };
 const others = [where('n2-1', { serving: true }), where('n3-1')];
 const standIn = { epoch: 2, members: ['l1-7', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
@@ -41,6 +42,12 @@ describe('a node that was started', () => {
     ['it was replaced by another one here', own(), rebuilt, 'lost'],
     ['it is in an older epoch', own({ replica: 'n1-8' }), rebuilt, 'behind'],
     ['it lacks what is chosen', own({ length: 8 }), others, 'behind'],
+    [
+      'its log is long with what it wrote as a leader',
+      own({ follows: 'n1-1', commit: 8 }),
+      others,
+      'behind',
+    ],
     ['nobody leads', own(), [where('n2-1'), where('n3-1')], 'leaderless'],
     ['the next leader would wait for it', own({ granted: true }), others, 'granted'],
   ] as const)('is not back while %s', (_, here, said, lack) => {
@@ -91,7 +98,14 @@ describe('a node that has said that it lacks nothing', () => {
   it('says so while it reaches most members of its groups, whoever else it reaches', async () => {
     const members = ['n4-7', 'n2-1', 'n3-1'];
     const group = { id: 'n4-7', members, storage: members };
-    const state = { group, epoch: 2, commit: 0, log: { length: 0 }, grants: [] };
+    const state = {
+      group,
+      epoch: 2,
+      commit: 0,
+      log: { length: 0 },
+      logBallot: noBallot,
+      grants: [],
+    };
     const replicas = new Replicas();
     replicas.set(1, { state, lasting: state, serving: true } as unknown as Replica);
     let connected = ['n1', 'n2', 'n3'];

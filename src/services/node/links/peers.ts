@@ -68,6 +68,10 @@ class Peer {
     return this.#link !== undefined;
   }
 
+  get answers(): boolean {
+    return this.connected && !this.#pulse.hasFallenSilent;
+  }
+
   #dial(): void {
     this.#redial = undefined;
     const { wire, self, region } = this.#o;
@@ -265,6 +269,11 @@ export class Peers {
 
   get connected(): readonly string[] {
     return [...this.#peers].filter(([, peer]) => peer.connected).map(([id]) => id);
+  }
+
+  /** Those of them that have not fallen silent. */
+  get answering(): readonly string[] {
+    return [...this.#peers].filter(([, peer]) => peer.answers).map(([id]) => id);
   }
 
   close(): void {

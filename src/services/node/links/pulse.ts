@@ -24,6 +24,7 @@ export const beatMs = 500;
 /** A link is given up after so many beats without an answer, and the next one after twice as many. */
 const missedMin = 4;
 const missedMax = 60;
+const silentAfter = 2;
 /** What was sent meanwhile takes its time on a slow network: so much of it a beat, up to a bound. */
 const bytesOfBeat = 512 << 10;
 const laterMax = 12;
@@ -37,16 +38,28 @@ export class Pulse {
   #patience = missedMin;
   #missed = 0;
   #sentBytes = 0;
+  #hasAnswered = false;
 
   /** A link was made. */
   begin(): void {
     this.#missed = 0;
     this.#sentBytes = 0;
+    this.#hasAnswered = false;
   }
 
   heard(): void {
     this.#patience = missedMin;
     this.begin();
+    this.#hasAnswered = true;
+  }
+
+  /** It has answered on this link, and does no more: others may go on without this node before the link is given up. */
+  get hasFallenSilent(): boolean {
+    return this.#hasAnswered && this.#isMissed(silentAfter);
+  }
+
+  #isMissed(beats: number): boolean {
+    return this.#missed > beats + Math.min(laterMax, Math.floor(this.#sentBytes / bytesOfBeat));
   }
 
   sent(bytes: number): void {
@@ -56,8 +69,7 @@ export class Pulse {
   /** Counts one more beat; false: so many were not answered that the link is of no use. */
   next(): boolean {
     this.#missed += 1;
-    const later = Math.min(laterMax, Math.floor(this.#sentBytes / bytesOfBeat));
-    if (this.#missed <= this.#patience + later) return true;
+    if (!this.#isMissed(this.#patience)) return true;
     this.#patience = Math.min(missedMax, 2 * this.#patience);
     return false;
   }

@@ -15,3 +15,13 @@ it('gives a link up on which nothing was ever answered, and has more patience wi
   pulse.heard();
   expect(beatsOf(pulse)).toBe(5);
 });
+
+it('takes one for silent that has answered on this link, and then misses a second of beats', () => {
+  const pulse = new Pulse();
+  const silences = (): boolean[] => [1, 2, 3].map(() => pulse.next() && pulse.hasFallenSilent);
+  expect(silences()).toEqual([false, false, false]);
+  pulse.heard();
+  expect(silences()).toEqual([false, false, true]);
+  pulse.heard();
+  expect(pulse.hasFallenSilent).toBe(false);
+});
