@@ -187,8 +187,7 @@ export class Hosting {
       leases: this.#leases,
       copies: this.copies,
       unreadable: (error) => {
-        if (error instanceof ItemsDamaged && this.replicas.get(number) === replica)
-          this.damaged(number, error);
+        if (error instanceof ItemsDamaged) this.damaged(replica, error);
       },
       nowMs: () => clock.nowMs(),
       send: (to, message) => {
@@ -346,10 +345,11 @@ export class Hosting {
    * it given up by who does. The last one of its group that holds items serves what is not damaged:
    * nobody has it else. Tells whether it has stopped.
    */
-  damaged(number: number, error: ItemsDamaged): boolean {
-    this.#damaged.add(number, error);
-    const replica = this.replicas.get(number);
-    if (replica === undefined || replica.state.group.storage.length <= 1) return false;
+  damaged(replica: Replica, error: ItemsDamaged): boolean {
+    // A read may end long after its replica: that says nothing of one that was built since.
+    if (this.replicas.get(replica.group) !== replica) return true;
+    this.#damaged.add(replica.group, error);
+    if (replica.state.group.storage.length <= 1) return false;
     replica.withhold();
     return true;
   }

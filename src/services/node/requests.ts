@@ -166,9 +166,10 @@ export class Requests {
     try {
       this.#call(request, done);
     } catch (error) {
-      if (!(error instanceof ItemsDamaged)) throw error;
+      const replica = this.#o.replicas.get(request.group);
+      if (!(error instanceof ItemsDamaged) || replica === undefined) throw error;
       // Another copy may have it whole; what the last one has lost nobody answers.
-      const isElsewhere = this.#o.parts().hosting.damaged(request.group, error);
+      const isElsewhere = this.#o.parts().hosting.damaged(replica, error);
       if (isElsewhere) done({ status: 'notLeader', value: null });
     }
   }
@@ -217,14 +218,14 @@ export class Requests {
     return (format && this.#o.whyNotWritten(format)) ?? this.#o.whyNoWrites(replica);
   }
 
-  #range({ calls, group }: Replica, key: string, op: RangeOp, done: Done): void {
+  #range(replica: Replica, key: string, op: RangeOp, done: Done): void {
     if (this.#ranges.isBusy) return this.#turnAway(done);
-    const snapshot = calls.snapshot(op.isEventual, placeRead(key, op));
+    const snapshot = replica.calls.snapshot(op.isEventual, placeRead(key, op));
     if (snapshot === undefined) return done({ status: 'notLeader', value: null });
     this.#ranges.read(snapshot, key, op).then(
       (value) => done({ status: 'ok', value }),
       (error: Error) => {
-        if (error instanceof ItemsDamaged) this.#o.parts().hosting.damaged(group, error);
+        if (error instanceof ItemsDamaged) this.#o.parts().hosting.damaged(replica, error);
         done({ status: 'notLeader', value: null });
       },
     );
@@ -255,7 +256,7 @@ export class Requests {
     const heat = admission.consumption.of(group);
     const [items, replica] = [storage.itemsOf(group), replicas.get(group)];
     const damaged = (why: string): void => {
-      hosting.damaged(group, new ItemsDamaged(why));
+      if (replica !== undefined) hosting.damaged(replica, new ItemsDamaged(why));
     };
     return answerScrub(ask, { group, replica, items, archiver, clock, damaged, heat });
   }

@@ -272,7 +272,7 @@ describe('a node', () => {
     const after = await run(disk, true, async (hosting, storage) => {
       const value = { kind: 'write', call: 'c', key: 'k', value: 'v' } as const;
       storage.itemsOf(1).apply(1, [value]);
-      hosting.damaged(1, new ItemsDamaged('a bit of it has flipped'));
+      hosting.damaged(hosting.replicas.get(1)!, new ItemsDamaged('a bit of it has flipped'));
       await hosting.retire(1, 'n1-1', 1);
       const rest = held(hosting);
       const name = await hosting.build(1, 'n2');

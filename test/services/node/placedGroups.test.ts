@@ -62,7 +62,7 @@ const lastingEngine = async (): Promise<Engine> =>
 async function writeAndEnd(hosting: Hosting, { storage }: Running): Promise<void> {
   await hosting.bear(number, members);
   storage.itemsOf(number).apply(1, [write]);
-  hosting.damaged(number, new ItemsDamaged('a bit of it has flipped'));
+  hosting.damaged(hosting.replicas.get(number)!, new ItemsDamaged('a bit of it has flipped'));
   expect(await hosting.retire(number, 'n1-a', 1)).toBe(true);
 }
 
@@ -251,7 +251,7 @@ describe('what remains of a replica', () => {
   it('is not one that is here, damaged or not', async () => {
     await run(memoryDisk(), async (hosting) => {
       await hosting.bear(number, members);
-      hosting.damaged(number, new ItemsDamaged('a bit of it has flipped'));
+      hosting.damaged(hosting.replicas.get(number)!, new ItemsDamaged('a bit of it has flipped'));
       expect([hosting.remains, await hosting.retire(number, '', 0)]).toEqual([[], false]);
     });
   });
