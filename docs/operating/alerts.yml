@@ -106,6 +106,25 @@ groups:
         annotations:
           summary: The copies of a group, or its archive, cannot all be compared
           next: The log of the control plane tells what a scrub lacks, and so does triad scrub
+      - alert: TriadLogDamaged
+        expr: triad_log_files_damaged > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: The log of a running node is damaged on its disk, and that has not mended itself
+          next: Start that node again, alone and while all others are ready; never all of them at once
+      - alert: TriadDiskRots
+        expr: increase(triad_log_damage_found_total[1d]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: The disk of a node has changed bytes of its log within the last day
+          next: The node mends that by itself; look after the disk, and replace it if this comes again
+      - alert: TriadLogScrubLate
+        expr: triad_log_scrub_age_seconds > 90000
+        labels: { severity: ticket }
+        annotations:
+          summary: A node has not read all of its log for more than a day
+          next: triad status tells why where it cannot; else the log is too large, since nothing archives it
       - alert: TriadArchiveFailing
         expr: triad_archive_failing > 0
         for: 10m

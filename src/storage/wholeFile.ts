@@ -65,3 +65,18 @@ export async function readWhole(disk: Disk, name: string): Promise<Buffer | unde
     await file.close();
   }
 }
+
+/** Some bytes of a file, past the cache where the disk has one; fewer where the file ends before. */
+export async function readPart(
+  disk: Disk,
+  name: string,
+  { position, length }: { readonly position: number; readonly length: number },
+): Promise<Uint8Array> {
+  if (disk.readStored !== undefined) return disk.readStored(name, position, length);
+  const file = await disk.open(name, 'existing');
+  try {
+    return await file.read(position, length);
+  } finally {
+    await file.close();
+  }
+}

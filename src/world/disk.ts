@@ -9,6 +9,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { lockFile } from './lockFile.ts';
 import { makeFolder } from './makeFolder.ts';
+import { storedBytes } from './storedBytes.ts';
 
 export interface DiskFile {
   /** How many bytes were taken: a write may be short. */
@@ -28,6 +29,8 @@ export interface Disk {
    * that is synced after each write a disk may keep each write at once: then `sync` finds nothing to do.
    */
   open(name: string, mode: 'create' | 'existing', isSyncedOften?: boolean): Promise<DiskFile>;
+  /** Of a disk that has a cache: bytes of a file, read past it; fewer where the file ends before. */
+  readStored?(name: string, position: number, length: number): Promise<Uint8Array>;
   /** The names in the folder, sorted. */
   list(): Promise<string[]>;
   rename(from: string, to: string): Promise<void>;
@@ -113,6 +116,7 @@ export async function realDisk(folder: string): Promise<Disk> {
       const handle = await open(join(folder, name), O_RDWR | made | kept, 0o600);
       return new RealFile(handle, kept !== 0);
     },
+    readStored: (name, position, length) => storedBytes(join(folder, name), { position, length }),
     async list() {
       return (await readdir(folder)).sort();
     },

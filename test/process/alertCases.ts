@@ -82,6 +82,13 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   TriadCopiesDiffer: gauge('triad_scrub_groups_differing', 1, 0),
   TriadScrubLate: gauge('triad_scrub_oldest_age_seconds', 1.1 * daySeconds, daySeconds),
   TriadScrubLacks: gauge('triad_scrub_groups_lacking', 1, 0, 120),
+  TriadLogDamaged: gauge('triad_log_files_damaged', 1, 0, 5),
+  TriadDiskRots: {
+    minutes: 1,
+    trouble: { triad_log_damage_found_total: `0 ${stays(1)}` },
+    harmless: { triad_log_damage_found_total: stays(1) },
+  },
+  TriadLogScrubLate: gauge('triad_log_scrub_age_seconds', 1.1 * daySeconds, daySeconds),
   TriadArchiveFailing: gauge('triad_archive_failing', 1, 0, 10),
   // A rate needs two samples: these two wait a minute longer than their rules say.
   TriadRequestsFail: {

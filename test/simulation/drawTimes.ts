@@ -21,6 +21,7 @@ function limitsOf(random: SeededRandom): Limits {
     floorMs: random.pick([100, 300, 1_000]),
     commitMs: random.pick([50, 300, 1_000]),
     truncateMs: random.pick([200, 2_000]),
+    logRestMs: usualLimits.logRestMs,
   };
 }
 

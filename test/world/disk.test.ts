@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { readPart, writeWhole } from '../../src/storage/wholeFile.ts';
 import { realDisk } from '../../src/world/disk.ts';
 import type { Disk } from '../../src/world/disk.ts';
 import { memoryDisk } from '../../src/world/memoryDisk.ts';
@@ -38,6 +39,20 @@ for (const [name, make] of Object.entries(disks)) {
       await file.truncate(5);
       expect(Buffer.from(await file.read(3, 100)).toString()).toBe('lo');
       await file.close();
+    });
+
+    it('gives any part of a file past its cache, and less where the file ends', async () => {
+      const bytes = Buffer.alloc(1_100_003, 'of a length that no block has');
+      await writeWhole(disk, 'a', bytes);
+      const parts = [0, 70_001, 1_100_000, 2_000_000].flatMap((position) =>
+        [5, 1_200_000].map(async (length) => {
+          const read = await readPart(disk, 'a', { position, length });
+          return bytes.subarray(position, position + length).equals(read);
+        }),
+      );
+      expect(await Promise.all(parts)).not.toContain(false);
+      const none = readPart(disk, 'b', { position: 0, length: 1 });
+      await expect(none).rejects.toMatchObject({ code: 'ENOENT' });
     });
 
     it('takes writes of a file that is synced often, and a new length', async () => {

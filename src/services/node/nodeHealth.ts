@@ -4,6 +4,7 @@
  */
 import type { LogMode } from '../../storage/log/log.ts';
 import { certificateEnds } from '../region/certificates.ts';
+import type { LogFindings } from './logScrubbing.ts';
 import { lacks } from './rejoining.ts';
 import type { Lack } from './rejoining.ts';
 
@@ -13,6 +14,7 @@ export interface Looked {
   /** Its disk keeps others waiting. */
   readonly slow: boolean;
   readonly damagedGroups: readonly number[];
+  readonly logFindings?: Pick<LogFindings, 'rotten' | 'failure'> | undefined;
   /** Undefined before it has begun. */
   readonly hosting:
     | {
@@ -75,6 +77,21 @@ function endedText(ended: readonly number[], { hosting }: Looked): string[] {
   return said;
 }
 
+/** It is ready all the same: it has in memory what those files said. */
+function logText({ logFindings }: Looked): string[] {
+  const { rotten = [], failure } = logFindings ?? {};
+  const said: string[] = [];
+  if (rotten.length > 0) {
+    said.push(
+      `its log has been damaged on the disk (${rotten.slice(0, namedMax).join(', ')}): that ends once ` +
+        'the archive has those records. If it stays, start this node again, alone and while all others ' +
+        'are ready: what it lacks is built anew from them',
+    );
+  }
+  if (failure !== undefined) said.push(`its log could not be read again: ${failure.message}`);
+  return said;
+}
+
 export interface Around {
   /** How many other nodes the region has. */
   readonly others: number;
@@ -113,7 +130,7 @@ export function nodeHealth(
   unready.push(...(node.introductions?.refusals ?? []));
   const told = new Set(ended);
   unready.push(...lackingOf(new Map([...lacking].filter(([group]) => !told.has(group)))));
-  const reasons = [...unready];
+  const reasons = [...unready, ...logText(node)];
   if (slow) reasons.push('its disk is slow: its groups are led elsewhere');
   if (archiver?.failing !== undefined) {
     const seconds = Math.round(archiver.sinceWorkedMs / 1_000);

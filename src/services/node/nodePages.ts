@@ -44,6 +44,20 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
   });
 }
 
+/** Of the passes in which the log is read again. */
+function logMetrics(node: StorageNode, registry: Registry): void {
+  const gauge = gaugesOf(registry);
+  gauge('log_files_damaged', 'Files of the log that the next start would find damaged', () => {
+    return node.logFindings?.rotten.length ?? 0;
+  });
+  gauge('log_scrub_age_seconds', 'Since all of the log was last read', () => {
+    return (node.logFindings?.ageMs ?? 0) / 1_000;
+  });
+  counter(registry, 'log_damage_found_total', 'Files of the log that were found damaged', () => {
+    return node.logFindings?.found ?? 0;
+  });
+}
+
 /** Of the copies of items. */
 function copyMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
@@ -130,7 +144,8 @@ export function nodePages(
   { space, notices }: Measured,
 ): Record<string, PageMaker> {
   const registry = processRegistry();
-  for (const metrics of [nodeMetrics, copyMetrics, archiveMetrics]) metrics(node, registry);
+  for (const metrics of [nodeMetrics, logMetrics, copyMetrics, archiveMetrics])
+    metrics(node, registry);
   if (space !== undefined) spaceMetrics(space, registry);
   gaugesOf(registry)('certificate_left_seconds', 'Until its certificate ends; +Inf: none', () => {
     return (around.certificateLeftMs?.() ?? Infinity) / 1_000;

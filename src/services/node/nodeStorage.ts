@@ -15,6 +15,7 @@ import type { Clock, Timer } from '../../world/clock.ts';
 import type { Disk } from '../../world/disk.ts';
 import type { DiskPace } from './diskPace.ts';
 import { EndedGroups } from './endedGroups.ts';
+import { LogScrubbing } from './logScrubbing.ts';
 import type { LogPosition } from './otherLogs.ts';
 import { entryOf, keptRecord, replicaRecord } from '../replica/groupRecords.ts';
 import type { GroupRecord } from '../replica/groupRecords.ts';
@@ -77,6 +78,7 @@ interface Opened {
 }
 
 export class NodeStorage {
+  readonly scrubbing: LogScrubbing;
   readonly #o: NodeStorageOptions;
   readonly #log: LogFile;
   readonly #items: ItemStore;
@@ -101,7 +103,9 @@ export class NodeStorage {
     this.#toEnd = opened.ended;
     this.#suspects = this.mode === 'up' ? [] : [...opened.images.keys(), ...opened.log.named];
     for (const [group, { kept }] of opened.images) this.#kept.set(group, kept);
-    const { commitMs } = o.limits ?? usualLimits;
+    const { commitMs, logRestMs: restMs } = o.limits ?? usualLimits;
+    const stopped = (error: Error): void => this.#end(error);
+    this.scrubbing = new LogScrubbing({ log: opened.log, clock: o.clock, restMs, stopped });
     this.#timer = o.clock.every(commitMs, () => {
       this.#items.commit().catch((error: unknown) => this.#end(error as Error));
     });
@@ -273,12 +277,14 @@ export class NodeStorage {
 
   /**
    * Drops what the groups need no more of the oldest segments. What is written again in their place
-   * is small beside them, or nothing is done; unless they have damage, with which the node bears no new groups.
+   * is small beside them, or nothing is done; unless they have damage, with which the node bears no new groups,
+   * or which its next start would meet.
    */
   async truncate(keptOf: (group: number) => Kept, carriedBytes: number): Promise<void> {
     const { segmentBytes } = this.#o.limits ?? usualLimits;
     const old = (this.#log.segments.length - 1) * segmentBytes;
-    const isWorth = old >= carriedShare * carriedBytes || this.mode === 'quarantined';
+    const isDamaged = this.mode === 'quarantined' || this.#log.scrub.rotten.length > 0;
+    const isWorth = old >= carriedShare * carriedBytes || isDamaged;
     if (this.#truncating || this.#ended || !isWorth || old === 0) return;
     this.#truncating = true;
     try {

@@ -5,12 +5,14 @@
 import type { Logger } from 'pino';
 import type { LogMode } from '../../storage/log/log.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
+import type { LogFindings } from './logScrubbing.ts';
 
 /** What of a node is looked at. */
 export interface Noticed {
   readonly mode: LogMode;
   readonly slow: boolean;
   readonly damagedGroups: readonly number[];
+  readonly logFindings: Pick<LogFindings, 'rotten' | 'found'> | undefined;
   readonly replicas: ReadonlyMap<number, { readonly lasting: { readonly phase: string } }>;
 }
 
@@ -23,6 +25,9 @@ export class Notices {
   readonly #timer: Timer;
   #mode: LogMode = 'up';
   #slow = false;
+  /** Damaged files of the log that were told, and whether one of them was still there. */
+  #found = 0;
+  #isRotten = false;
   #led: ReadonlySet<number> = new Set();
   /** Groups that this node has come to lead since it began. */
   #elected = 0;
@@ -40,6 +45,7 @@ export class Notices {
 
   look(): void {
     this.#lookAtLog();
+    this.#lookAtFiles();
     this.#lookAtPace();
     this.#lookAtLeaders();
   }
@@ -55,6 +61,19 @@ export class Notices {
       this.#logger.error({ groups, all: damagedGroups.length }, why);
     }
     if (mode === 'up') this.#logger.info('the log is whole again');
+  }
+
+  #lookAtFiles(): void {
+    const { rotten = [], found = 0 } = this.#node.logFindings ?? {};
+    if (found > this.#found) {
+      const why = 'files of the log have been damaged on the disk: look after that disk';
+      this.#logger.error({ files: rotten.slice(0, namedMax), found }, why);
+      this.#found = found;
+      this.#isRotten = true;
+    }
+    if (!this.#isRotten || rotten.length > 0) return;
+    this.#isRotten = false;
+    this.#logger.info('the damaged files have left the log, and nothing was lost');
   }
 
   #lookAtPace(): void {

@@ -20,6 +20,7 @@ import type { Introductions } from './links/introductions.ts';
 import { Links } from './links/links.ts';
 import { Hosting, tickMs } from './hosting.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
+import type { LogFindings } from './logScrubbing.ts';
 import { NodeStorage } from './nodeStorage.ts';
 import { OtherLogs } from './otherLogs.ts';
 import { OwnIdentity } from './ownIdentity.ts';
@@ -238,7 +239,10 @@ export class StorageNode {
         this.#lookForSilence(clock.nowMs());
         this.#hosting?.tick(clock.nowMs());
       }),
-      clock.every(limits.truncateMs, () => this.#truncate()),
+      clock.every(limits.truncateMs, () => {
+        this.#storage?.scrubbing.tick();
+        this.#truncate();
+      }),
     );
     this.#renewSoon();
   }
@@ -305,6 +309,11 @@ export class StorageNode {
   /** Groups that are damaged here, in the log or the items, and not built anew yet. */
   get damagedGroups(): readonly number[] {
     return this.#hosting?.damagedGroups ?? [];
+  }
+
+  /** What reading the log again has found. */
+  get logFindings(): LogFindings | undefined {
+    return this.#storage?.scrubbing.findings;
   }
 
   get archiver(): Archiver | undefined {

@@ -19,8 +19,10 @@ export interface Limits {
   readonly floorMs: number;
   /** Between two commits of the item store; the log holds what came since. */
   readonly commitMs: number;
-  /** Between two looks whether files of the log may go. */
+  /** Between two looks whether files of the log may go, and two pieces of it that are read again. */
   readonly truncateMs: number;
+  /** Between two passes in which the log is read again. */
+  readonly logRestMs: number;
 }
 
 export const usualLimits: Limits = {
@@ -33,4 +35,5 @@ export const usualLimits: Limits = {
   floorMs: 1_000,
   commitMs: 1_000,
   truncateMs: 2_000,
+  logRestMs: 3_600_000,
 };

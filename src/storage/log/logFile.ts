@@ -12,7 +12,9 @@ import type { BatchEntry } from './batchWriter.ts';
 import { DamageMap } from './damageMap.ts';
 import { GroupQuarantined, LogBusy, LogFull, LogInUse, LogStopped } from './log.ts';
 import type { Damage, Kept, Log, LogEntry, LogMode, LogOptions } from './log.ts';
+import { failureOf } from './logFailure.ts';
 import { LogFolder } from './logFolder.ts';
+import { LogScrub } from './logScrub.ts';
 import { encodeCover, encodeRepair, encodeVerdict, ownKind, verdictMax } from './ownRecords.ts';
 import { noteSlot, readLog } from './readLog.ts';
 import type { ReadLog, SegmentFacts } from './readLog.ts';
@@ -34,23 +36,12 @@ interface Waiting extends BatchEntry {
   readonly failed: (error: Error) => void;
 }
 
-const isFull = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && ['ENOSPC', 'EDQUOT'].includes(String(error.code));
-
 const ownerOf = ({ group, kind, slot = unknownSlot }: LogEntry): Owner => ({ group, kind, slot });
-
-/** What the log says from now on to whoever asks it to write. */
-function failureOf(error: unknown, isWritten: boolean): Error {
-  if (error instanceof LogStopped) return error;
-  const cause = { cause: error };
-  if (!isWritten && isFull(error)) return new LogFull('the disk of the log is full', cause);
-  const reason = error instanceof Error ? error.message : String(error);
-  return new LogStopped(`the disk of the log failed, and nothing is tried again: ${reason}`, cause);
-}
 
 export class LogFile implements Log {
   /** What was damaged and could be told from elsewhere; no entry was lost by it. */
   readonly mended: readonly string[];
+  readonly scrub: LogScrub;
   readonly #disk: Disk;
   readonly #folder: LogFolder;
   readonly #options: LogOptions;
@@ -75,6 +66,7 @@ export class LogFile implements Log {
     this.#disk = disk;
     this.#options = options;
     this.#folder = o.folder;
+    this.scrub = new LogScrub(o.folder);
     this.#unlock = o.unlock;
     this.#segments = [...segments];
     this.#writer = new BatchWriter(reading);
@@ -244,6 +236,11 @@ export class LogFile implements Log {
     return this.#own(ownKind.cover, encodeCover({ group, position }));
   }
 
+  /** A new segment begins with a write: where nobody else writes, with a verdict on nothing. */
+  async leaveSegment(): Promise<void> {
+    if (this.#flushing === undefined) await this.#own(ownKind.verdict, encodeVerdict([]));
+  }
+
   #own(kind: number, body: Buffer): Promise<number> {
     return this.#submit({ group: noGroup, kind, slot: 0 }, body, checksum(body));
   }
@@ -284,6 +281,7 @@ export class LogFile implements Log {
       isWritten = true;
       const upTo = this.#state.known;
       await file.sync();
+      this.#folder.grown(facts.listed, bytes);
       const step = sync(this.#state, { upTo });
       if (step === undefined) throw new Error('logFile: an fsync covers what was written');
       this.#state = step.state;
@@ -314,7 +312,9 @@ export class LogFile implements Log {
 
   /** A full segment is durable before the next one begins, and so is the name of that one. */
   async #roll(): Promise<void> {
-    if (this.#file !== undefined && this.#end < this.#options.segmentBytesMax) return;
+    // One without a record has the name that the next one would get.
+    const isLeft = this.scrub.wantsNewSegment && this.#end > segmentHeaderBytes;
+    if (this.#file !== undefined && this.#end < this.#options.segmentBytesMax && !isLeft) return;
     await this.#file?.close();
     this.#file = undefined;
     const { file, segment } = await this.#folder.create(this.#state.known + 1);

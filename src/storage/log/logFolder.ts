@@ -3,10 +3,11 @@
  * changes one step at a time, and each step is durable before what relies on it; nothing is touched
  * before everything was found readable by this program.
  */
+import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from '../../world/disk.ts';
 import { randomBytes } from '../../world/random.ts';
 import { LogUnreadable } from './log.ts';
-import { readManifest, writeManifest } from './logManifest.ts';
+import { encodeManifest, manifestNames, readManifest, writeManifest } from './logManifest.ts';
 import type { ListedSegment, LogManifest } from './logManifest.ts';
 import {
   decodeSegmentHeader,
@@ -16,12 +17,26 @@ import {
   segmentHeaderBytes,
   segmentName,
 } from './segment.ts';
-import { readWhole, replaceFile, unfinished, writeFully } from '../wholeFile.ts';
+import { readPart, readWhole, replaceFile, unfinished, writeFully } from '../wholeFile.ts';
+
+/** Of the bytes that a file begins with. */
+interface Sum {
+  readonly bytes: number;
+  readonly sum: number;
+}
+
+/** What a read says where a file is gone, or its device or file system cannot give its bytes. */
+const lostCodes: readonly unknown[] = ['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN'];
 
 export class LogFolder {
   readonly #disk: Disk;
   #manifest: LogManifest;
   #stale: readonly string[];
+  /** Of each listed segment that is not lost: what is durable of it. */
+  readonly #sums = new Map<ListedSegment, Sum>();
+  #rottenManifests: readonly string[] = [];
+  /** A change has failed: either copy of the manifest may be the old one, or the new. */
+  #isUnsettled = false;
   /** Changes wait for one another. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -58,6 +73,56 @@ export class LogFolder {
   hasHeader(bytes: Buffer, { first, salt }: ListedSegment): boolean {
     const header = decodeSegmentHeader(bytes, segmentName(first));
     return header?.log === this.#manifest.log && header.first === first && header.salt === salt;
+  }
+
+  /** These bytes follow the header of a segment. */
+  holds(segment: ListedSegment, records: Uint8Array): void {
+    const header = encodeSegmentHeader({ log: this.#manifest.log, ...segment });
+    this.#sums.set(segment, { bytes: header.length, sum: crc32(header) });
+    this.grown(segment, records);
+  }
+
+  /** These bytes are durable behind those that it held. */
+  grown(segment: ListedSegment, records: Uint8Array): void {
+    // Of an empty buffer without memory zlib gives 0, whatever the sum was.
+    if (records.length === 0) return;
+    const { bytes, sum } = this.#sums.get(segment)!;
+    this.#sums.set(segment, { bytes: bytes + records.length, sum: crc32(records, sum) });
+  }
+
+  /** Undefined: it has left the log, or was lost before the log was opened. */
+  sumOf(segment: ListedSegment): Sum | undefined {
+    return this.#sums.get(segment);
+  }
+
+  /** Bytes of a file as the device has them; undefined where it has lost them. */
+  stored(name: string, position: number, length: number): Promise<Uint8Array | undefined> {
+    return readPart(this.#disk, name, { position, length }).catch(
+      (error: NodeJS.ErrnoException) => {
+        if (lostCodes.includes(error.code)) return undefined;
+        throw error;
+      },
+    );
+  }
+
+  /** The copies that were found damaged, and not written since. */
+  get rottenManifests(): readonly string[] {
+    return this.#rottenManifests;
+  }
+
+  /** Reads both copies again; gives how many are damaged that were not known to be. */
+  checkManifests(): Promise<number> {
+    return this.#inTurn(async () => {
+      if (this.#isUnsettled) return 0;
+      const right = encodeManifest(this.#manifest);
+      const found: string[] = [];
+      for (const name of manifestNames.filter((one) => !this.#rottenManifests.includes(one))) {
+        const bytes = await this.stored(name, 0, right.length + 1);
+        if (bytes === undefined || !right.equals(bytes)) found.push(name);
+      }
+      this.#rottenManifests = [...this.#rottenManifests, ...found];
+      return found.length;
+    });
   }
 
   /** Files that no manifest lists: left over from what a crash cut off. They hold nothing. */
@@ -111,6 +176,7 @@ export class LogFolder {
       await replaceFile(this.#disk, segmentName(first), header);
       await this.#disk.syncFolder();
       await this.#change([...this.segments, segment]);
+      this.holds(segment, Buffer.alloc(0));
       return { file: await this.open(segment), segment };
     });
   }
@@ -126,6 +192,8 @@ export class LogFolder {
   drop(before: number): Promise<void> {
     return this.#inTurn(async () => {
       await this.#change(this.segments.filter(({ first }) => first >= before));
+      for (const segment of this.#sums.keys())
+        if (segment.first < before) this.#sums.delete(segment);
       for (const name of await this.#disk.list()) {
         if ((segmentFirst(name) ?? before) < before) await this.#disk.remove(name);
       }
@@ -137,7 +205,10 @@ export class LogFolder {
   async #change(segments: readonly ListedSegment[]): Promise<void> {
     const generation = this.#manifest.generation + 1;
     this.#manifest = { ...this.#manifest, generation };
+    this.#isUnsettled = true;
     await writeManifest(this.#disk, { ...this.#manifest, segments });
+    this.#isUnsettled = false;
+    this.#rottenManifests = [];
     this.#manifest = { ...this.#manifest, segments };
   }
 

@@ -96,6 +96,7 @@ export async function readLog(folder: LogFolder, to: Readers): Promise<ReadLog> 
       noteSlot(facts.slots, entry.group, entry.slot);
       if (!reading.isDamaged) to.onRecord?.(entry, one.position);
     }
+    folder.holds(listed, bytes.subarray(segmentHeaderBytes, facts.end));
   }
   if (reading.isDamaged) await handOn(folder, reading, to);
   for (const { position, entry } of reading.repairs.values()) {

@@ -32,6 +32,12 @@ describe('the health of a node', () => {
       'wipe no node',
     ],
     ['no links', { connectedPeers: [] }, false, 'no link to any other node'],
+    [
+      'a log that cannot be read again',
+      { logFindings: { rotten: [], failure: new Error('EMFILE') } },
+      true,
+      'could not be read again: EMFILE',
+    ],
     ['a slow disk', { slow: true }, true, 'its disk is slow'],
     [
       'a failing archive',
