@@ -15,12 +15,17 @@ export interface DiskTimes {
   readonly syncUs: number;
 }
 
+/** Between two looks whether a disk goes on. */
+const stalledUs = 50_000;
+
 /** Of one machine: its processes come and go. */
 export class DiskState {
   readonly calm: DiskTimes;
   times: DiskTimes;
   /** Nothing more can be written. */
   full = false;
+  /** No sync ends meanwhile. */
+  isStalled = false;
   /** Of the operations, so many fail. */
   failing = 0;
   /** The next sync fails, and none after it; undefined: nobody has asked for that. */
@@ -93,6 +98,7 @@ export function diskOf(
     const done = await sync();
     // Power that fails meanwhile leaves any of it.
     await life.wait(1 + random.around(state.times.syncUs));
+    while (state.isStalled) await life.wait(stalledUs);
     done?.();
   };
   const fileOf = (file: SimulatedFile): DiskFile => ({

@@ -13,11 +13,11 @@ import { Client } from '../../src/services/requests/client.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import { watchedStore } from '../../src/storage/archive/watchedStore.ts';
 import { LogInUse } from '../../src/storage/log/log.ts';
-import type { Log } from '../../src/storage/log/log.ts';
 import { drawFrom } from '../../src/world/random.ts';
 import { ControlPlane } from './controlPlane.ts';
 import type { Said } from './diagram.ts';
 import { Events } from './events.ts';
+import { falseRecord, lostRecord } from './logWatch.ts';
 import { Machine } from './machine.ts';
 import { Network } from './network.ts';
 import type { NetworkTimes } from './network.ts';
@@ -198,7 +198,11 @@ export class SimulatedRegion {
     const store = watchedStore(this.objects.storeOf(life), clock);
     const random = this.#random;
     const own = diskOf(life, disk, state, random);
-    whenOpen(own, (log) => this.#readBack(machine, log));
+    whenOpen(own, (log) => {
+      machine.log = log;
+      const lost = lostRecord(machine, log);
+      this.wrong ??= lost;
+    });
     return StorageNode.start({
       ...{ region, node: id, fresh, wire, clock, wallMs },
       disk: own,
@@ -213,17 +217,6 @@ export class SimulatedRegion {
       },
       archive: { to: new Archive(store), failing: () => undefined, stalled: () => store.stalled },
     });
-  }
-
-  /** No crash leaves a record damaged that was durable. */
-  #readBack(machine: Machine, log: Log): void {
-    machine.log = log;
-    if (machine.harmed) for (const { position } of log.damage) machine.scars.add(position);
-    const lost = log.damage.find(({ reason, position }) => {
-      return reason === 'corrupt' && !machine.scars.has(position);
-    });
-    if (lost === undefined) return;
-    this.wrong ??= `the log of ${machine.id} has lost what was durable: ${JSON.stringify(lost)}`;
   }
 
   /** A second process on the folder of a node must be refused, and change nothing. */
@@ -352,6 +345,7 @@ export class SimulatedRegion {
     const machine = this.machine(id);
     for (const life of [machine.life, ...machine.intruders]) life?.end(false);
     this.network.off.add(id);
+    this.wrong ??= falseRecord(machine);
     machine.disk = machine.disk.crashed(() => this.#random.chance(0.5));
     machine.tables.stopped(this.#random);
   }
