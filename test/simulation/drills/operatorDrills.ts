@@ -4,12 +4,15 @@ import { stalledMs } from '../../../src/storage/archive/watchedStore.ts';
 import { segmentEnding } from '../../../src/storage/log/segment.ts';
 import { damage, flipped } from '../diskFaults.ts';
 import { clientHosts } from '../faults.ts';
+import type { Machine } from '../machine.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 import { perSecond, Shortfall } from './ground.ts';
 import type { Drill, Ground } from './ground.ts';
 
 /** A leader that ends in order is followed by another one within this time, whatever the lease is. */
 const handOverUs = 700_000;
+/** So often that most groups of a log are hit. */
+const flippedTimes = 4;
 
 /** The storage nodes, whoever leads last. */
 function leaderLast({ region: { leader } }: Ground): readonly string[] {
@@ -79,6 +82,31 @@ const broughtBack: Drill = async (ground) => {
   await ground.holds(values);
 };
 
+/** The log host is replaced while it is away, and comes back damaged: where it holds nothing it needs no control plane to be ready. */
+async function damagedAndReplaced(ground: Ground): Promise<void> {
+  const { region, random } = ground;
+  const host = region.machine('l1');
+  const holds = ({ node }: Machine): boolean =>
+    region.groups.some(
+      (group) => node?.replicas.has(group) || node?.hosting?.doubts.replicaOf(group),
+    );
+  await ground.reach(() => region.mayHarm(host.id), 'not all nodes are ready');
+  const away = region.machine(random.pick(storageNodes));
+  region.kill(away.id);
+  const isMember = (group: number): boolean =>
+    (host.node?.replicas.get(group)?.lasting.epoch ?? 0) > 0;
+  await ground.reach(() => region.groups.every(isMember), 'the log host takes no place');
+  await ground.atRest();
+  region.kill(host.id);
+  region.start(away.id);
+  await ground.reach(() => away.ready, 'a node does not take its place again');
+  for (const { life } of region.controls) life.stop();
+  for (let i = 0; i < flippedTimes; i += 1) damage(host, random, flipped(random), segmentEnding);
+  region.start(host.id);
+  await ground.reach(() => host.ready || holds(host), 'a node that holds nothing is not ready');
+  for (const { life } of region.controls) life.goOn();
+}
+
 /** Bits flip in the log of a storage node, and then in that of the host that has stood in for it. */
 const damagedLogs: Drill = async (ground) => {
   const { region, random } = ground;
@@ -90,6 +118,7 @@ const damagedLogs: Drill = async (ground) => {
     region.start(node);
   }
   await ground.holds(values);
+  await damagedAndReplaced(ground);
 };
 
 /** All copies are found damaged at once, and are not: none may be given up, and a start brings them back. */
