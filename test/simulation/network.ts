@@ -48,6 +48,8 @@ class Way {
   readonly #next = (): void => this.#bring();
   #lastUs = 0;
   #againUs = againUs;
+  /** `due`: a frame would have come by now. */
+  #held: 'no' | 'yes' | 'due' = 'no';
 
   constructor(network: Network, from: string, to: string) {
     this.#network = network;
@@ -69,8 +71,21 @@ class Way {
     for (const frame of this.#frames) frame.take = () => undefined;
   }
 
+  /** Nothing comes until the given is called. */
+  hold(): () => void {
+    this.#held = 'yes';
+    return () => {
+      if (this.#held === 'due') this.#network.events.in(0, this.#next);
+      this.#held = 'no';
+    };
+  }
+
   #bring(): void {
     const { events } = this.#network;
+    if (this.#held !== 'no') {
+      this.#held = 'due';
+      return;
+    }
     if (this.#network.isCut(this.#from, this.#to)) {
       events.in(this.#againUs, this.#next);
       this.#againUs = Math.min(againUsMax, 2 * this.#againUs);
@@ -176,6 +191,12 @@ class End implements Link {
     }
   }
 
+  /** This end alone sees the link end; what it has sent comes when the given is called. */
+  strands(): () => void {
+    this.life.now(() => this.#hangUp());
+    return this.#way.hold();
+  }
+
   /** The other end has closed. */
   ended(): void {
     this.life.now(() => this.#hangUp());
@@ -187,6 +208,8 @@ export class Network {
   readonly #random: SeededRandom;
   readonly #doors = new Map<string, Door>();
   readonly #ends = new Map<ProcessLife, Set<End>>();
+  /** The ends that have made their links. */
+  readonly #dialled = new WeakSet<End>();
   /** From a host to another. */
   readonly #cuts = new Map<string, number>();
   /** Machines that are switched off: nobody answers there, not even to say that nobody is there. */
@@ -226,9 +249,20 @@ export class Network {
 
   /** All links of a machine break, as where something between forgets them. */
   reset(host: string): boolean {
-    const ends = [...this.#ends].flatMap(([life, all]) => (life.host === host ? [...all] : []));
+    const ends = this.#endsOn(host);
     for (const end of ends) end.breaks();
     return ends.length > 0;
+  }
+
+  /** A host loses the links that it has made to another, and what is under way on them is held up; gives what lets that come. */
+  strand(from: string, to: string): () => void {
+    const ends = this.#endsOn(from).filter((end) => end.remote === to && this.#dialled.has(end));
+    const held = ends.map((end) => end.strands());
+    return () => held.forEach((letCome) => letCome());
+  }
+
+  #endsOn(host: string): readonly End[] {
+    return [...this.#ends].flatMap(([life, all]) => (life.host === host ? [...all] : []));
   }
 
   /** What is sent once, and never again. */
@@ -308,6 +342,7 @@ export class Network {
       }
       const far = this.#endOf(door.life, door.events, life.host);
       const near = this.#endOf(life, events, address.host);
+      this.#dialled.add(near);
       near.joined(far);
       far.joined(near);
       far.accepted(() => answered(near));

@@ -70,7 +70,15 @@ export class Crowd {
 
   /** Writes, all at once. */
   write(node: string, count: number): Promise<unknown> {
-    const { client } = this.#callers.get(node)!;
+    return this.#writeBy(this.#callers.get(node)!, count);
+  }
+
+  /** The same by a new client, who looks for the leader: the links of the others may have gone with the power. */
+  writeAnew(count: number): Promise<unknown> {
+    return this.#ground.withClient((caller) => this.#writeBy(caller, count));
+  }
+
+  #writeBy({ client }: SimulatedClient, count: number): Promise<unknown> {
     const put = (): Promise<unknown> => this.#workload.put(this.#name(), client, this.#key);
     return Promise.all(Array.from({ length: count }, put));
   }
