@@ -1,0 +1,81 @@
+/**
+ * What a machine and Node leave for bench/store.ts: the same loads on three processes that do nothing
+ * but pass values on and append them to their logs. No store is faster there.
+ *
+ * Usage: npm run bench -- relay [--seconds N] [--rate N]
+ * --rate asks for so many a second, and not for half of the maximum.
+ */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Queue } from '../src/world/queue.ts';
+import { eachUnit, valueBytes } from './relay/units.ts';
+import type { Ports } from './relay/units.ts';
+import { closedLoad, openLoad, randomOf } from './store/loads.ts';
+import type { Loaded, Run } from './store/loads.ts';
+
+const { values } = parseArgs({
+  options: { seconds: { type: 'string', default: '5' }, rate: { type: 'string' } },
+});
+const seconds = Number(values.seconds);
+const connections = 64;
+const warmSeconds = 3;
+const random = randomOf(1);
+
+/** They end with this process. */
+async function startNodes(folder: string): Promise<readonly Ports[]> {
+  const path = join(import.meta.dirname, 'relay/node.ts');
+  const nodes = ['n1', 'n2', 'n3'].map((name) =>
+    fork(path, [join(folder, name)], { execArgv: ['--import', 'jiti/register'] }),
+  );
+  for (const node of nodes) node.once('exit', () => process.exit(1));
+  const told = () =>
+    Promise.all(nodes.map(async (node) => (await once(node, 'message'))[0] as unknown));
+  const ports = (await told()) as Ports[];
+  nodes.forEach((node, i) => node.send(ports.toSpliced(i, 1)));
+  await told();
+  return ports;
+}
+
+function asker(port: number, op: 'put' | 'get'): () => Promise<void> {
+  const socket = connect({ host: '127.0.0.1', port, noDelay: true });
+  const question = Buffer.alloc(op === 'put' ? valueBytes : 1);
+  const waiting = new Queue<() => void>();
+  eachUnit(socket, op === 'put' ? 1 : valueBytes, (count) => {
+    for (let i = 0; i < count; i += 1) waiting.shift()!();
+  });
+  return () => {
+    socket.write(question);
+    return new Promise((answered) => waiting.add(answered));
+  };
+}
+
+function show(name: string, { done, seconds: took, p50Ms, p99Ms }: Loaded): void {
+  const times = `p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`;
+  console.log(`${name}: ${Math.round(done / took)}/s; ${times}`);
+}
+
+async function measure(nodes: readonly Ports[], op: 'put' | 'get'): Promise<void> {
+  const clients = Array.from({ length: connections }, () =>
+    nodes.map((ports) => asker(ports[op], op)),
+  );
+  const run: Run = (client) => clients[client]![Math.floor(random() * nodes.length)]!();
+  await closedLoad(connections, warmSeconds, run);
+  const most = await closedLoad(connections, seconds, run);
+  show(op, most);
+  const perSecond = Number(values.rate ?? most.done / most.seconds / 2);
+  const asked = await openLoad({ connections, seconds, perSecond, random, run });
+  show(`${op} asked at ${Math.round(perSecond)}/s`, asked);
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'triad-relay-'));
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
+const nodes = await startNodes(folder);
+await measure(nodes, 'put');
+await measure(nodes, 'get');
+process.exit();
