@@ -32,6 +32,14 @@ export interface SeenNode {
 /** A new member copies the log before it is proposed: up to so many slots, which it gets later. */
 export const lagMax = 8_192;
 
+/**
+ * A short log says nothing of how much a group holds. One that copies items has nothing until it has them all, and
+ * one that lacks what the leader has dropped has yet to copy them.
+ */
+function isNear({ copied }: GroupStatus, { base, commit }: GroupStatus): boolean {
+  return copied >= Math.max(1, base, commit / 2, commit - lagMax);
+}
+
 /** Whether it can promise more: a log with damage in some groups takes the records of all. */
 const writes = (status: NodeStatus | undefined): status is NodeStatus =>
   status?.mode === 'up' || status?.mode === 'quarantined';
@@ -253,11 +261,10 @@ export class Healing {
     target: NodeEntry,
     waiting: GroupStatus | undefined,
   ): Deed | undefined {
-    const { epoch, members, storage, commit } = leader.status;
+    const { epoch, members, storage } = leader.status;
     // What is there of an older epoch ends first.
     if (waiting !== undefined && waiting.epoch > 0) return undefined;
-    // One that copies items has nothing until it has them all, however short the log is.
-    if (waiting === undefined || waiting.copied === 0 || commit - waiting.copied > lagMax) {
+    if (waiting === undefined || !isNear(waiting, leader.status)) {
       const op = { kind: 'build', source: leader.node } as const;
       return { node: target.id, group: number, op };
     }

@@ -121,15 +121,16 @@ describe('a group that misses a member', () => {
 
   it('keeps its log replica until the next one has the items, however short the log is', () => {
     const epoch = { epoch: 2, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
-    const asked = (copied: number) =>
+    const asked = (copied: number, base = 0) =>
       deeds({
-        n1: [replica('n1-1', { ...epoch, serving: true })],
+        n1: [replica('n1-1', { ...epoch, serving: true, base })],
         n2: [replica('n2-a', { epoch: 0, members: [], storage: [], copied })],
         n3: [replica('n3-1', epoch)],
         l1: [replica('l1-a', epoch)],
       });
-    expect(asked(0)).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
-    expect(asked(1)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
+    for (const far of [asked(0), asked(4), asked(7, 8)])
+      expect(far).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
+    expect(asked(8, 8)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
   });
 
   it('gets one at once where the node is there and has lost it', () => {

@@ -96,6 +96,7 @@ export class CatchUp {
 
   /** Copies the log from this node, though it is not a member yet. */
   follow(source: string): void {
+    this.#itemsCopy?.couldAsk(source);
     const silent = this.#o.nowMs() - this.#heardMs > silentMs;
     if (this.#source === undefined || (silent && this.#itemsCopy === undefined)) {
       this.#source = source;

@@ -107,6 +107,16 @@ describe('a replica whose source has fallen silent', () => {
     await store.close();
   });
 
+  it('asks whoever the control plane names for the items', async () => {
+    const { store, asked, catchUp, later } = await copier();
+    for (let ms = 0; ms < 4_500; ms += 100) {
+      later(100);
+      catchUp.follow('b');
+    }
+    expect(asked).toContainEqual(['b', 'copyAsk']);
+    await store.close();
+  });
+
   it('goes on with a copy of items whose source is merely slow', async () => {
     const { store, asked, catchUp, later } = await copier();
     for (let ms = 0; ms < 3_000; ms += 100) {
