@@ -66,19 +66,23 @@ it('a leader that was stopped beyond its lease answers nothing by it', { timeout
 
 describe('a cut', { timeout }, () => {
   it.each([
-    ['all around the leader', 'isolate'],
-    ['of what the leader sends', 'mute'],
-    ['of what the leader receives', 'deafen'],
-  ] as const)('%s has the others serve, and it refuse', async (_, kind) => {
-    const times = await badDays(rounds(200), async (day) => {
+    ['all around the leader', 'isolate', leaseMs],
+    ['of what the leader sends', 'mute', leaseMs],
+    ['of what the leader receives', 'deafen', leaseMs],
+    // Its links must last until it has given up.
+    ['of what the leader receives, with the usual lease,', 'deafen', 2_000],
+    ['of what the leader receives, with a long lease,', 'deafen', 5_000],
+  ] as const)('%s has the others serve, and it refuse', async (_, kind, lease) => {
+    const cut = async (day: BadDay): Promise<number> => {
       const { leader } = day.region;
       const heal = day.ground.befall(kind, leader, hourUs);
       const pauseMs = await day.pauseMs();
       expect(await day.ground.done(day.askAlone(leader), 'a call')).not.toContain('ok');
       heal();
       return pauseMs;
-    });
-    expect(p99(times)).toBeLessThanOrEqual(failoverMs);
+    };
+    const times = await badDays(rounds(200), cut, { leaseMs: lease });
+    expect(p99(times)).toBeLessThanOrEqual(lease + 1_000);
   });
 
   it('that is too short for links to be given up leaves its node not ready', async () => {

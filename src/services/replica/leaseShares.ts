@@ -25,9 +25,13 @@ export class LeaseRound {
   /** Of the last time: by the clock of who asked for the leases, and when it came. */
   sentAtMs = 0;
   nowMs = 0;
+  /** Since when it bears out a lease: grants do from when they were asked for, however late they come. */
+  freshMs = 0;
   /** Of all rounds when it came again last; -1: it has ceased. */
   changes = -1;
 }
+
+type Times = Pick<LeaseRound, 'sentAtMs' | 'nowMs' | 'freshMs'>;
 
 /** All rounds of one node. */
 export class LeaseRounds {
@@ -38,8 +42,9 @@ export class LeaseRounds {
   /** Those that come again. */
   readonly #steady = new Set<LeaseRound>();
 
-  repeat(round: LeaseRound, sentAtMs: number, nowMs: number): void {
+  repeat(round: LeaseRound, { sentAtMs, nowMs, freshMs }: Times): void {
     round.sentAtMs = sentAtMs;
+    round.freshMs = freshMs;
     round.nowMs = nowMs;
     round.changes = this.changes;
     this.#steady.add(round);
@@ -54,7 +59,7 @@ export class LeaseRounds {
   cease(sinceMs: number): boolean {
     let some = false;
     for (const round of this.#steady) {
-      if (round.nowMs >= sinceMs && round.changes === this.changes) continue;
+      if (round.freshMs >= sinceMs && round.changes === this.changes) continue;
       round.changes = -1;
       this.#steady.delete(round);
       some = true;
@@ -131,12 +136,11 @@ export class LeaseShares {
   }
 
   /** Whether a quorum grants it the lease in good time, round after round: the node says when that ceases. */
-  isGranted({ members, leaseMs }: State['group']): boolean {
+  isGranted({ members }: State['group']): boolean {
     const { changes } = this.#o.rounds;
     let grantors = 1;
     for (const { round, message } of this.#shares) {
-      const isInTime = round.nowMs - round.sentAtMs < leaseMs / 3;
-      if (message?.type === 'grant' && round.changes === changes && isInTime) grantors += 1;
+      if (message?.type === 'grant' && round.changes === changes) grantors += 1;
     }
     return isQuorum(grantors, members.length);
   }

@@ -7,6 +7,11 @@ import type { State } from '../../protocol/replication/state.ts';
 
 /** The other half of that second is for the election. */
 const patienceMs = 500;
+/** It looks twice, each time up to a tick late. */
+const lateMs = 200;
+
+/** How long after it has heard the last of its members a leader has given up. */
+export const givenUpMs = (leaseMs: number): number => leaseMs + patienceMs + lateMs;
 
 /** When the lease runs out that a quorum has granted. */
 function leaseEndMs({ group: { members }, held }: State): number {

@@ -13,6 +13,7 @@ import { Peers } from './peers.ts';
 import type { Requests } from '../requests.ts';
 import { SteadyLeases } from './steadyLeases.ts';
 import type { LeaseRounds } from '../../replica/leaseShares.ts';
+import { givenUpMs } from '../../replica/leaseWatch.ts';
 import type { RegionTrace } from '../../replica/replicationTrace.ts';
 
 export interface LinksOptions {
@@ -55,7 +56,8 @@ export class Links {
     const to = { wire, clock, connected, flushSoon, self: node, region: name, nodes };
     const tokens = trace?.tokens;
     const token = tokens && { token: tokens.send };
-    this.peers = new Peers({ ...to, ...token, terms: () => introductions.terms });
+    const keptMs = givenUpMs(region.leaseMs);
+    this.peers = new Peers({ ...to, ...token, keptMs, terms: () => introductions.terms });
     const { peers } = this;
     this.leases = new SteadyLeases({ rounds: o.rounds, peers, isTraced: tokens !== undefined });
     this.#inbox = new Inbox({ ...o, tokens, introductions, leases: this.leases });

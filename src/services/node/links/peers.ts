@@ -51,7 +51,7 @@ class Peer {
   readonly #frame = new ByteWriter();
   #leases = leaseWriters();
   #link: Link | undefined;
-  readonly #pulse = new Pulse();
+  readonly #pulse: Pulse;
   /** Something was not sent, since the other end had not taken enough. */
   #dropped = false;
   #redial: Timer | undefined;
@@ -61,6 +61,7 @@ class Peer {
     this.#id = id;
     this.#address = address;
     this.#o = o;
+    this.#pulse = new Pulse(o.keptMs);
     this.#dial();
   }
 
@@ -201,6 +202,8 @@ interface PeersOptions {
   readonly nodes: readonly { readonly id: string; readonly address: Address }[];
   /** Has `flush` called once what came in together is dealt with, and all that follows from it is said. */
   readonly flushSoon: () => void;
+  /** A link on which nothing is answered is kept for so long at least. */
+  readonly keptMs?: number;
   /** What this node tells the others of itself. */
   readonly terms: () => Terms;
   /** A link to a node was made, maybe anew, or one takes more again: what was sent may be lost. */

@@ -34,11 +34,18 @@ export const beat = (): Buffer => beatFrame;
 export const isBeat = (frame: Buffer): boolean => frame.equals(beatFrame);
 
 export class Pulse {
+  readonly #leastPatience: number;
   /** Beats without an answer that a link is kept for. */
-  #patience = missedMin;
+  #patience: number;
   #missed = 0;
   #sentBytes = 0;
   #hasAnswered = false;
+
+  /** A leader that hears nobody gives up within `keptMs`, and needs its links to say so. */
+  constructor(keptMs = 0) {
+    this.#leastPatience = Math.min(missedMax, Math.max(missedMin, Math.ceil(keptMs / beatMs)));
+    this.#patience = this.#leastPatience;
+  }
 
   /** A link was made. */
   begin(): void {
@@ -48,7 +55,7 @@ export class Pulse {
   }
 
   heard(): void {
-    this.#patience = missedMin;
+    this.#patience = this.#leastPatience;
     this.begin();
     this.#hasAnswered = true;
   }

@@ -90,7 +90,7 @@ export class SteadyLeases {
       if (said === undefined) return false;
       answer.said = said;
     }
-    rounds.repeat(round, sentAtMs, nowMs);
+    rounds.repeat(round, { sentAtMs, nowMs, freshMs: says === undefined ? sentAtMs : nowMs });
     return true;
   }
 }

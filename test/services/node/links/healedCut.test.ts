@@ -20,7 +20,7 @@ describe('a node that was cut off', () => {
   it('knows that it is alone, and is back within a second of its healing', async () => {
     region.cut(away);
     region.deafen(away);
-    await region.pass(leaseMs + 1_000);
+    await region.pass(leaseMs + 2_000);
     const alone = all.map(linksOf);
     await region.pass(cutMs);
     region.mend();
