@@ -105,7 +105,12 @@ export class Suspicion {
   }
 
   #patience(): number {
-    return this.#rank * this.#times.staggerMs + (this.#times.holdBackMs?.() ?? 0);
+    return this.#rank * this.#times.staggerMs;
+  }
+
+  /** Asked for when the time has come: by then a disk may keep up again. */
+  get #holdBackMs(): number {
+    return this.#times.holdBackMs?.() ?? 0;
   }
 
   /** The leader as this replica knows it, or '' for none. */
@@ -174,7 +179,7 @@ export class Suspicion {
    */
   handedOver(nowMs: number): void {
     this.vacant(nowMs, this.#rank > 0 ? this.#times.retryMs : 0);
-    if (this.#rank < 0 || this.#patience() > 0) return;
+    if (this.#rank !== 0 || this.#holdBackMs > 0) return;
     this.#stand(nowMs);
   }
 
@@ -216,7 +221,7 @@ export class Suspicion {
     // Most ticks find that the leader was heard not long ago.
     if (nowMs - this.#seenMs < this.#state.left) return;
     this.#advance(nowMs);
-    if (this.#state.left > 0 || nowMs < this.#nextMs) return;
+    if (this.#state.left > 0 || nowMs < this.#nextMs + this.#holdBackMs) return;
     this.#nextMs = nowMs + this.#times.retryMs + this.#patience();
     if (this.#state.phase === 'electing') this.#begin(this.#silent());
     const step = detector.ask(this.#state, this.#setup);
