@@ -31,6 +31,35 @@ function p99(times: readonly number[]): number {
 const followersOf = (leader: string): readonly string[] =>
   storageNodes.filter((node) => node !== leader);
 
+/** The longest pause of writes in so long a time. */
+async function slowestMs(day: BadDay, forMs: number): Promise<number> {
+  const times: number[] = [];
+  for (const untilMs = day.nowMs + forMs; day.nowMs < untilMs;) {
+    times.push(await day.pauseMs());
+    await day.ground.pass(leaseUs / 5);
+  }
+  return Math.max(...times);
+}
+
+describe('with the usual lease writes go on within a lease and a second', { timeout }, () => {
+  const usualMs = 2_000;
+  const ofProcesses = ['powerOff', 'kill', 'close', 'stop', 'suspend', 'setClock'] as const;
+  const ofLinks = ['isolate', 'unplug', 'mute', 'deafen', 'part', 'unseen', 'reset'] as const;
+  const ofDisks = ['slowDisk', 'fullDisk', 'failingDisk', 'failedSync'] as const;
+
+  it.each([...ofProcesses, ...ofLinks, ...ofDisks])('in %s, and when it ends', async (kind) => {
+    const harm = (day: BadDay, round: number): Promise<number> => {
+      const { leader } = day.region;
+      const node = round % 4 === 3 ? day.random.pick(followersOf(leader)) : leader;
+      const forMs = day.random.between(100, 2.25 * usualMs);
+      day.ground.befall(kind, node, 1_000 * forMs);
+      return slowestMs(day, forMs + 1.5 * usualMs);
+    };
+    const times = await badDays(rounds(200), harm, { leaseMs: usualMs });
+    expect(p99(times)).toBeLessThanOrEqual(usualMs + 1_000);
+  });
+});
+
 describe('a kill', { timeout }, () => {
   it.each([
     ['of the leader', ({ region }: BadDay) => [region.leader]],
@@ -97,16 +126,6 @@ describe('a cut', { timeout }, () => {
     });
   });
 
-  /** The longest pause of writes in so long a time. */
-  async function slowestMs(day: BadDay, forMs: number): Promise<number> {
-    const times: number[] = [];
-    for (const untilMs = day.nowMs + forMs; day.nowMs < untilMs;) {
-      times.push(await day.pauseMs());
-      await day.ground.pass(leaseUs / 5);
-    }
-    return Math.max(...times);
-  }
-
   it('between the leader and one other, which the third bridges, leaves writes going on', async () => {
     const times = await badDays(rounds(200), async (day) => {
       const { leader, network } = day.region;
@@ -133,6 +152,24 @@ describe('a cut', { timeout }, () => {
     });
     expect(p99(times)).toBeLessThanOrEqual(failoverMs);
   });
+});
+
+it('a stall of all disks is over for writes within a lease and a second', { timeout }, async () => {
+  const times = await badDays(rounds(200), async (day) => {
+    const { region, ground, random } = day;
+    const stallUs = random.between(4 * leaseUs, 8 * leaseUs);
+    const disks = [...region.machines.values()].map(({ state }) => state);
+    for (const disk of disks) disk.isStalled = true;
+    await ground.pass(stallUs);
+    for (const disk of disks) disk.isStalled = false;
+    const pauseMs = await day.pauseMs();
+    await ground.reach(
+      () => storageNodes.every((id) => !region.machine(id).node!.slow),
+      'a disk is still slow',
+    );
+    return pauseMs;
+  });
+  expect(p99(times)).toBeLessThanOrEqual(failoverMs);
 });
 
 describe('a leader that is cut off', { timeout }, () => {
