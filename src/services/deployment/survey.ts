@@ -29,6 +29,8 @@ export interface Surveyed extends Partial<Program>, Partial<Kept> {
    */
   readonly state: 'ready' | 'unready' | 'stopped' | 'silent' | 'unknown';
   readonly reasons?: readonly string[];
+  /** Of a node that runs: those that it has a link to. */
+  readonly peers?: readonly string[];
 }
 
 export interface Survey {
@@ -76,6 +78,7 @@ async function running(entry: NodeEntry, status: NodeStatus, keys?: KeyRing): Pr
     pinned: Math.max(pinned, least),
     inUse,
     reasons: status.reasons ?? [],
+    peers: status.peers,
   };
 }
 

@@ -68,12 +68,17 @@ const reasonsOf = (processes: readonly Surveyed[]): readonly string[] =>
 /** Why another node cannot be counted on while this one is away; undefined: it can. */
 function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | undefined {
   if (other.state !== 'ready') return whyNotReady(other);
+  const { name, peers } = other;
   for (const { group, leader, members } of status.groups) {
-    const own = members.find(({ node }) => node === other.name);
+    const own = members.find(({ node }) => node === name);
     if (own === undefined || !members.some(({ node }) => node === going)) continue;
     if (leader === '') return `group ${group} has no leader`;
     if (own.phase === 'down' || own.phase === 'damaged')
-      return `${other.name} has no whole replica of group ${group}`;
+      return `${name} has no whole replica of group ${group}`;
+    // The one that goes may be all that joins two others.
+    const staying = members.map(({ node }) => node).filter((node) => node !== going);
+    const apart = staying.find((node) => node !== name && peers?.includes(node) === false);
+    if (apart !== undefined) return `${name} has no link to ${apart}`;
   }
   return undefined;
 }

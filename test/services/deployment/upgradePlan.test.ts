@@ -58,6 +58,19 @@ it.each([
   expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'wait', reasons: [why] });
 });
 
+it('lets no node go that alone joins two others', () => {
+  const survey = surveyOf({
+    n1: { peers: ['n3'] },
+    n2: { peers: ['n3'] },
+    n3: { peers: ['n1', 'n2'] },
+  });
+  expect(upgradePlan(survey, next, 'n3')).toMatchObject({
+    verdict: 'wait',
+    reasons: ['n1 has no link to n2', 'n2 has no link to n1'],
+  });
+  expect(upgradePlan(survey, next, 'n2').verdict).toBe('go');
+});
+
 it('begins with a node that is down anyway', () => {
   const survey = surveyOf({ n3: { state: 'stopped' } });
   expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'go', next: 'n3' });
