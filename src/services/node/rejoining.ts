@@ -13,6 +13,7 @@ import type { Replica } from '../replica/replica.ts';
 import { NodeLink } from '../requests/nodeLink.ts';
 import type { Replicas } from './replicas.ts';
 import type { Where } from './scrubAnswers.ts';
+import { UnheardLeaders } from './unheardLeaders.ts';
 
 /** What a node still lacks of a group, as an operator is told. */
 export const lacks = {
@@ -21,6 +22,7 @@ export const lacks = {
   copying: 'it is copying',
   short: 'a copy is missing, and may be built here, of',
   leaderless: 'nobody leads yet',
+  unheard: 'it hears no leader of',
   behind: 'it is not up to date with',
   granted: 'a lease that it gave before it was started may still hold of',
 } as const;
@@ -99,6 +101,7 @@ export class Rejoining {
   readonly #links: readonly NodeLink[];
   readonly #timer: Timer;
   readonly #lacking: Map<number, Lack>;
+  readonly #unheard: UnheardLeaders;
   /** The replicas that were here when nothing was lacking of their groups. */
   readonly #settled = new Map<number, Replica | undefined>();
   #looking = false;
@@ -123,6 +126,7 @@ export class Rejoining {
         return new NodeLink(to);
       });
     this.#groups = region.groups;
+    this.#unheard = new UnheardLeaders(region, o.replicas);
     this.#lacking = new Map(region.groups.map(({ number }) => [number, 'unknown']));
     this.#timer = clock.every(lookMs, () => {
       // What nobody could answer is asked again.
@@ -177,11 +181,12 @@ export class Rejoining {
     }
     this.#looks += 1;
     if (this.#isTold && this.#lacking.size === 0 && this.#looks % looksAtRest > 0) return;
+    const isApart = this.#markUnheard();
     this.#looking = true;
     try {
-      if (!this.#isTold || this.#lacking.size > 0) await this.#ask();
+      if (!this.#isTold || (this.#lacking.size > 0 && !isApart)) await this.#ask();
       if (!this.#isTold) return;
-      const open = this.#open;
+      const open = this.#open.filter(({ number }) => this.#lacking.get(number) !== 'unheard');
       if (open.length === 0) return;
       await Promise.all(open.map((group) => this.#judge(group)));
     } finally {
@@ -190,6 +195,20 @@ export class Rejoining {
     if (this.#lacking.size > 0) return;
     this.#looksLeft = 0;
     this.#hangUp();
+  }
+
+  /**
+   * True where any group lacks its leader so. The others are asked about it once that is over, and not
+   * before: they may be in the middle of thousands of elections.
+   */
+  #markUnheard(): boolean {
+    const { node, connected, clock } = this.#o;
+    const unheard = this.#unheard.look([node, ...connected()], clock.nowMs());
+    for (const number of unheard)
+      if (!this.#lacking.has(number)) this.#lacking.set(number, 'unheard');
+    for (const [number, lack] of this.#lacking)
+      if (lack === 'unheard' && !unheard.has(number)) this.#lacking.set(number, 'unknown');
+    return [...this.#lacking.values()].includes('unheard');
   }
 
   /** Which groups there are: some may be gone that were lacking. */

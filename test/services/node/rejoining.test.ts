@@ -107,7 +107,7 @@ describe('a node that has said that it lacks nothing', () => {
       grants: [],
     };
     const replicas = new Replicas();
-    replicas.set(1, { state, lasting: state, serving: true } as unknown as Replica);
+    replicas.set(1, { state, lasting: state, serving: true, leader: 'n4-7' } as unknown as Replica);
     let connected = ['n1', 'n2', 'n3'];
     const { rejoining, look } = await rested(replicas, () => connected);
 
