@@ -12,6 +12,7 @@ import type { NodeStatus } from '../node/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { Change } from '../requests/requestCodec.ts';
+import { CopyGrowth } from './copyGrowth.ts';
 import { deedsOf } from './lostMembers.ts';
 import type { LostMembers } from './lostMembers.ts';
 import { NodeAsks } from './nodeAsks.ts';
@@ -27,19 +28,26 @@ export interface Recovered {
 
 const askMs = 10_000;
 const lookMs = 200;
-/** A copy that has not grown for so long comes to nothing. */
+/** Copies of which none has grown for so long come to nothing. */
 const stillMs = 60_000;
 const groupsMax = 8;
 
 type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
+
+/** By all groups of one recovery. */
+interface Shared {
+  readonly keys: KeyRing | undefined;
+  readonly leaseMs: number;
+  readonly growth: CopyGrowth;
+}
 
 export function recover(
   region: RegionConfig,
   plans: readonly Recovery[],
   keys?: KeyRing,
 ): Promise<readonly Recovered[]> {
-  const { leaseMs } = region;
-  return each(region, keys, plans, (plan, ask) => recoverOne(plan, ask, { keys, leaseMs }));
+  const shared = { keys, leaseMs: region.leaseMs, growth: new CopyGrowth() };
+  return each(region, keys, plans, (plan, ask) => recoverOne(plan, ask, shared));
 }
 
 /** A group is recovered once it serves. */
@@ -108,16 +116,12 @@ async function each<Plan extends { readonly group: number }>(
   return done.sort((a, b) => a.group - b.group);
 }
 
-async function recoverOne(
-  plan: Recovery,
-  ask: Ask,
-  { keys, leaseMs }: { readonly keys: KeyRing | undefined; readonly leaseMs: number },
-): Promise<void> {
+async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<void> {
   const { group, from, to, out, epoch, silent } = plan;
   const replica = await copied(
     plan,
     () => ask(to.id, group, { kind: 'build', source: from }),
-    keys,
+    shared,
   );
   const storage = plan.storage.filter((member) => member !== out);
   const force: Change = {
@@ -128,7 +132,7 @@ async function recoverOne(
     storage: to.role === 'storage' ? [...storage, replica] : storage,
   };
   // Leases of the time before may still hold.
-  const untilMs = realClock.nowMs() + 3 * leaseMs;
+  const untilMs = realClock.nowMs() + 3 * shared.leaseMs;
   for (;;) {
     try {
       await ask(from, group, force);
@@ -144,17 +148,17 @@ async function recoverOne(
 async function copied(
   { group, commit, to }: Recovery,
   build: () => Promise<string | undefined>,
-  keys: KeyRing | undefined,
+  { keys, growth }: Shared,
 ): Promise<string> {
-  let [most, atMs] = [-1, realClock.nowMs()];
+  const beganMs = realClock.nowMs();
   for (;;) {
     const replica = await build();
     const page = (await fetchPage(to.http, '/status', { keys })) as NodeStatus;
     const copy = page.groups.find((each) => each.group === group && each.replica === replica);
-    const slot = copy?.copied ?? 0;
-    if (slot > most) [most, atMs] = [slot, realClock.nowMs()];
-    if (replica !== undefined && copy !== undefined && slot >= commit) return replica;
-    if (realClock.nowMs() - atMs > stillMs) throw new Error(`${to.id} does not get a copy of it`);
+    growth.see(page, group, realClock.nowMs());
+    if (replica !== undefined && copy !== undefined && copy.copied >= commit) return replica;
+    if (realClock.nowMs() - Math.max(beganMs, growth.grownMs) > stillMs)
+      throw new Error(`${to.id} does not get a copy of it`);
     await pause();
   }
 }

@@ -3,6 +3,7 @@
  * and where it gets another one. Pure. What must hold: a group that most members of answer is left alone;
  * one of the lost members is replaced, and the healer replaces the others once there is a leader.
  */
+import { compareBallots } from '../../protocol/replication/ballot.ts';
 import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
@@ -75,9 +76,7 @@ function recoveryOf(
     return status.epoch === epoch && members.includes(status.replica);
   });
   if (2 * left.length > members.length) return undefined;
-  const [best] = left
-    .filter(({ status }) => storage.includes(status.replica))
-    .sort((a, b) => b.status.log - a.status.log);
+  const best = bestOf(left.filter(({ status }) => storage.includes(status.replica)));
   if (best === undefined) {
     return { group: number, why: 'what is left keeps its log alone: restore it from the archive' };
   }
@@ -97,6 +96,17 @@ function recoveryOf(
     lost,
     silent: lost.filter((node) => !seen.some((each) => each?.node === node)),
   };
+}
+
+/**
+ * As in an election, the log of the latest leader, and the longest of those: a deposed leader's may be
+ * long with what nobody has chosen. Where any does not tell its ballot, the one that knows most to be chosen.
+ */
+function bestOf(copies: readonly Here[]): Here | undefined {
+  const allTell = copies.every(({ status }) => status.logBallot !== undefined);
+  const lead = (a: GroupStatus, b: GroupStatus): number =>
+    allTell ? compareBallots(a.logBallot!, b.logBallot!) : a.commit - b.commit;
+  return copies.toSorted(({ status: a }, { status: b }) => lead(b, a) || b.log - a.log)[0];
 }
 
 /** A node that answers, writes, and holds no member that is left; one that keeps items, if there is any. */

@@ -1,4 +1,5 @@
 /** What a storage node says of itself, for `triad status` and the control plane. */
+import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { jsonPage } from '../region/httpDoor.ts';
 import type { KnownPage, Page } from '../region/httpDoor.ts';
 import type { LogMode } from '../../storage/log/log.ts';
@@ -30,8 +31,12 @@ export interface GroupStatus {
   readonly storage: readonly string[];
   /** The slots it holds and knows to be chosen, also while it waits. */
   readonly copied: number;
+  /** Of a copy of items, those that have come: `copied` is 0 until all have. Earlier versions do not say. */
+  readonly pieces?: number;
   readonly round: number;
   readonly log: number;
+  /** Of the leader whose log that is. Earlier versions do not say. */
+  readonly logBallot?: Ballot;
   /** Of those slots the first so many are dropped. */
   readonly base: number;
   readonly commit: number;
@@ -66,12 +71,13 @@ const told = new WeakMap<Replica, { readonly state: Lasting; readonly status: Gr
 
 /** Of a replica in which nothing has happened it is the same as before: most of thousands rest. */
 function groupStatus(replica: Replica): GroupStatus {
-  const { group, leader, serving, copied, lasting: state } = replica;
+  const { group, leader, serving, lasting: state } = replica;
+  const { copied, pieces } = replica.progress;
   const last = told.get(replica);
   if (last?.state === state) {
     const { status } = last;
     const isSame = status.leader === leader && status.serving === serving;
-    if (isSame && status.copied === copied) return status;
+    if (isSame && status.copied === copied && (status.pieces ?? 0) === pieces) return status;
   }
   const { id, members, storage } = state.group;
   const status: GroupStatus = {
@@ -85,8 +91,10 @@ function groupStatus(replica: Replica): GroupStatus {
     members,
     storage,
     copied,
+    ...(pieces > 0 && { pieces }),
     round: state.promised.round,
     log: state.log.length,
+    logBallot: state.logBallot,
     base: state.log.base,
     commit: state.commit,
   };
@@ -159,7 +167,7 @@ export function withPlaced(
 const compared: Readonly<Record<keyof GroupStatus, true>> = {
   ...{ group: true, replica: true, role: true, phase: true, serving: true, leader: true },
   ...{ epoch: true, members: true, storage: true, copied: true, round: true, log: true },
-  ...{ base: true, commit: true },
+  ...{ base: true, commit: true, pieces: true, logBallot: true },
 };
 const fields = Object.keys(compared) as readonly (keyof GroupStatus)[];
 

@@ -365,9 +365,9 @@ export class Replica {
     this.relinquish();
   }
 
-  /** The slots of the group's log that it holds and knows to be chosen. */
-  get copied(): number {
-    return this.#catchUp.copied;
+  /** How much it holds of what is chosen: slots of the log, and before that pieces of the items. */
+  get progress(): Pick<CatchUp, 'copied' | 'pieces'> {
+    return this.#catchUp;
   }
 
   get ageMs(): number {

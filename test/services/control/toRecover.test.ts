@@ -69,3 +69,19 @@ it('forces no group of which a member may wait for one in doubt', () => {
   expect([found.plans, found.waiting.length]).toEqual([[], 1]);
   expect(found.stuck).toEqual([{ group: child, why: expect.stringContaining('again') as string }]);
 });
+
+const five = ['n1', 'n2', 'n3', 'n4', 'n5'].map((id) => `${id}-a`);
+const ballot = (round: number) => ({ logBallot: { epoch: 1, round, replica: `n${round}-a` } });
+
+it.each([
+  ['of a later leader', { log: 9, ...ballot(1) }, { log: 6, ...ballot(2) }],
+  ['that is longer, of one leader', { log: 6, ...ballot(2) }, { log: 7, commit: 4, ...ballot(2) }],
+  ['with more chosen, where one tells no ballot', { log: 9, ...ballot(1) }, { log: 6, commit: 6 }],
+])('goes on from the log %s', (_, worse, better) => {
+  const left = [worse, better].map((log, i) => {
+    const { groups, ...about } = node(`n${i + 1}`, { [parent]: 'sure' });
+    return { ...about, groups: [{ ...groups[0]!, members: five, storage: five, ...log }] };
+  });
+  const { plans } = toRecover(region, [...left, node('n3', {})]);
+  expect(plans.map(({ from }) => from)).toEqual(['n2']);
+});

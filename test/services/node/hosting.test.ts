@@ -154,7 +154,10 @@ describe('a node', () => {
         const message = { type: 'copy', start, entries: entries.slice(start, end) } as const;
         replica.receive(message, 'n2', realClock.nowMs());
         // The items of this node are nowhere but in memory: the next run finds the log alone.
-        values.push([replica.copied, ...entries.map(({ key }) => storage.itemsOf(1).get(key))]);
+        values.push([
+          replica.progress.copied,
+          ...entries.map(({ key }) => storage.itemsOf(1).get(key)),
+        ]);
       });
     }
     expect(values).toEqual([

@@ -43,6 +43,8 @@ const changed: Required<{ [F in keyof GroupStatus]: GroupStatus[F] }> = {
   members: ['n1-1'],
   storage: ['n1-1'],
   copied: 4,
+  pieces: 1,
+  logBallot: { epoch: 1, round: 2, replica: 'n1-1' },
   round: 3,
   log: 4,
   base: 1,

@@ -82,6 +82,11 @@ export class CatchUp {
     return this.#lacksItems ? 0 : this.have;
   }
 
+  /** Of the copy of items that is being made. */
+  get pieces(): number {
+    return this.#itemsCopy?.pieces ?? 0;
+  }
+
   /** The items are being copied, or a copy that came to nothing has taken their place. */
   get #lacksItems(): boolean {
     const { items, state } = this.#o;

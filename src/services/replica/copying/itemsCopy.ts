@@ -60,6 +60,7 @@ export class ItemsCopy {
   #asks = 0;
   #patienceMs = askMs;
   readonly #ahead: ItemsMessage[] = [];
+  #pieces = 0;
   #whole = false;
   #ended = false;
   #installing: Promise<void> | undefined;
@@ -73,6 +74,11 @@ export class ItemsCopy {
 
   get node(): string {
     return this.#o.node;
+  }
+
+  /** Those that have come. */
+  get pieces(): number {
+    return this.#pieces;
   }
 
   #ask(): void {
@@ -99,6 +105,7 @@ export class ItemsCopy {
     this.#asks = 0;
     this.#after = piece.items.at(-1)?.key ?? this.#after;
     this.#whole = piece.last;
+    this.#pieces += 1;
     this.#ahead.push(piece);
     if (this.#copy === 0) this.#begin(piece);
     this.#taken();

@@ -57,7 +57,7 @@ describe('a replica that copies items', () => {
     catchUp.receive(piece('k', null, {}), 'a');
     // From another node, which was asked before.
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
-    expect([catchUp.have, catchUp.copied]).toEqual([2, 0]);
+    expect([catchUp.have, catchUp.copied, catchUp.pieces]).toEqual([2, 0, 1]);
     const epoch = { ...from, type: 'epoch', epoch: 2, start: 2, entries: [write(3)] } as const;
     expect(catchUp.completed(epoch)).toBe(undefined);
     catchUp.receive(piece('l', 'k', { last: true }), 'a');
