@@ -161,7 +161,7 @@ export class Hosting {
     { isDoubtful = false, begun }: { readonly isDoubtful?: boolean; readonly begun?: Begun } = {},
   ): Replica {
     const { region, clock, storage, dirty, trace, holdBackMs, archivedOf, limits } = this.#o;
-    const { canElect } = this.#o;
+    const { canElect, reaches } = this.#o;
     const { doubts } = this;
     const { leaseMs, driftMs } = region;
     const { number, members } = group;
@@ -199,6 +199,7 @@ export class Hosting {
           ? undefined
           : doubts.standing(number, next),
       nodeOf: (member) => this.#nodeOf(group, member),
+      reaches,
       log: storage.log,
       dirty,
       wake: () => this.#ticks.wake(number),

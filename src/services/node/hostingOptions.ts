@@ -26,6 +26,8 @@ export interface HostingOptions {
   readonly holdBackMs?: () => number;
   /** Whether an election can be won in its group; see fullDisks.ts. */
   readonly canElect?: (replica: Replica) => boolean;
+  /** Whether another node answers this one. */
+  readonly reaches?: (node: string) => boolean;
   /** The last slot of a group that the archive lists, where this node leads it; see archiver.ts. */
   readonly archivedOf?: (group: number) => number;
   readonly trace?: RegionTrace;

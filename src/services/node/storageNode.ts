@@ -172,6 +172,7 @@ export class StorageNode {
       holdBackMs: () => this.#pace.holdBackMs,
       ...(archives && { archivedOf: (group: number) => this.archivedOf(group) }),
       canElect: (replica: Replica) => canElect(this.#fullGroup(replica)),
+      reaches: (node: string) => this.answeringPeers.includes(node),
       ...(trace !== undefined && { trace }),
       ...(damaged !== undefined && { damaged }),
       ...(limits !== undefined && { limits }),

@@ -86,7 +86,7 @@ export class Replica {
       },
       o.trace,
     );
-    this.#suspicion = suspicionOf(o, this.state.group, this.#candidate);
+    this.#suspicion = suspicionOf(o, this.state, this.#candidate);
     this.calls = callsOf(o, { ...this.#own, isOut: () => this.#isOut });
     this.#catchUp = catchUpOf(o, {
       ...{ copied, act: this.#act, state: this.#lasting, tokens: this.calls.tokens },
@@ -194,7 +194,7 @@ export class Replica {
     this.#catchUp.entered();
     this.floor.entered();
     this.#shared.entered();
-    this.#suspicion = suspicionOf(this.#o, this.state.group, this.#candidate);
+    this.#suspicion = suspicionOf(this.#o, this.state, this.#candidate);
     const nowMs = this.#o.nowMs();
     if (before.phase === 'leader') this.#elect();
     else this.#suspicion.vacant(nowMs, this.#o.times.retryMs);
@@ -258,6 +258,7 @@ export class Replica {
       this.relinquish();
     else {
       if (message.type === 'prepare') {
+        if (this.#suspicion.abstains(nowMs)) return;
         const greater = askedAgain(this.#own, message, nowMs);
         if (greater !== undefined) this.#o.sendTo(node, greater);
       }

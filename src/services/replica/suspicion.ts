@@ -35,6 +35,9 @@ export class Suspicion {
   #rank: number;
   readonly #ask: (message: Question) => void;
   readonly #elect: () => void;
+  readonly #isBurden: (nowMs: number) => boolean;
+  readonly #beganMs: number;
+  #hasAbstained = false;
   #setup: Setup;
   #state: Follower;
   /** Questions of earlier terms: nobody takes an answer to one of them for one of this. */
@@ -56,12 +59,16 @@ export class Suspicion {
     readonly nowMs: number;
     readonly ask: (message: Question) => void;
     readonly elect: () => void;
+    /** The others can elect without this replica, and whom they elect so serves sooner. */
+    readonly isBurden?: (nowMs: number) => boolean;
   }) {
     this.#times = o.times;
     this.#candidates = o.candidates;
     this.#rank = o.candidates.indexOf(o.self);
     this.#ask = o.ask;
     this.#elect = o.elect;
+    this.#isBurden = o.isBurden ?? (() => false);
+    this.#beganMs = o.nowMs;
     this.#seenMs = o.nowMs;
     this.#setup = this.#setupFor(o.self, o.members, nobody);
     this.#state = this.#silent();
@@ -196,6 +203,23 @@ export class Suspicion {
     this.#nextMs = Math.max(this.#nextMs, nowMs + this.#retryMs() + this.#patience());
   }
 
+  /**
+   * Whether a candidate is left without an answer. That happens once: one that needs this vote stands
+   * again, and one that has won asks again.
+   */
+  abstains(nowMs: number): boolean {
+    if (this.#hasAbstained || !this.#isBurden(nowMs)) return false;
+    this.#hasAbstained = true;
+    this.yields(nowMs);
+    return true;
+  }
+
+  /** Others may still hear who led before this replica began: they will miss that one, and are to stand first. */
+  #standBack(): void {
+    const { suspectMs, retryMs } = this.#times;
+    this.#nextMs = Math.max(this.#nextMs, this.#beganMs + suspectMs + retryMs);
+  }
+
   #advance(nowMs: number): void {
     this.#state = detector.advance(this.#state, { elapsed: nowMs - this.#seenMs });
     if (this.#state.left > 0) this.#nextMs = nowMs + this.#state.left + this.#patience();
@@ -221,6 +245,8 @@ export class Suspicion {
     // Most ticks find that the leader was heard not long ago.
     if (nowMs - this.#seenMs < this.#state.left) return;
     this.#advance(nowMs);
+    // Only the first of a group asks early enough to learn who is heard; the others lose nothing by waiting.
+    if (this.#rank > 0 && this.#isBurden(nowMs)) this.#standBack();
     if (this.#state.left > 0 || nowMs < this.#nextMs + this.#holdBackMs) return;
     this.#nextMs = nowMs + this.#times.retryMs + this.#patience();
     if (this.#state.phase === 'electing') this.#begin(this.#silent());
@@ -249,6 +275,7 @@ export class Suspicion {
     this.#catchUp();
     this.#advance(nowMs);
     const to = this.#setup.self;
+    if (hears && this.#isBurden(nowMs)) this.#standBack();
     const number = asked - this.#askedBefore;
     const message = { type: 'Answer', from, to, number, hears } as const;
     this.#take(detector.receiveAnswer(this.#state, { message }, this.#setup), nowMs);

@@ -1,5 +1,6 @@
 /** The failure detector of one replica over the members of its epoch: what it asks, and how it stands. */
 import type { State } from '../../protocol/membership/state.ts';
+import { noBallot, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Candidate } from './elections.ts';
 import type { ReplicaOptions } from './replicaOptions.ts';
@@ -7,11 +8,24 @@ import { Suspicion } from './suspicion.ts';
 
 const bornMs = 100;
 
-export function suspicionOf(
-  { times, nowMs, send, number, elections, isNew }: ReplicaOptions,
-  { id, members, storage }: State['group'],
-  candidate: Candidate,
-): Suspicion {
+/**
+ * A leader that is back before it was missed has granted a lease to anybody, and whoever is elected
+ * with its vote waits that out. An election that fails for lack of it costs nothing while that lasts.
+ */
+function burdenOf(
+  { times, reaches, nodeOf }: ReplicaOptions,
+  { group, grants, logBallot }: State,
+  peers: readonly string[],
+): (nowMs: number) => boolean {
+  const anybody = grants.find(({ ballot }) => sameBallot(ballot, noBallot));
+  const untilMs = logBallot.replica === group.id ? (anybody?.untilMs ?? 0) : 0;
+  return (nowMs) =>
+    nowMs + times.retryMs < untilMs && peers.every((peer) => reaches?.(nodeOf(peer)) === true);
+}
+
+export function suspicionOf(o: ReplicaOptions, state: State, candidate: Candidate): Suspicion {
+  const { times, nowMs, send, number, elections, isNew } = o;
+  const { id, members, storage } = state.group;
   const peers = members.filter((member) => member !== id);
   return new Suspicion({
     self: id,
@@ -22,6 +36,7 @@ export function suspicionOf(
     nowMs: nowMs(),
     ask: (question) => send(peers, question),
     elect: () => elections.stand(number, candidate),
+    isBurden: burdenOf(o, state, peers),
   });
 }
 

@@ -159,3 +159,43 @@ describe('a process that begins', () => {
     expect(asksAfterMs).toEqual([0, 1, 2].map((rank) => rank * (beginMs + staggerMs)));
   });
 });
+
+describe('a leader that was started again, whose vote would hold the next one up', () => {
+  function restarted(self: string, isBurden: boolean) {
+    const asked: Question[] = [];
+    const suspicion = new Suspicion({
+      ...{ self, members, candidates: members, times, nowMs: 0 },
+      ...{ ask: (question) => asked.push(question), elect: () => undefined },
+      isBurden: () => isBurden,
+    });
+    const nextAskedMs = (fromMs: number): number => {
+      for (let nowMs = fromMs, before = asked.length; ; nowMs += 1) {
+        suspicion.tick(nowMs);
+        if (asked.length > before) return nowMs;
+      }
+    };
+    return { suspicion, asked, nextAskedMs };
+  }
+  const afterOthersMs = times.suspectMs + times.retryMs;
+
+  it('leaves one candidate without an answer, and no second one', () => {
+    const { suspicion } = restarted('a', true);
+    expect([suspicion.abstains(1), suspicion.abstains(2)]).toEqual([true, false]);
+    expect(restarted('a', false).suspicion.abstains(1)).toBe(false);
+  });
+
+  it.each([
+    [true, afterOthersMs],
+    [false, times.retryMs],
+  ])('stands back, as the first, only where it is still heard: %s', (hears, againMs) => {
+    const { suspicion, asked, nextAskedMs } = restarted('a', true);
+    expect(nextAskedMs(0)).toBe(0);
+    suspicion.receiveAnswer({ type: 'answer', from: 'b', number: asked[0]!.number, hears }, 0);
+    expect(nextAskedMs(1)).toBe(againMs);
+  });
+
+  it('stands back where it is not the first', () => {
+    expect(restarted('b', true).nextAskedMs(0)).toBe(afterOthersMs);
+    expect(restarted('b', false).nextAskedMs(0)).toBeLessThan(afterOthersMs);
+  });
+});
