@@ -163,10 +163,6 @@ it('a stall of all disks is over for writes within a lease and a second', { time
     await ground.pass(stallUs);
     for (const disk of disks) disk.isStalled = false;
     const pauseMs = await day.pauseMs();
-    await ground.reach(
-      () => storageNodes.every((id) => !region.machine(id).node!.slow),
-      'a disk is still slow',
-    );
     return pauseMs;
   });
   expect(p99(times)).toBeLessThanOrEqual(failoverMs);

@@ -11,8 +11,6 @@ export const slowMs = 500;
 export const restMs = 10_000;
 /** However slow its disk is, a node stands for election after so long where nobody else does. */
 const holdBackMsMax = 30_000;
-/** One that keeps up again lets others go first for no longer than this: all disks may have stalled together. */
-const recoveredMs = 600;
 
 interface DiskPaceOptions {
   /** Between two looks: of a longer time no more than this counts as waiting for the disk. */
@@ -60,7 +58,6 @@ export class DiskPace {
    */
   get holdBackMs(): number {
     if (!this.#slow) return 0;
-    if (this.#fastMs >= slowMs) return recoveredMs;
     return Math.max(this.#o.holdBackMs, Math.min(3 * this.#longestMs, holdBackMsMax));
   }
 

@@ -112,12 +112,7 @@ export class Suspicion {
   }
 
   #patience(): number {
-    return this.#rank * this.#times.staggerMs;
-  }
-
-  /** Asked for when the time has come: by then a disk may keep up again. */
-  get #holdBackMs(): number {
-    return this.#times.holdBackMs?.() ?? 0;
+    return this.#rank * this.#times.staggerMs + (this.#times.holdBackMs?.() ?? 0);
   }
 
   /** The leader as this replica knows it, or '' for none. */
@@ -186,7 +181,7 @@ export class Suspicion {
    */
   handedOver(nowMs: number): void {
     this.vacant(nowMs, this.#rank > 0 ? this.#times.retryMs : 0);
-    if (this.#rank !== 0 || this.#holdBackMs > 0) return;
+    if (this.#rank < 0 || this.#patience() > 0) return;
     this.#stand(nowMs);
   }
 
@@ -247,7 +242,7 @@ export class Suspicion {
     this.#advance(nowMs);
     // Only the first of a group asks early enough to learn who is heard; the others lose nothing by waiting.
     if (this.#rank > 0 && this.#isBurden(nowMs)) this.#standBack();
-    if (this.#state.left > 0 || nowMs < this.#nextMs + this.#holdBackMs) return;
+    if (this.#state.left > 0 || nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + this.#times.retryMs + this.#patience();
     if (this.#state.phase === 'electing') this.#begin(this.#silent());
     const step = detector.ask(this.#state, this.#setup);

@@ -39,7 +39,6 @@ describe('a disk', () => {
     run(pace, { fromMs: 0, forMs: 3_000, fsyncMs: 1_000 });
     run(pace, { fromMs: 3_000, forMs: restMs - 1_000, fsyncMs: 20 });
     expect(pace.slow).toBe(true);
-    expect(pace.holdBackMs).toBeLessThan(1_000);
     run(pace, { fromMs: 2_000 + restMs, forMs: 3_000, fsyncMs: 20 });
     expect([pace.slow, pace.holdBackMs]).toEqual([false, 0]);
   });

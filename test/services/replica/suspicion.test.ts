@@ -119,21 +119,6 @@ describe('a leader that hands over', () => {
     expect([runsAfterMs('a', 200), runsAfterMs('c', 200)]).toEqual([200, 200 + second]);
   });
 
-  it('is followed by one whose disk was slow as soon as that keeps up again', () => {
-    let [nowMs, ranMs] = [0, -1];
-    const follower: Suspicion = new Suspicion({
-      ...{ self: 'a', members, candidates, nowMs },
-      times: { ...times, holdBackMs: () => (nowMs < 800 ? 5_000 : 0) },
-      ask: ({ number }) =>
-        follower.receiveAnswer({ type: 'answer', from: 'c', number, hears: false }, nowMs),
-      elect: () => (ranMs = nowMs),
-    });
-    follower.heard('b', nowMs);
-    follower.handedOver(nowMs);
-    for (; ranMs < 0; nowMs += 100) follower.tick(nowMs);
-    expect(ranMs).toBe(800);
-  });
-
   it('is not followed at once by a replica that may not lead', () => {
     expect(runsAfterMs('a', 0, ['b', 'c'])).toBeGreaterThan(0);
     expect(runsAfterMs('c', 0, ['b', 'c'])).toBe(0);
