@@ -112,7 +112,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: The log of a running node is damaged on its disk, and that has not mended itself
-          next: Start that node again, alone and while all others are ready; never all of them at once
+          next: Start that node again, alone and while all others are ready; never all of them at once, nor the only member of a group
       - alert: TriadDiskRots
         expr: increase(triad_log_damage_found_total[1d]) > 0
         labels: { severity: ticket }

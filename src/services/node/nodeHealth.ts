@@ -85,7 +85,7 @@ function logText({ logFindings }: Looked): string[] {
     said.push(
       `its log has been damaged on the disk (${rotten.slice(0, namedMax).join(', ')}): that ends once ` +
         'the archive has those records. If it stays, start this node again, alone and while all others ' +
-        'are ready: what it lacks is built anew from them',
+        'are ready: what it lacks is built anew from them. Keep the only member of a group running, and mend the archive',
     );
   }
   if (failure !== undefined) said.push(`its log could not be read again: ${failure.message}`);
