@@ -54,7 +54,7 @@ export class BadDay {
 
   async begin(): Promise<void> {
     const { region } = this;
-    for (const host of region.hosts) region.start(host);
+    region.startAll();
     region.startHealers();
     for (const host of busyHosts) {
       const each = region.clientOn(host, timeoutMs);

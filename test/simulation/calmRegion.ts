@@ -43,7 +43,7 @@ export async function inCalmRegion<T>(
     places: true,
   });
   try {
-    for (const host of region.hosts) region.start(host);
+    region.startAll();
     region.startHealers();
     endpoints.begin();
     const seconds = (count: number): Promise<void> => endpoints.wait(count * 1_000_000);

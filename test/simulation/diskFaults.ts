@@ -69,7 +69,7 @@ export const diskDeeds = {
     state.stop = () => {
       region.say(`${node} stops at an operation of its disk`);
       region.powerOff(node);
-      region.events.in(forUs, () => region.start(node));
+      region.startIn(forUs, node);
     };
     return () => {
       const stopped = state.stopsAfter === undefined;

@@ -226,7 +226,7 @@ export const deeds = {
   /** Everybody's power fails; they come back one after the other. */
   blackout: (region, random, _, forUs) => {
     for (const host of hosts) region.powerOff(host);
-    for (const host of hosts) region.events.in(random.below(forUs), () => region.start(host));
+    for (const host of hosts) region.startIn(random.below(forUs), host);
     return () => hosts.forEach((host) => region.start(host));
   },
   ...timeDeeds,

@@ -11,7 +11,7 @@ it.each(['n1', 'n2', 'n1 n2 n3'])(
       await endpoints.insist('Scan', { TableName });
       await seconds(10);
       for (const host of hosts.split(' ')) region.powerOff(host);
-      for (const host of region.hosts) region.start(host);
+      region.startAll();
       await seconds(60);
       const replicas = [...region.machines.values()].flatMap(({ node }) => [
         ...node!.replicas.values(),

@@ -52,7 +52,7 @@ const reasonsIn = (calm: Calm): readonly string[] =>
 
 function losePower({ region }: Calm): void {
   for (const host of region.hosts) region.powerOff(host);
-  for (const host of region.hosts) region.start(host);
+  region.startAll();
 }
 
 const readBy = (client: Client): Promise<unknown> =>

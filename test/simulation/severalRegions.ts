@@ -93,7 +93,7 @@ export async function inRegions<T>(
   const { sites } = world;
   try {
     for (const { region, endpoints } of sites) {
-      for (const host of region.hosts) region.start(host);
+      region.startAll();
       region.startHealers();
       endpoints.begin();
     }

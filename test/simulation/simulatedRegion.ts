@@ -104,6 +104,7 @@ export class SimulatedRegion {
   readonly #random: SeededRandom;
   readonly #lives: ProcessLife[] = [];
   readonly #restore: () => void;
+  #startsOfAll = 0;
 
   /** `isWide`: it has one storage node more than each group has members. `events`: shared with other regions. */
   constructor(seed: number, times: RegionTimes, isWide = false, events = new Events()) {
@@ -160,6 +161,19 @@ export class SimulatedRegion {
     machine.life = life;
     machine.node = undefined;
     this.#run(machine, life).catch((error: unknown) => this.#failed(machine, life, error));
+  }
+
+  /** Not once all were started meanwhile: whoever is down after that was ended on purpose. */
+  startIn(inUs: number, id: string): void {
+    const starts = this.#startsOfAll;
+    this.events.in(inUs, () => {
+      if (this.#startsOfAll === starts) this.start(id);
+    });
+  }
+
+  startAll(): void {
+    this.#startsOfAll += 1;
+    for (const host of this.hosts) this.start(host);
   }
 
   async #run(machine: Machine, life: ProcessLife): Promise<void> {
@@ -266,29 +280,6 @@ export class SimulatedRegion {
     this.events.in(restartUs, () => {
       if (machine.life === life) this.start(machine.id);
     });
-  }
-
-  /** How all replicas stand. */
-  sayStates(): void {
-    for (const { id, runs, node, life } of this.machines.values()) {
-      const how = runs
-        ? life!.stopped
-          ? 'stopped'
-          : node === undefined
-            ? 'starting'
-            : node.mode
-        : 'off';
-      this.say(`${id} is ${how}`);
-      if (runs)
-        this.say(
-          `  in doubt: ${this.groups.filter((each) => node?.hosting?.doubts.replicaOf(each)).join()}`,
-        );
-      for (const [group, { state, serving }] of runs ? (node?.replicas ?? []) : []) {
-        const { phase, ballot, promised, logBallot, log, commit, acked, epoch } = state;
-        const about = { phase, serving, epoch, ballot, promised, logBallot, commit, acked };
-        this.say(`  group ${group}: ${log.base} to ${log.length} ${JSON.stringify(about)}`);
-      }
-    }
   }
 
   /** As an operator does it: stopped, wiped, and started again. */

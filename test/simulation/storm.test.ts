@@ -64,6 +64,13 @@ describe('a simulated region', () => {
     expect(said.map(({ what }) => what)).toContain('the drill lateRequests begins');
   });
 
+  it('is left alone in a drill by the blackouts that were mended before it', async () => {
+    const { failure, said, happened } = await storm({ seed: 30_219 });
+    expect(failure).toBeUndefined();
+    expect(happened).toContain('blackout');
+    expect(said.map(({ what }) => what)).toContain('the drill damagedLogs begins');
+  });
+
   it.each(isLong ? seeds.slice(0, 1_000) : [])(
     'takes no step that the specs refuse, with seed %i',
     async (seed) => {

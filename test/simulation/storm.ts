@@ -22,6 +22,7 @@ import { SimulatedRegion, storageNodes } from './simulatedRegion.ts';
 import { goOnWithout } from './operator.ts';
 import { keysTable, PlacedKeys } from './placedKeys.ts';
 import { readyUs, whyUnready } from './readiness.ts';
+import { sayStates } from './sayStates.ts';
 import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
 import type { StormOptions, StormResult } from './stormOptions.ts';
@@ -141,7 +142,7 @@ class Storm {
   #fail(why: string | undefined, atUs = this.#region.events.nowUs): void {
     if (why === undefined || this.#failure !== undefined) return;
     this.#failure = why;
-    this.#region.sayStates();
+    sayStates(this.#region);
     this.#failedUs = atUs;
   }
 
@@ -154,7 +155,7 @@ class Storm {
   /** Each gives what is wrong at its end. */
   readonly #phases: readonly (() => Promise<string | undefined>)[] = [
     async () => {
-      for (const host of this.#region.hosts) this.#region.start(host);
+      this.#region.startAll();
       this.#region.startHealers();
       this.#scrubs.begin(this.#scrubsMs);
       void this.#placed?.begin(clientHosts[0]!);
@@ -260,7 +261,7 @@ class Storm {
     this.#mendedUs = this.#region.events.nowUs;
     this.#isMended = true;
     for (const end of this.#ends) end();
-    for (const host of this.#region.hosts) this.#region.start(host);
+    this.#region.startAll();
     const { objects } = this.#region;
     objects.times = { ...objects.calm, failing: 0 };
   }

@@ -34,7 +34,7 @@ async function inSuccessor(
     events.until(events.nowUs + forUs, isOver),
   );
   try {
-    for (const host of region.hosts) region.start(host);
+    region.startAll();
     await drill(ground);
   } finally {
     region.end();
