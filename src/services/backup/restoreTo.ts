@@ -11,6 +11,7 @@ import type { ArchivedPart } from '../../storage/archive/archive.ts';
 import type { ItemStore } from '../../storage/items/itemStore.ts';
 import { newHistory, writeIdentity } from '../../storage/identity.ts';
 import { placedAfter, placement } from '../../storage/placement.ts';
+import { readAhead } from '../../storage/readAhead.ts';
 import { replaceFile } from '../../storage/wholeFile.ts';
 import { realDisk } from '../../world/disk.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
@@ -211,7 +212,7 @@ class GroupFilling {
     // The slot of the snapshot itself, too: the new region knows its archive by it.
     const begins = Math.max(taken, listedFrom);
     const parts = begins <= slot ? archive.parts(number, begins, slot) : none;
-    for await (const { entries, marks } of together(parts)) {
+    for await (const { entries, marks } of readAhead(together(parts))) {
       this.#last = [...this.#last, ...entries.slice(-tokensKept)].slice(-tokensKept);
       const fresh = entries.filter((entry) => entry.slot > taken);
       if (fresh.length > 0) {
@@ -237,14 +238,14 @@ class GroupFilling {
     for (const at of [...(await snapshots.slots())].reverse()) {
       if (at > slot) continue;
       try {
-        await items.install(number, at, snapshots.items(at));
-        await to.snapshots(number).add(await snapshots.facts(at), snapshots.items(at));
+        await items.install(number, at, snapshots.items(at, to.snapshots(number)));
         const birth = (await snapshots.births()).find((each) => each.slot === at);
         if (birth !== undefined) await to.snapshots(number).addBirth(birth);
         return at;
       } catch (error) {
         if (!(error instanceof ArchiveDamaged)) throw error;
         await items.remove(number);
+        await to.snapshots(number).remove(at);
       }
     }
     return 0;

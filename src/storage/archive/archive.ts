@@ -97,7 +97,7 @@ export class Archive {
     for await (const { first, last, digest } of this.#list(group).newestFirst(listed)) {
       const name = archivedName(group, first, last);
       const bytes = await this.#store.get(name);
-      const segment = bytes && hexOf(bytes) === digest ? decodeSegment(bytes, name) : undefined;
+      const segment = bytes && decodeSegment(bytes, name, digest);
       if (segment?.group === group) yield segment.entries;
     }
   }
@@ -297,8 +297,7 @@ export class Archive {
       if (last < next) continue;
       const name = archivedName(group, first, last);
       const bytes = await this.#store.get(name);
-      const intact = bytes !== undefined && hexOf(bytes) === digest;
-      const segment = intact ? decodeSegment(bytes, name) : undefined;
+      const segment = bytes && decodeSegment(bytes, name, digest);
       if (segment?.group !== group || segment.first !== first) {
         throw new ArchiveDamaged(
           `${name} is missing or damaged. Archive its slots again from a live replica.`,

@@ -98,7 +98,7 @@ function encodeList(group: number, listed: readonly ListedRange[], format: numbe
   const prefix = Buffer.alloc(prefixBytes);
   writePrefix(prefix, { ...archiveManifestKind, format });
   const to = new ByteWriter();
-  return sealed(Buffer.concat([prefix, to.count(group).list(listed, writeListed).take()]));
+  return sealed(Buffer.concat([prefix, to.count(group).list(listed, writeListed).take()])).bytes;
 }
 
 /** Undefined where the bytes are damaged or another group's; throws NewerFormat. */

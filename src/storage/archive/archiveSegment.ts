@@ -8,6 +8,7 @@
  *        the end the SHA-256 of all before (32)
  */
 import { createHash } from 'node:crypto';
+import type { Hash } from 'node:crypto';
 import type { Pieces } from '../inPieces.ts';
 import { atOnce, pieceBytes } from '../inPieces.ts';
 import { hasPrefix, prefixBytes, readCount, writeCount, writePrefix } from '../fileFormat.ts';
@@ -35,20 +36,37 @@ interface SlotRange {
 
 export const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-/** Appends the digest of all before it. */
-export const sealed = (bytes: Buffer): Buffer => Buffer.concat([bytes, digestOf(bytes)]);
-
-/** What `sealed` was given; undefined where it is damaged, throws NewerFormat. */
-export function opened(source: Buffer, kind: FileKind, name: string): Buffer | undefined {
-  if (!hasPrefix(source, kind, name) || source.length < prefixBytes + digestBytes) return undefined;
-  const bytes = source.subarray(0, source.length - digestBytes);
-  return digestOf(bytes).equals(source.subarray(bytes.length)) ? bytes : undefined;
+interface Sealed {
+  readonly bytes: Buffer;
+  /** SHA-256 of all of them, as hexadecimal digits: what a list knows them by. */
+  readonly digest: string;
 }
 
-interface EncodedSegment {
-  readonly bytes: Buffer;
-  /** SHA-256 of all of them, as hexadecimal digits. */
-  readonly digest: string;
+/** The seal of what was hashed so far, and the digest of that with `seal` behind it: no byte is hashed twice. */
+function digestsOf(hash: Hash, seal?: Uint8Array): { seal: Buffer; digest: string } {
+  const own = hash.copy().digest();
+  return { seal: own, digest: hash.update(seal ?? own).digest('hex') };
+}
+
+/** Appends the digest of all before it. */
+export function sealed(bytes: Buffer): Sealed {
+  const { seal, digest } = digestsOf(createHash('sha256').update(bytes));
+  return { bytes: Buffer.concat([bytes, seal]), digest };
+}
+
+/** What `sealed` was given; undefined where it is damaged, or has another digest than is `listed`. Throws NewerFormat. */
+export function opened(
+  source: Buffer,
+  kind: FileKind,
+  name: string,
+  listed?: string,
+): Buffer | undefined {
+  const bytes = source.subarray(0, Math.max(0, source.length - digestBytes));
+  const stored = source.subarray(bytes.length);
+  const { seal, digest } = digestsOf(createHash('sha256').update(bytes), stored);
+  if (listed !== undefined && digest !== listed) return undefined;
+  if (!hasPrefix(source, kind, name) || bytes.length < prefixBytes) return undefined;
+  return seal.equals(stored) ? bytes : undefined;
 }
 
 function headOf(group: number, first: number, last: number): Buffer {
@@ -73,10 +91,7 @@ function writeEntry(target: Buffer, { slot, kind, body, sum }: ArchivedEntry, at
  * The entries are of consecutive slots; throws where one is not as its maker made it. A segment has
  * megabytes: who has other work to do takes it in pieces.
  */
-export function* encoding(
-  group: number,
-  entries: readonly ArchivedEntry[],
-): Pieces<EncodedSegment> {
+export function* encoding(group: number, entries: readonly ArchivedEntry[]): Pieces<Sealed> {
   const [first, last] = [entries[0]?.slot, entries.at(-1)?.slot];
   if (first === undefined || last === undefined) throw new RangeError('archive: no entries');
   let length = fixedBytes + digestBytes;
@@ -95,10 +110,9 @@ export function* encoding(
     yield at - hashed;
     hashed = at;
   }
-  hash.update(bytes.subarray(hashed, at));
-  const seal = hash.copy().digest();
+  const { seal, digest } = digestsOf(hash.update(bytes.subarray(hashed, at)));
   bytes.set(seal, at);
-  return { bytes, digest: hash.update(seal).digest('hex') };
+  return { bytes, digest };
 }
 
 export const encodeSegment = (group: number, entries: readonly ArchivedEntry[]): Buffer =>
@@ -108,9 +122,13 @@ interface ReadSegment extends SlotRange {
   readonly entries: readonly ArchivedEntry[];
 }
 
-/** Undefined where the bytes are damaged; throws NewerFormat. */
-export function decodeSegment(source: Buffer, name: string): ReadSegment | undefined {
-  const bytes = opened(source, archiveKind, name);
+/** Undefined where the bytes are damaged, or have another digest than is `listed`; throws NewerFormat. */
+export function decodeSegment(
+  source: Buffer,
+  name: string,
+  listed?: string,
+): ReadSegment | undefined {
+  const bytes = opened(source, archiveKind, name, listed);
   if (bytes === undefined || bytes.length < fixedBytes) return undefined;
   const [first, last] = [readCount(bytes, 24), readCount(bytes, 32)];
   const entries: ArchivedEntry[] = [];

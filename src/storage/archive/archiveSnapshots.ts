@@ -12,6 +12,7 @@ import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
 import { prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import type { Item, ItemChecksum } from '../items/itemSnapshot.ts';
+import { readAhead } from '../readAhead.ts';
 import { ArchiveDamaged, hexOf } from './archiveList.ts';
 import { groupName, padded } from './archiveManifest.ts';
 import type { Mark } from './archiveManifest.ts';
@@ -25,6 +26,15 @@ const partBytes = 4 << 20;
 interface Snapshot extends ItemChecksum {
   readonly parts: readonly string[];
 }
+
+interface Stored {
+  readonly name: string;
+  readonly source: Buffer;
+  /** What its snapshot knows a part by. */
+  readonly digest?: string;
+}
+
+const damaged = (name: string): Error => new ArchiveDamaged(`${name} is missing or damaged`);
 
 const birthsPrefix = (group: number): string => `${groupName(group)}.born-`;
 const snapshotsPrefix = (group: number): string => `${groupName(group)}.snapshot-`;
@@ -104,8 +114,8 @@ export class ArchiveSnapshots {
     const end = async (): Promise<void> => {
       const to = new ByteWriter().count(this.#group).count(slot).count(parts.length);
       const content = sealed(Buffer.concat([begun(), to.list(part, writeItem).take()]));
-      await this.#put(partName(this.#group, slot, parts.length), content);
-      parts.push(hexOf(content));
+      await this.#put(partName(this.#group, slot, parts.length), content.bytes);
+      parts.push(content.digest);
       [part, bytes] = [[], 0];
     };
     for await (const item of items) {
@@ -114,14 +124,22 @@ export class ArchiveSnapshots {
       if (bytes >= partBytes) await end();
     }
     if (part.length > 0) await end();
+    await this.#finish({ ...sum, parts });
+  }
+
+  /** Makes the parts count. */
+  async #finish({ slot, sum, items, bytes, parts }: Snapshot): Promise<void> {
     // Whoever tidies takes a writer that is very slow for one that has ended.
     if ((await this.#store.list(partsPrefix(this.#group, slot))).length < parts.length)
       throw new Error(`parts of the snapshot of slot ${slot} were removed while it was written`);
-    const to = new ByteWriter().count(this.#group).count(slot).text(sum.sum);
-    to.count(sum.items)
-      .count(sum.bytes)
+    const to = new ByteWriter().count(this.#group).count(slot).text(sum);
+    to.count(items)
+      .count(bytes)
       .list(parts, (each, digest) => each.text(digest));
-    await this.#put(snapshotName(this.#group, slot), sealed(Buffer.concat([begun(), to.take()])));
+    await this.#put(
+      snapshotName(this.#group, slot),
+      sealed(Buffer.concat([begun(), to.take()])).bytes,
+    );
   }
 
   async #put(name: string, bytes: Buffer): Promise<void> {
@@ -130,35 +148,54 @@ export class ArchiveSnapshots {
     throw new ArchiveDamaged(`${name} is not read back as it was written`);
   }
 
-  async #read<T>(name: string, slot: number, read: (from: ByteReader) => T): Promise<T> {
+  async #get(name: string): Promise<Buffer> {
     const source = await this.#store.get(name);
-    const bytes = source && opened(source, snapshotKind, name);
+    if (source === undefined) throw damaged(name);
+    return source;
+  }
+
+  #read<T>(stored: Stored, slot: number, read: (from: ByteReader) => T): T {
+    const { name, source, digest } = stored;
+    const bytes = opened(source, snapshotKind, name, digest);
     try {
       const from = new ByteReader(bytes?.subarray(prefixBytes) ?? Buffer.alloc(0));
       if (from.count() === this.#group && from.count() === slot) return read(from);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
     }
-    throw new ArchiveDamaged(`${name} is missing or damaged`);
+    throw damaged(name);
   }
 
-  facts(slot: number): Promise<Snapshot> {
-    return this.#read(snapshotName(this.#group, slot), slot, (from) => {
+  async facts(slot: number): Promise<Snapshot> {
+    const name = snapshotName(this.#group, slot);
+    return this.#read({ name, source: await this.#get(name) }, slot, (from) => {
       const [sum, items, bytes] = [from.text(), from.count(), from.count()];
       return { slot, sum, items, bytes, parts: from.list((each) => each.text()) };
     });
   }
 
-  /** Throws ArchiveDamaged where something of it is not there. */
-  async *items(slot: number): AsyncGenerator<Item> {
-    const { parts } = await this.facts(slot);
-    for (const part of parts.keys()) {
+  /**
+   * Throws ArchiveDamaged where something of it is not there. `copyTo`: those of this group in another archive, which
+   * have this one too once it is read to its end.
+   */
+  async *items(slot: number, copyTo?: ArchiveSnapshots): AsyncGenerator<Item> {
+    const parts = this.#parts(slot, copyTo);
+    for await (const items of copyTo === undefined ? parts : readAhead(parts)) yield* items;
+  }
+
+  async *#parts(slot: number, copyTo: ArchiveSnapshots | undefined): AsyncGenerator<Item[]> {
+    const facts = await this.facts(slot);
+    for (const [part, digest] of facts.parts.entries()) {
       const name = partName(this.#group, slot, part);
-      yield* await this.#read(name, slot, (from) => {
+      const source = await this.#get(name);
+      const items = this.#read({ name, source, digest }, slot, (from) => {
         if (from.count() !== part) throw new Malformed('another part');
         return from.list(readItem);
       });
+      if (copyTo !== undefined) await copyTo.#put(name, source);
+      yield items;
     }
+    if (copyTo !== undefined) await copyTo.#finish(facts);
   }
 
   /** Whether all of it is there, as it was written. */

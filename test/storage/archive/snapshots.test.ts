@@ -75,6 +75,34 @@ describe('a snapshot', () => {
     expect(await snapshots.slots()).toEqual([]);
   });
 
+  it('is copied to another archive as it is read, and counts there once all of it is', async () => {
+    const [{ archive }, other] = [await filled(10), await filled(10)];
+    const [from, to] = [archive.snapshots(group), other.archive.snapshots(group)];
+    async function* parts(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
+      for (const key of 'abc') yield { key: Buffer.from(key), value: Buffer.alloc(4 << 20, key) };
+    }
+    await from.add({ slot: 10, sum: '', items: 3, bytes: 3 }, parts());
+    for await (const _ of from.items(10, to)) break;
+    expect(await to.slots()).toEqual([]);
+    const keys: string[] = [];
+    for await (const { key } of from.items(10, to)) keys.push(key.toString());
+    expect([keys.join(''), await to.isWhole(10)]).toEqual(['abc', true]);
+    expect(await to.facts(10)).toEqual(await from.facts(10));
+  });
+
+  it('takes no part for its own that is whole in itself, and of another one of its slot', async () => {
+    const [mine, other] = [await filled(10, [10]), await filled(10)];
+    async function* items(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
+      yield { key: Buffer.from('k'), value: Buffer.from('never written') };
+    }
+    await other.archive.snapshots(group).add({ slot: 10, sum: '', items: 1, bytes: 1 }, items());
+    const part = (await other.disk.list()).find((name) => name.includes('.items-'))!;
+    await diskStore(mine.disk).put(part, (await diskStore(other.disk).get(part))!);
+    await expect(mine.archive.snapshots(group).items(10).next()).rejects.toThrow(
+      'is missing or damaged',
+    );
+  });
+
   it('that was never finished leaves, unless somebody may still be writing it', async () => {
     const { disk, archive } = await filled(60, [20, 40, 60]);
     for (const name of await disk.list())
