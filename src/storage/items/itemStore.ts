@@ -23,6 +23,7 @@ import { Extents, isWithin, segmentsOf, sparesAfter, storedKey, wholeOf } from '
 import type { Extent } from './extent.ts';
 import { groupSize } from './groupSize.ts';
 import type { GroupSize } from './groupSize.ts';
+import { settle } from './itemEngine.ts';
 import { ItemSnapshot } from './itemSnapshot.ts';
 import type { Item, ItemChecksum } from './itemSnapshot.ts';
 import { failureOf, isDamage } from './storeFailure.ts';
@@ -345,7 +346,7 @@ export class ItemStore {
       bytes = 0;
     }
     await batch.write();
-    await this.#settle(group);
+    await settle(this.#engine);
     await this.#mark(group, 'live', slot);
     this.#has(group, slot);
   }
@@ -374,14 +375,6 @@ export class ItemStore {
     } catch (error) {
       throw isDamage(error) ? this.#fail(error) : error;
     }
-  }
-
-  /**
-   * What was written without a sync is in synced tables afterwards. A synced write would not do: it
-   * syncs the engine's newest log, and the one before may end in what is in no table yet.
-   */
-  async #settle(group: number): Promise<void> {
-    await this.#engine.compactRange(groupKey(group), groupKey(group));
   }
 
   async #mark(group: number, state: 'live' | 'partial', applied: number): Promise<void> {
