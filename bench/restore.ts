@@ -5,6 +5,7 @@
  *
  *   npm run bench -- restore [MB]
  */
+import { createCipheriv } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,11 +44,9 @@ const region = {
 };
 
 /** Values that do not compress: what a disk and a digest have to do. */
-let state = 1;
-const digits = (): string => {
-  state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-  return state.toString(36).padStart(7, '0');
-};
+const noise = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
+const zeros = Buffer.alloc(768);
+const kilobyte = (): string => noise.update(zeros).toString('base64');
 
 /** Archives all groups, and keeps what they were at the second that is asked for. */
 async function fill(kept: FilledNode): Promise<void> {
@@ -55,7 +54,7 @@ async function fill(kept: FilledNode): Promise<void> {
   for (const group of groups) {
     for (let first = 1; first <= 1.1 * each; first += segment) {
       const entries = Array.from({ length: segment }, (_, i) => {
-        const value = Array.from({ length: 147 }, digits).join('').slice(0, 1_024);
+        const value = kilobyte();
         const key = `key-${group}-${first + i}`;
         return entryOf(first + i, { kind: 'write', call: `call-${first + i}`, key, value });
       });
