@@ -125,12 +125,13 @@ export class LeaseShares {
 
   /**
    * When to look whether its leader is silent: not before the node says so, where that one is heard for
-   * all its groups at once.
+   * all its groups at once. The round of one that has handed over comes no more, or without this group.
    */
-  dueOf({ dueMs }: { readonly dueMs: number }): number {
+  dueOf({ dueMs, leader }: { readonly dueMs: number; readonly leader: string }): number {
     const { changes } = this.#o.rounds;
     for (const { round, message } of this.#shares) {
-      if (message?.type === 'renew' && round.changes === changes) return Infinity;
+      const isOfLeader = message?.type === 'renew' && message.ballot.replica === leader;
+      if (isOfLeader && round.changes === changes) return Infinity;
     }
     return dueMs;
   }
