@@ -65,8 +65,7 @@ export class BadDay {
 
   /** All nodes are ready, and stay so up to a moment that is drawn: no fault meets the same phase of a lease. */
   async whole(): Promise<void> {
-    const machines = [...this.region.machines.values()];
-    await this.ground.reach(() => !machines.some(({ node }) => node?.slow), 'a disk stays slow');
+    await this.ground.fast();
     await this.ground.ready();
     await this.ground.pass(this.random.below(perSecond / 2));
     await this.ground.ready();

@@ -110,6 +110,12 @@ export class Ground {
     return this.reach(isSo, 'not all nodes are ready', withinUs);
   }
 
+  /** A node takes its disk for slow for a while after it was, and lets others stand first. */
+  fast(): Promise<void> {
+    const machines = [...this.region.machines.values()];
+    return this.reach(() => !machines.some(({ node }) => node?.slow), 'a disk stays slow');
+  }
+
   atRest(withinUs?: number): Promise<void> {
     const { groups, machines } = this.region;
     const running = () => [...machines.values()].filter(({ runs }) => runs);

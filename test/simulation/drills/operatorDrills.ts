@@ -22,6 +22,7 @@ function leaderLast({ region: { leader } }: Ground): readonly string[] {
 /** Ready means that the next one may go: writes hardly pause. */
 const rollingRestart: Drill = async (ground) => {
   const { events } = ground.region;
+  await ground.fast();
   for (const node of leaderLast(ground)) {
     await ground.ready();
     ground.restart(node);
