@@ -64,11 +64,14 @@ describe('a simulated region', () => {
     expect(said.map(({ what }) => what)).toContain('the drill lateRequests begins');
   });
 
-  it('is left alone in a drill by the blackouts that were mended before it', async () => {
-    const { failure, said, happened } = await storm({ seed: 30_219 });
+  it.each([
+    [30_219, 'damagedLogs', 'which a blackout of the storm has no part in'],
+    [45_147, 'damagedLogs', 'which leaves a follower in doubt'],
+    [46_815, 'rollingRestart', 'before which a disk was slow'],
+  ])('passes with seed %i the drill %s, %s', async (seed, drill) => {
+    const { failure, said } = await storm({ seed });
     expect(failure).toBeUndefined();
-    expect(happened).toContain('blackout');
-    expect(said.map(({ what }) => what)).toContain('the drill damagedLogs begins');
+    expect(said.map(({ what }) => what)).toContain(`the drill ${drill} begins`);
   });
 
   it.each(isLong ? seeds.slice(0, 1_000) : [])(

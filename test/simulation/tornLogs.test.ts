@@ -2,10 +2,12 @@
 import { expect, it } from 'vitest';
 import { readIdentity } from '../../src/storage/identity.ts';
 import { tear as tearRecord } from '../services/node/tear.ts';
+import { badDays } from './badDay.ts';
 import { bankTable, booking, createBank } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
 import type { Calm } from './calmRegion.ts';
 import type { Machine } from './machine.ts';
+import { storageNodes } from './simulatedRegion.ts';
 
 const tornIn = ({ region }: Calm): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
@@ -89,3 +91,33 @@ it('is whole again after durable records were lost of which nothing tells the ow
     await calm.seconds(60);
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
   }));
+
+it('is taken back by the leader that it had joined before, and holds writes up for an election alone', async () => {
+  const leaseMs = 2_000;
+  const rounds = await badDays(
+    4,
+    async (day, round) => {
+      const { region } = day;
+      const follower = storageNodes.filter((node) => node !== region.leader)[round % 2]!;
+      const machine = region.machine(follower);
+      machine.harmed = true;
+      region.kill(follower);
+      await tearRecord(machine.disk);
+      region.start(follower);
+      const beganMs = day.nowMs;
+      const isInDoubt = (): boolean => machine.node?.hosting?.doubts.replicaOf(1) !== undefined;
+      await day.ground.reach(isInDoubt, 'no doubt begins');
+      let pauseMs = 0;
+      while (isInDoubt()) pauseMs = Math.max(pauseMs, await day.pauseMs());
+      const doubtMs = day.nowMs - beganMs;
+      pauseMs = Math.max(pauseMs, await day.pauseMs());
+      return { doubtMs, pauseMs, epoch: machine.node!.replicas.get(1)?.lasting.epoch };
+    },
+    { leaseMs },
+  );
+  for (const { doubtMs, pauseMs, epoch } of rounds) {
+    expect(epoch).toBe(1);
+    expect(doubtMs).toBeLessThan(2 * leaseMs);
+    expect(pauseMs).toBeLessThan(500);
+  }
+});

@@ -80,6 +80,8 @@ export class Healing {
         if (others === undefined) this.#replicas.set(each.group, [here]);
         else others.push(here);
       }
+      // Its doubt may last, and then it is to be replaced: no process begins or ends by which that would be seen.
+      this.#whole &&= (status?.doubtful?.length ?? 0) === 0;
       const nameless = status?.remains?.map((group) => ({ group, replica: '', epoch: 0 })) ?? [];
       for (const each of [...nameless, ...(status?.overdue ?? [])]) {
         const others = this.#remains.get(each.group) ?? [];

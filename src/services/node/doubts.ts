@@ -9,6 +9,7 @@ import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../protocol
 import type { State as Doubt, Step } from '../../protocol/doubt.ts';
 import { compareBallots, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
+import { grantedToAnybodyMs } from '../../protocol/replication/recovery.ts';
 import { end } from '../../protocol/replication/operators.ts';
 import type { PromiseMessage } from '../../protocol/replication/state.ts';
 import { canBegin } from '../region/replicaNames.ts';
@@ -192,6 +193,11 @@ export class Doubts {
     const fellows = this.#fellowsOf(replica);
     const unheard = fellows.filter((other) => doubt.told[other] === undefined);
     const isTold = unheard.length === 0;
+    // Who is elected with its vote would wait that lease out, while the leader of now serves.
+    if (isTold && nowMs < grantedToAnybodyMs(replica.state)) {
+      member.beganMs = nowMs;
+      return;
+    }
     if (nowMs - askedMs < (isTold ? ballotMs : askMs)) return;
     if (isTold && !this.#isWaiting(member)) return;
     member.askedMs = nowMs;
@@ -339,11 +345,14 @@ export class Doubts {
 const counts = ({ state: { phase, votes } }: Replica, from: string): boolean =>
   phase === 'leader' || votes.some((vote) => vote.from === from);
 
-/** A leader that all others have joined hands over, so that this one can join the next ballot with them. */
+/**
+ * A leader that all others have joined hands over, so that this one can join the next ballot with them: what it has
+ * acknowledged in this one it may have forgotten.
+ */
 function letIn(replica: Replica, from: string, fellows: readonly string[]): void {
   const { phase, acked, group } = replica.state;
   const rest = fellows.filter((other) => other !== from);
-  if (phase !== 'leader' || (acked[from] ?? 0) > 0 || !group.members.includes(from)) return;
+  if (phase !== 'leader' || !group.members.includes(from)) return;
   if (rest.every((other) => (acked[other] ?? 0) > 0)) replica.relinquish();
 }
 

@@ -1,7 +1,7 @@
 /** The failure detector of one replica over the members of its epoch: what it asks, and how it stands. */
 import type { State } from '../../protocol/membership/state.ts';
-import { noBallot, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
+import { grantedToAnybodyMs } from '../../protocol/replication/recovery.ts';
 import type { Candidate } from './elections.ts';
 import type { ReplicaOptions } from './replicaOptions.ts';
 import { Suspicion } from './suspicion.ts';
@@ -14,11 +14,10 @@ const bornMs = 100;
  */
 function burdenOf(
   { times, reaches, nodeOf }: ReplicaOptions,
-  { group, grants, logBallot }: State,
+  state: State,
   peers: readonly string[],
 ): (nowMs: number) => boolean {
-  const anybody = grants.find(({ ballot }) => sameBallot(ballot, noBallot));
-  const untilMs = logBallot.replica === group.id ? (anybody?.untilMs ?? 0) : 0;
+  const untilMs = state.logBallot.replica === state.group.id ? grantedToAnybodyMs(state) : 0;
   return (nowMs) =>
     nowMs + times.retryMs < untilMs && peers.every((peer) => reaches?.(nodeOf(peer)) === true);
 }

@@ -231,6 +231,10 @@ describe('a group with damaged copies', () => {
     expect(whole).toBe(false);
   });
 
+  it('is looked for soon where a member is in doubt', () => {
+    expect(deeds(all, {}, region, [], ['n2'])).toEqual({ found: [], whole: false });
+  });
+
   it('keeps it while another member is in doubt, which needs all others to be whole again', () => {
     expect(deeds(all, {}, region, ['n3'], ['n2'])).toEqual({ found: [], whole: false });
   });
