@@ -186,6 +186,11 @@ const [failuresMax, operationsMax] = [numberOf('failures'), numberOf('operations
 let isStopped = false;
 // What was found until then is told; a second one ends it at once.
 process.once('SIGINT', () => (isStopped = true));
+// A reader such as `head` may stop before the end.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  isStopped = true;
+});
 const isOver = (): boolean =>
   isStopped ||
   performance.now() >= endMs ||

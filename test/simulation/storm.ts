@@ -87,7 +87,8 @@ class Storm {
     // Large ones are torn where a write to the disk is cut short.
     const valueBytes = random.pick([0, 0, 200, 700, 2_000]);
     const values = { repeats, valueBytes };
-    this.#workload = new Workload({ events, random: own, keys: this.#keys, restUs, ...values });
+    const world = { events, random: own, rates: this.#region.times.rates };
+    this.#workload = new Workload({ ...world, keys: this.#keys, restUs, ...values });
     this.#clients = Array.from({ length: clients }, (_, i) =>
       this.#region.clientOn(`c${i}`, random.pick([1_000, 5_000, 10_000])),
     );

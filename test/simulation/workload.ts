@@ -31,12 +31,16 @@ export interface WorkloadOptions {
   readonly repeats: boolean;
   /** Of a value, with what fills it up: the history is without that. */
   readonly valueBytes: number;
+  /** Of the nodes' clocks, where any runs otherwise than those of the clients. */
+  readonly rates?: readonly number[];
 }
 
 const textOf = (value: string | null): string | null => value?.trimEnd() ?? null;
 
-/** By so much clocks may have drifted apart while a client waited. */
-const clocksUs = 2_000_000;
+/** A client goes by what a node said of its clock up to a minute before the call, which takes up to ten seconds. */
+const toldUs = 70_000_000;
+/** Beside what a slow clock has lost since. */
+const graceUs = 2_000_000;
 const repeated = [null, '', 'a'];
 
 type Call = Pick<Operation, 'op' | 'key' | 'value' | 'eventual'>;
@@ -61,9 +65,12 @@ export class Workload {
   /** A leader takes a write: not after its client has stopped waiting. */
   taken(value: string | null): void {
     const untilUs = this.#waitedFor.get(textOf(value) ?? '');
-    if (untilUs === undefined || this.#o.events.nowUs <= untilUs + clocksUs) return;
-    const lateUs = this.#o.events.nowUs - untilUs;
-    this.wrong ??= `'${value}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
+    if (untilUs === undefined) return;
+    const { events, rates = [] } = this.#o;
+    const lateUs = events.nowUs - untilUs;
+    const driftUs = (1 - Math.min(1, ...rates)) * Math.min(events.nowUs, toldUs);
+    if (lateUs <= graceUs + driftUs) return;
+    this.wrong ??= `'${textOf(value)}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
   }
 
   /** No call is begun any more. */
