@@ -94,7 +94,7 @@ export const widen = (disk: Disk): Promise<void> => writeFormat(disk, itemFormat
 const afterAll = Buffer.of(0xff);
 
 /**
- * What was written without a sync is in synced tables afterwards. A synced write would not do: it
+ * With a synced write before it, all that was written without a sync is durable afterwards. That alone would not do: it
  * syncs the engine's newest log, and the one before may end in what is in no table yet.
  */
 export const settle = (engine: Engine): Promise<void> => engine.compactRange(afterAll, afterAll);

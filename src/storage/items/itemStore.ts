@@ -346,6 +346,8 @@ export class ItemStore {
       bytes = 0;
     }
     await batch.write();
+    // Syncs the engine's newest log: a flush that it takes together with another write is left out.
+    await this.#mark(group, 'partial', 0);
     await settle(this.#engine);
     await this.#mark(group, 'live', slot);
     this.#has(group, slot);
