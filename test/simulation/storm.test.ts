@@ -74,6 +74,13 @@ describe('a simulated region', () => {
     expect(said.map(({ what }) => what)).toContain(`the drill ${drill} begins`);
   });
 
+  it.each([
+    [47_271, 'a late request meets a slow clock'],
+    [50_020, 'a late look of a healer meets a member in doubt'],
+  ])('passes with seed %i, in which %s', async (seed) => {
+    expect((await storm({ seed })).failure).toBeUndefined();
+  });
+
   it.each(isLong ? seeds.slice(0, 1_000) : [])(
     'takes no step that the specs refuse, with seed %i',
     async (seed) => {

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { readIdentity } from '../../src/storage/identity.ts';
 import { tear as tearRecord } from '../services/node/tear.ts';
 import { badDays } from './badDay.ts';
+import type { BadDay } from './badDay.ts';
 import { bankTable, booking, createBank } from './bankCalls.ts';
 import { inCalmRegion } from './calmRegion.ts';
 import type { Calm } from './calmRegion.ts';
@@ -92,32 +93,60 @@ it('is whole again after durable records were lost of which nothing tells the ow
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
   }));
 
-it('is taken back by the leader that it had joined before, and holds writes up for an election alone', async () => {
-  const leaseMs = 2_000;
-  const rounds = await badDays(
-    4,
-    async (day, round) => {
-      const { region } = day;
-      const follower = storageNodes.filter((node) => node !== region.leader)[round % 2]!;
-      const machine = region.machine(follower);
-      machine.harmed = true;
-      region.kill(follower);
-      await tearRecord(machine.disk);
-      region.start(follower);
-      const beganMs = day.nowMs;
-      const isInDoubt = (): boolean => machine.node?.hosting?.doubts.replicaOf(1) !== undefined;
-      await day.ground.reach(isInDoubt, 'no doubt begins');
-      let pauseMs = 0;
-      while (isInDoubt()) pauseMs = Math.max(pauseMs, await day.pauseMs());
-      const doubtMs = day.nowMs - beganMs;
-      pauseMs = Math.max(pauseMs, await day.pauseMs());
-      return { doubtMs, pauseMs, epoch: machine.node!.replicas.get(1)?.lasting.epoch };
-    },
-    { leaseMs },
-  );
-  for (const { doubtMs, pauseMs, epoch } of rounds) {
-    expect(epoch).toBe(1);
-    expect(doubtMs).toBeLessThan(2 * leaseMs);
-    expect(pauseMs).toBeLessThan(500);
-  }
+/** One that does not lead is back at once with a torn log; gives whether it is in doubt still. */
+async function tornFollower({ region, ground }: BadDay, node: string): Promise<() => boolean> {
+  const machine = region.machine(node);
+  machine.harmed = true;
+  region.kill(node);
+  await tearRecord(machine.disk);
+  region.start(node);
+  const isInDoubt = (): boolean => machine.node?.hosting?.doubts.replicaOf(1) !== undefined;
+  await ground.reach(isInDoubt, 'no doubt begins');
+  return isInDoubt;
+}
+
+const followersOf = ({ region }: BadDay): readonly string[] =>
+  storageNodes.filter((node) => node !== region.leader);
+
+it.each([1_000, 2_000])(
+  'is taken back by the leader that it had joined, with a pause of one election at a lease of %i ms',
+  async (leaseMs) => {
+    const rounds = await badDays(
+      4,
+      async (day, round) => {
+        const follower = followersOf(day)[round % 2]!;
+        const beganMs = day.nowMs;
+        const isInDoubt = await tornFollower(day, follower);
+        let pauseMs = 0;
+        while (isInDoubt()) pauseMs = Math.max(pauseMs, await day.pauseMs());
+        const doubtMs = day.nowMs - beganMs;
+        pauseMs = Math.max(pauseMs, await day.pauseMs());
+        const { epoch } = day.region.machine(follower).node!.replicas.get(1)!.lasting;
+        return { doubtMs, pauseMs, epoch };
+      },
+      { leaseMs },
+    );
+    for (const { doubtMs, pauseMs, epoch } of rounds) {
+      expect(epoch).toBe(1);
+      expect(doubtMs).toBeLessThan(leaseMs + 1_500);
+      expect(pauseMs).toBeLessThan(500);
+    }
+  },
+);
+
+it('costs no leader its place where the third disk is full, and reads go on', async () => {
+  await badDays(1, async (day) => {
+    const { ground, region } = day;
+    const [full, torn] = followersOf(day) as [string, string];
+    const values = await ground.write();
+    // It would have the full one replaced.
+    for (const { life } of region.controls) life.stop();
+    const end = ground.befall('fullDisk', full, 60_000_000);
+    await ground.reach(() => region.machine(full).node?.mode === 'readOnly', 'no disk is full');
+    await tornFollower(day, torn);
+    await ground.pass(3 * ground.leaseUs);
+    await ground.holds(values);
+    end();
+    for (const { life } of region.controls) life.goOn();
+  });
 });

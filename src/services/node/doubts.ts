@@ -36,6 +36,8 @@ export interface DoubtsOptions {
   readonly replicas: ReadonlyMap<number, Replica>;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
   readonly nodeOf: (group: number, replica: string) => string;
+  /** Whether disks have room for an election in which one member does not count. */
+  readonly canElect?: ((replica: Replica, but: string) => boolean) | undefined;
   /** What a replica lacked it has again. */
   readonly trusted: (group: number, replica: Replica) => void;
 }
@@ -70,9 +72,9 @@ function joinIn(message: GroupMessage): Ballot | undefined {
   return isJoin ? message.message.ballot : undefined;
 }
 
-/** What makes nobody count on a replica: questions, and how it comes by an epoch it is not in yet. */
+/** What makes nobody count on a replica: questions, a ballot's end, and how it comes by an epoch it is not in yet. */
 const harmless: ReadonlySet<GroupMessage['type']> = new Set([
-  ...(['question', 'answer', 'holds', 'epoch', 'copy', 'copyAsk'] as const),
+  ...(['question', 'answer', 'relinquish', 'holds', 'epoch', 'copy', 'copyAsk'] as const),
 ]);
 
 export class Doubts {
@@ -108,6 +110,11 @@ export class Doubts {
   isWaiting(group: number): boolean {
     const member = this.#members.get(group);
     return member !== undefined && this.#isWaiting(member);
+  }
+
+  /** The same of one that knows itself to be in an epoch. */
+  isWaitingMember(group: number): boolean {
+    return this.isWaiting(group) && this.replicaOf(group)!.lasting.epoch > 0;
   }
 
   #isWaiting({ beganMs }: Member): boolean {
@@ -241,7 +248,9 @@ export class Doubts {
     if (replica === undefined) return;
     const { promised: ballot, group: own } = replica.state;
     if (message.type === 'question' && message.number === asks.ballot) {
-      if (member === undefined) letIn(replica, message.from, this.#fellowsOf(replica));
+      // Where nobody could be elected, who leads goes on answering reads.
+      if (member === undefined && this.#o.canElect?.(replica, message.from) !== false)
+        letIn(replica, message.from, this.#fellowsOf(replica));
     } else if (message.type === 'question') {
       this.#o.send(node, group + channel, { type: 'accepted', ballot, from: own.id, length: 0 });
     } else if (message.type === 'accepted') {

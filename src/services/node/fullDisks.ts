@@ -13,9 +13,9 @@ export interface FullGroup {
   readonly full: readonly string[];
 }
 
-/** Whether a leader can be elected among the members that can keep a promise. */
-export function canElect({ members, storage, nodeOf, full }: FullGroup): boolean {
-  const roomy = members.filter((member) => !full.includes(nodeOf(member)));
+/** Whether a leader can be elected among the members that can keep a promise, all `but` one of them. */
+export function canElect({ members, storage, nodeOf, full }: FullGroup, but?: string): boolean {
+  const roomy = members.filter((member) => member !== but && !full.includes(nodeOf(member)));
   return isQuorum(roomy.length, members.length) && roomy.some((each) => storage.includes(each));
 }
 

@@ -21,6 +21,7 @@ import { DamagedGroups } from './damagedGroups.ts';
 import { Doubts } from './doubts.ts';
 import { electionTimes } from './electionTimes.ts';
 import { KnownGroups } from './knownGroups.ts';
+import { namedReplica } from './namedReplica.ts';
 import { Replica } from '../replica/replica.ts';
 import { ItemsLost } from '../replica/replicaOptions.ts';
 import type { Copies } from '../replica/replicaOptions.ts';
@@ -69,6 +70,7 @@ export class Hosting {
     this.doubts = new Doubts({
       replicas,
       send: o.send,
+      canElect: o.canElect,
       nodeOf: (group, replica) => this.nodeOf(group, replica),
       trusted: (group, replica) => {
         replicas.set(group, replica);
@@ -100,7 +102,9 @@ export class Hosting {
       if (this.replicas.has(group.number) || this.doubts.replicaOf(group.number)) continue;
       // A group in quarantine gets no replica, or one in doubt: it neither serves nor counts.
       const isDoubtful = storage.modeOf(group.number) === 'quarantined';
-      const replica = isDoubtful ? storage.doubt(group.number) : this.#named(group, fresh);
+      const replica = isDoubtful
+        ? storage.doubt(group.number)
+        : namedReplica(this.#o, group, fresh);
       if (replica === '') continue;
       // A name begins a replica: to a log that holds one already it would be its end.
       if (storage.replicaOf(group.number) === undefined && !storage.holds(group.number)) {
@@ -141,18 +145,6 @@ export class Hosting {
     };
     // Where it fails the storage has told it.
     this.#changing.inTurn(number, forget).catch(() => undefined);
-  }
-
-  /** Which replica of a group is here: what the log says, or the config as the region begins. */
-  #named({ number, members }: GroupConfig, fresh: boolean): string {
-    const { storage, node } = this.#o;
-    const named = storage.replicaOf(number);
-    if (named !== undefined) return named;
-    // A disk that has forgotten groups begins no region, whatever it is told: it may have lost this member.
-    const begins = fresh && this.#o.own?.hasForgotten !== true;
-    // A log of the time when it did not say whose it is.
-    const known = begins || storage.holds(number);
-    return (known && members.find((member) => member.node === node)?.replica) || '';
   }
 
   #host(
@@ -234,7 +226,8 @@ export class Hosting {
   build(number: number, source: string): Promise<string | undefined> {
     return this.#changing.inTurn(number, async () => {
       const group = this.#groups.join(number);
-      if (group === undefined) return undefined;
+      // Whoever asks has looked long ago: this may be all that is left of what a member has promised.
+      if (group === undefined || this.doubts.isWaitingMember(number)) return undefined;
       let here = this.replicas.get(number);
       if (here === undefined) {
         const id = newReplica(this.#o.node);

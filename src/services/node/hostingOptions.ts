@@ -24,8 +24,8 @@ export interface HostingOptions {
   readonly dirty: (replica: Replica) => void;
   /** How much later than others this node stands for election now. */
   readonly holdBackMs?: () => number;
-  /** Whether an election can be won in its group; see fullDisks.ts. */
-  readonly canElect?: (replica: Replica) => boolean;
+  /** Whether an election can be won in its group, by all `but` one member; see fullDisks.ts. */
+  readonly canElect?: (replica: Replica, but?: string) => boolean;
   /** Whether another node answers this one. */
   readonly reaches?: (node: string) => boolean;
   /** The last slot of a group that the archive lists, where this node leads it; see archiver.ts. */

@@ -171,7 +171,7 @@ export class StorageNode {
       dirty: (replica: Replica) => this.#touch(replica),
       holdBackMs: () => this.#pace.holdBackMs,
       ...(archives && { archivedOf: (group: number) => this.archivedOf(group) }),
-      canElect: (replica: Replica) => canElect(this.#fullGroup(replica)),
+      canElect: (replica: Replica, but?: string) => canElect(this.#fullGroup(replica), but),
       reaches: (node: string) => this.answeringPeers.includes(node),
       ...(trace !== undefined && { trace }),
       ...(damaged !== undefined && { damaged }),

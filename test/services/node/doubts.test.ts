@@ -115,6 +115,15 @@ describe('a group whose logs lack their ends', () => {
     expect(region.replicasOf(1)[2]?.state.epoch).toBe(1);
   });
 
+  it('builds none in the place of a member that waits, for whoever has looked long ago', async () => {
+    await region.restartAll(leaseMs, (disk) => tear(disk));
+    const { hosting } = region.nodes.get('n3')!;
+    const member = hosting!.doubts.replicaOf(1);
+    expect(await hosting!.build(1, 'n1')).toBeUndefined();
+    await region.pass(10_000);
+    expect([hosting!.replicas.get(1) === member, await read()]).toEqual([true, 'v']);
+  });
+
   it('ends one that its group goes on without, and its log takes part again', async () => {
     await region.restartAll(leaseMs, (disk, node) => (node === 'n3' ? tear(disk) : nothing));
     const { hosting } = region.nodes.get('n3')!;
