@@ -2,7 +2,7 @@
  * A replica comes back after a crash. Spec: specs/replication/Replication.tla,
  * `Crash` and `Restart`; the crash itself is the environment's.
  */
-import { noBallot, sameBallot } from './ballot.ts';
+import { noBallot } from './ballot.ts';
 import { init } from './state.ts';
 import type { Grant, Group, Image, Step } from './state.ts';
 
@@ -22,9 +22,4 @@ export function restart({ group, image, kept, nowMs }: RestartArgs): Step {
   const anybody: Grant = { ballot: noBallot, untilMs: nowMs + group.leaseMs + group.driftMs };
   const grants = group.leaseMs === 0 ? [] : [anybody];
   return { state: { ...init(group), ...image, commit: kept, grants }, outputs: [] };
-}
-
-/** Until when the lease holds that a replica has granted so; 0: it has none. */
-export function grantedToAnybodyMs({ grants }: { readonly grants: readonly Grant[] }): number {
-  return grants.find(({ ballot }) => sameBallot(ballot, noBallot))?.untilMs ?? 0;
 }

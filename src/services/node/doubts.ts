@@ -9,12 +9,12 @@ import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../protocol
 import type { State as Doubt, Step } from '../../protocol/doubt.ts';
 import { compareBallots, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
-import { grantedToAnybodyMs } from '../../protocol/replication/recovery.ts';
 import { end } from '../../protocol/replication/operators.ts';
 import type { PromiseMessage } from '../../protocol/replication/state.ts';
 import { canBegin } from '../region/replicaNames.ts';
 import type { GroupMessage } from '../replica/messageCodec.ts';
 import type { Replica } from '../replica/replica.ts';
+import { grantedToAnybodyMs } from '../replica/startLease.ts';
 
 /**
  * What is said of doubts of a group goes under a number that is greater by this one, and that no group

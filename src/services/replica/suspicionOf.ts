@@ -1,9 +1,9 @@
 /** The failure detector of one replica over the members of its epoch: what it asks, and how it stands. */
 import type { State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
-import { grantedToAnybodyMs } from '../../protocol/replication/recovery.ts';
 import type { Candidate } from './elections.ts';
 import type { ReplicaOptions } from './replicaOptions.ts';
+import { grantedToAnybodyMs } from './startLease.ts';
 import { Suspicion } from './suspicion.ts';
 
 const bornMs = 100;

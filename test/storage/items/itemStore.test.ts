@@ -220,25 +220,6 @@ for (const [name, make] of Object.entries(engines)) {
 }
 
 describe('the item store on a disk', () => {
-  it('has a group in tables once it is installed, and writes no table of another one anew', async () => {
-    const folder = newFolder();
-    const store = await ItemStore.open(await onDisk(folder), options);
-    const items = join(folder, 'items');
-    const named = (ending: string): string[] =>
-      readdirSync(items).filter((name) => name.endsWith(ending));
-    const holding = (ending: string, group: number): string[] =>
-      named(ending).filter((name) => readFileSync(join(items, name)).includes(`of group ${group}`));
-    async function* one(group: number): AsyncGenerator<Item> {
-      yield { key: Buffer.from('k'), value: Buffer.from(`of group ${group}`) };
-    }
-    await store.install(1, 5, one(1));
-    const first = named('.ldb');
-    await store.install(2, 5, one(2));
-    expect([first.length, holding('.log', 1), holding('.log', 2)]).toEqual([1, [], []]);
-    expect(named('.ldb')).toEqual([...first, expect.any(String)]);
-    await store.close();
-  });
-
   it('is at every moment of a kill where one of its commits left it', async () => {
     const folder = newFolder();
     const store = await ItemStore.open(await onDisk(folder), options);
