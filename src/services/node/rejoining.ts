@@ -4,12 +4,12 @@
  * never taken for one that has nothing to do, nor one that was cut off for one that was there all the
  * while; where all is well nobody is asked.
  */
-import { sameBallot, noBallot } from '../../protocol/replication/ballot.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Wire } from '../../world/wire.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import type { Replica } from '../replica/replica.ts';
+import { grantedToAnybodyMs } from '../replica/startLease.ts';
 import { NodeLink } from '../requests/nodeLink.ts';
 import type { Replicas } from './replicas.ts';
 import type { Where } from './scrubAnswers.ts';
@@ -251,9 +251,8 @@ export class Rejoining {
   }
 
   #own({ state, serving }: Replica): Own {
-    const { group, epoch, commit, log, logBallot, grants } = state;
-    const nowMs = this.#o.clock.nowMs();
-    const granted = grants.some((to) => sameBallot(to.ballot, noBallot) && to.untilMs > nowMs);
+    const { group, epoch, commit, log, logBallot } = state;
+    const granted = grantedToAnybodyMs(state) > this.#o.clock.nowMs();
     const { id: replica, members, storage } = group;
     const held = { length: log.length, follows: logBallot.replica };
     return { replica, serving, epoch, storage, members, commit, ...held, granted };
