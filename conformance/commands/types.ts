@@ -65,7 +65,10 @@ export const typesCommand = buildCommand<Flags, [string], CommandContext>({
       runVerb('types', flags, ({ cwd, signal }) => {
         const { config: cfg, out, from, check, jar, library, community } = flags;
         return writeTypes({
-          ...{ spec, check, cwd, signal },
+          spec,
+          check,
+          cwd,
+          signal,
           ...(cfg !== undefined && { cfg }),
           ...(out !== undefined && { out }),
           ...(from !== undefined && { from }),

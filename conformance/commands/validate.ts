@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { ValidateFlags } from '../validate/validateVerb.ts';
 import { plainText, tlcFlags } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { verbFlags, type JarHashFlag, type VerbFlags } from './verb.ts';
 
-type Flags = VerbFlags & ValidateFlags;
+type Flags = VerbFlags & JarHashFlag & ValidateFlags;
 
 const { library, community, timeout, memory, jar, jarSha256 } = tlcFlags;
 
@@ -46,7 +46,12 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
         optional: true,
       },
       merge: { kind: 'boolean', brief: 'All files are one run, whatever they say', default: false },
-      ...{ library, community, timeout, memory, jar, jarSha256 },
+      library,
+      community,
+      timeout,
+      memory,
+      jar,
+      jarSha256,
       cache: { kind: 'boolean', brief: 'Take verdicts of earlier runs', default: true },
     },
   },

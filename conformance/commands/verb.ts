@@ -15,7 +15,7 @@ export interface VerbFlags {
   readonly reporter?: readonly Reporter[];
 }
 
-interface JarHashFlag {
+export interface JarHashFlag {
   /** Of verbs that run TLC: what the jar that they are given must have. */
   readonly jarSha256?: string;
 }

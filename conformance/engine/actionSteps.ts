@@ -18,11 +18,18 @@ export interface NamedLeaf {
 }
 
 const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
-  ...{ kind: 'builtin', name, args, span },
+  kind: 'builtin',
+  name,
+  args,
+  span,
 });
 
 const parameter = ({ id, name }: Parameter, span: Span): Term => ({
-  ...{ kind: 'parameter', id, name, args: [], span },
+  kind: 'parameter',
+  id,
+  name,
+  args: [],
+  span,
 });
 
 class Writer {
@@ -121,7 +128,11 @@ class Writer {
       const over = { params: [each], isTuple: false, domain: parameter(by, span) };
       const inSet = builtin('\\in', [parameter(each, span), domain], span);
       const narrow: Term = {
-        ...{ kind: 'binding', name: '$SubsetOf', binders: [over], args: [inSet], span },
+        kind: 'binding',
+        name: '$SubsetOf',
+        binders: [over],
+        args: [inSet],
+        span,
       };
       const set = builtin('$IfThenElse', [this.#isOpen(by, span), domain, narrow], span);
       return { ...binder, params: [param], domain: set };

@@ -42,7 +42,11 @@ export interface Behaviour {
 /** TLC knows them, and ends where it meets one. */
 const unknownToTlc: ReadonlySet<string> = new Set(['$TemporalExists', '$TemporalForall', '-+->']);
 const temporalOperators: ReadonlySet<string> = new Set([
-  ...['[]', '<>', '~>', '$WF', '$SF'],
+  '[]',
+  '<>',
+  '~>',
+  '$WF',
+  '$SF',
   ...unknownToTlc,
 ]);
 
@@ -143,7 +147,9 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
   const { initial, next } = dynamics(named, bodyOf, cfg);
   const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
   return {
-    ...{ initial, next, temporal: reading.temporal },
+    initial,
+    next,
+    temporal: reading.temporal,
     invariants: [...claims(cfg.invariants), ...reading.invariants],
     beginnings: reading.beginnings,
     view: claims(cfg.view ? [cfg.view] : [])[0],

@@ -144,7 +144,9 @@ export function startProgram(written: Written, o: StartOptions): Program {
       holds: made[`${kind}${i}`] as () => boolean,
     }));
   return {
-    ...{ variables: written.variables, behaviour: written.behaviour, next },
+    variables: written.variables,
+    behaviour: written.behaviour,
+    next,
     init: (found) => {
       made['listen']!(found);
       made['set']!([]);

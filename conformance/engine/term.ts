@@ -94,7 +94,11 @@ export class TermReader {
       return this.term(element);
     };
     const operator: Operator = {
-      ...{ id, name, module: this.#moduleOf(said), span, params },
+      id,
+      name,
+      module: this.#moduleOf(said),
+      span,
+      params,
       get body() {
         return (body ??= read());
       },

@@ -253,8 +253,13 @@ export function writeProgram(
     symmetryOperands: symmetry && operandsOf(symmetry.term),
   };
   return {
-    ...{ text: writer.text(runtime, exported), literals: c.literals, objects: c.objects },
-    ...{ variables: names, claims, allowing, refusing },
+    text: writer.text(runtime, exported),
+    literals: c.literals,
+    objects: c.objects,
+    variables: names,
+    claims,
+    allowing,
+    refusing,
     behaviour: { beyond, temporal, next: next?.term.span, ...has },
     places: c.places ?? [],
   };

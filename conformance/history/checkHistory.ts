@@ -83,7 +83,9 @@ async function staleness(columns: Columns, bound: number, init: unknown): Promis
   ];
   const involved = verdict === 'violation' && worst !== undefined;
   return {
-    ...{ ...counts, notes, ...(reason === undefined ? {} : { reason }) },
+    ...counts,
+    notes,
+    ...(reason === undefined ? {} : { reason }),
     ...(involved ? { key: worst.read.key, operationsInvolved: [worst.read] } : {}),
   };
 }

@@ -226,7 +226,13 @@ export class ColumnBuilder {
     ) as [Int32Array, Int32Array, Int32Array, Int32Array, Int32Array, Int32Array];
     return {
       count: this.#count,
-      ...{ process, op, names: this.#names, key, value, to, result },
+      process,
+      op,
+      names: this.#names,
+      key,
+      value,
+      to,
+      result,
       invoke: this.#invoke.subarray(0, this.#count),
       end: this.#end.subarray(0, this.#count),
       status: this.#status.subarray(0, this.#count),

@@ -133,7 +133,8 @@ export function* toldTurns(
   if (outcome.verdict === 'unknown') return { ...undecided(columns, outcome), ...counts };
   const failed = outcome.left[0] as Decision;
   options.onViolation?.({
-    ...{ verdict: 'violation', ...counts },
+    verdict: 'violation',
+    ...counts,
     ...unexplained(columns, failed),
   });
   return {

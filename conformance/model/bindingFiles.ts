@@ -84,7 +84,9 @@ export function modelFiles(
   const spec = resolve(root, binding.spec);
   const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));
   return specFiles({
-    ...{ spec: rootModule(spec, cfg), libraries, from: given.from },
+    spec: rootModule(spec, cfg),
+    libraries,
+    from: given.from,
     ...(cfg !== undefined && { cfg }),
   });
 }

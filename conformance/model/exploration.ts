@@ -107,8 +107,15 @@ function wantedOf(model: Model, jarHash: string): Wanted {
   // A spec that picks at random has another graph each time, and so has all that is computed from it.
   const chance = isRepeatable(model) ? '' : randomUUID();
   const key = hashParts([
-    ...['exploration', format, basename(module), model.hash, jarHash, graphReader()],
-    ...[wantsGraph ? 'graph' : mode, chance, JSON.stringify(model.bound ?? null)],
+    'exploration',
+    format,
+    basename(module),
+    model.hash,
+    jarHash,
+    graphReader(),
+    wantsGraph ? 'graph' : mode,
+    chance,
+    JSON.stringify(model.bound ?? null),
   ]);
   return { key, wantsGraph, isKept: chance === '' };
 }

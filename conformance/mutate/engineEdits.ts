@@ -39,7 +39,9 @@ export class EngineEdits {
   /** Undefined: TLC is to judge it. */
   async kill(mutant: Mutant): Promise<Omit<MutantJudgement, 'seconds'> | undefined> {
     const found = await searched(this.#variants, this.#mutants.indexOf(mutant), {
-      ...{ cfg: this.#cfg, limits: this.#limits, isWholeLevel: true },
+      cfg: this.#cfg,
+      limits: this.#limits,
+      isWholeLevel: true,
     });
     if (found === undefined || found.verdict === 'ok' || found.isOneOfSeveral) return undefined;
     const { property, verdict, trace } = found;

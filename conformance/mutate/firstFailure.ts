@@ -35,7 +35,12 @@ export async function firstFailure(graph: StateGraph, o: OnCode): Promise<Found>
   const paths = toursOf(graph, binding.ignored, { coverage: 'edge', inRow: 2, seed: 1 });
   const signal = AbortSignal.any([o.signal, AbortSignal.timeout(timeoutMs)]);
   const { failed } = await replayRunning(graph, binding, {
-    ...{ constants, parameterNames, boundedLeaves, paths, maxFailures: 1, signal },
+    constants,
+    parameterNames,
+    boundedLeaves,
+    paths,
+    maxFailures: 1,
+    signal,
   });
   const [first] = failed;
   if (first !== undefined) return { failure: first.failure.summary, pairs: 0 };

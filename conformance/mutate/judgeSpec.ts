@@ -39,7 +39,9 @@ async function judged(mutant: Mutant, setting: SpecSetting): Promise<Verdict> {
   const modules = moduleOf(mutant, setting, mutant);
   try {
     const { tlc, graph: mutated } = await graphOfModel(model, {
-      ...{ ...options, modules, mayStandStill: true },
+      ...options,
+      modules,
+      mayStandStill: true,
     });
     if (tlc.verdict !== 'ok' || mutated === undefined) return refused(tlc, graph);
     if (sameGraph(graph, mutated)) return await unchanged(mutant, setting);

@@ -109,7 +109,11 @@ class MutationRun {
   #modelGraph(): Promise<ModelGraph> {
     const { signal, seed, jar, memoryMb, onWarning } = this.#o;
     return modelGraph(this.#bound.files, {
-      ...{ signal, seed, jar, memoryMb, timeoutMs: modelTimeoutMs },
+      signal,
+      seed,
+      jar,
+      memoryMb,
+      timeoutMs: modelTimeoutMs,
       cache: this.#o.cache ? cacheFolder('results') : join(this.#temporary, 'cache'),
       ...(onWarning && { onWarning }),
     });
@@ -153,7 +157,14 @@ class MutationRun {
     const { module, cfg, libraryPaths, bound } = this.#bound.files;
     const { timeoutMs, memoryMb, signal, jar } = this.#o;
     const tlc: GraphOptions = {
-      ...{ module, cfg, libraryPaths, bound, timeoutMs, memoryMb, signal, tiny: true },
+      module,
+      cfg,
+      libraryPaths,
+      bound,
+      timeoutMs,
+      memoryMb,
+      signal,
+      tiny: true,
       ...(jar !== undefined && { jar: { jar } }),
       cache: this.#cache,
     };
@@ -161,9 +172,13 @@ class MutationRun {
     if (!prepared.model) throw new Error(`TLC: ${prepared.tlc?.message ?? 'no model'}`);
     const { graph } = model;
     const engine = new EngineEdits({
-      ...{ source: tlc, limits: { timeoutMs, memoryMb, signal }, cfg, mutants, texts },
+      source: tlc,
+      limits: { timeoutMs, memoryMb, signal },
+      cfg,
+      mutants,
+      texts,
     });
-    return { ...this.#onCode(model), ...{ tlc, texts, graph, engine, model: prepared.model } };
+    return { ...this.#onCode(model), tlc, texts, graph, engine, model: prepared.model };
   }
 
   #openCodePool({ graph, facts }: ModelGraph, { pairs, ms }: Control): void {
@@ -171,8 +186,12 @@ class MutationRun {
     const { closure, files } = this.#bound;
     const data = {
       graph: encodeGraph(graph, { hash: '', effort: 'fast' }),
-      ...{ constants, parameterNames, boundedLeaves },
-      ...{ root: codeRoot(files.root, closure.files), closure, temporary: this.#temporary },
+      constants,
+      parameterNames,
+      boundedLeaves,
+      root: codeRoot(files.root, closure.files),
+      closure,
+      temporary: this.#temporary,
       pairsMax: pairsFactor * pairs + pairsSpare,
       timeoutMs: this.#o.timeoutMs,
     };
@@ -274,7 +293,10 @@ class MutationRun {
       model: this.#bound.files.name,
       possible,
       judged: rows.length,
-      ...{ killed, holes, equivalent: count('equivalent'), outside: count('outside') },
+      killed,
+      holes,
+      equivalent: count('equivalent'),
+      outside: count('outside'),
       score: killed + holes === 0 ? null : killed / (killed + holes),
       mutants: rows,
       seed,

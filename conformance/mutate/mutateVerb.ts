@@ -43,7 +43,12 @@ export async function mutateVerb(
   const both = flags.spec === flags.code;
   try {
     const report = await mutateBinding(bound, {
-      ...{ only, seed, cache, signal, spec: both || flags.spec, code: both || flags.code },
+      only,
+      seed,
+      cache,
+      signal,
+      spec: both || flags.spec,
+      code: both || flags.code,
       ...(max !== undefined && { max }),
       ...(jar !== undefined && { jar }),
       parallel: flags.parallel ?? Math.max(1, Math.min(4, availableParallelism())),
@@ -74,12 +79,14 @@ function outcomeOf(report: MutateReport, path: string): Outcome {
     const passed = verdict === 'hole' ? 'failed' : verdict === 'unknown' ? 'error' : 'passed';
     const message = `${said(row)}: ${reason}`;
     return {
-      ...{ group: `mutants of ${report.binding}`, name: id, verdict: passed, seconds, message },
-      ...{
-        file,
-        line,
-        details: `${changed(row)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
-      },
+      group: `mutants of ${report.binding}`,
+      name: id,
+      verdict: passed,
+      seconds,
+      message,
+      file,
+      line,
+      details: `${changed(row)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
     };
   });
   const exitCode = codes[report.verdict];

@@ -136,7 +136,10 @@ function coverageOf(answers: readonly ShareAnswer[], o: Setting): EdgeCoverage |
 function actionsOf(coverage: EdgeCoverage | undefined, o: Setting): ReplayReport['actions'] {
   const names = Object.keys(o.facts.parameterNames);
   return (coverage?.actions(names) ?? []).map(({ action, edges, replayed, ignored }) => ({
-    ...{ action, edges, replayed, ignored: ignored === true },
+    action,
+    edges,
+    replayed,
+    ignored: ignored === true,
   }));
 }
 

@@ -110,8 +110,13 @@ function moduleOf(
   ].join('\n');
   const cfgText = formatCfg({
     constants: [...cfg.constants, ...added],
-    ...{ invariants: [], properties: [], constraints: [], actionConstraints: [] },
-    ...{ init: 'BisimWhyInit', next: 'BisimWhyNext', checkDeadlock: false },
+    invariants: [],
+    properties: [],
+    constraints: [],
+    actionConstraints: [],
+    init: 'BisimWhyInit',
+    next: 'BisimWhyNext',
+    checkDeadlock: false,
   });
   return { module: { name: moduleName, text }, cfg: cfgText };
 }

@@ -40,7 +40,16 @@ export async function simulatedTraces(
   const { num, depth, seed, signal, timeoutMs, memoryMb } = o;
   const { module, cfg, libraryPaths, bound } = files;
   const given = {
-    ...{ module, cfg, libraryPaths, bound, num, depth, seed, signal, timeoutMs, memoryMb },
+    module,
+    cfg,
+    libraryPaths,
+    bound,
+    num,
+    depth,
+    seed,
+    signal,
+    timeoutMs,
+    memoryMb,
     jar: { jar: tlc.jar },
     cache: new Cache({ folder: o.cache, warn: o.onWarning }),
   };
@@ -66,7 +75,9 @@ export async function simulatedTraces(
   return {
     traces: packed,
     facts: {
-      ...{ constants, parameterNames, boundedLeaves: run.boundedLeaves ?? false },
+      constants,
+      parameterNames,
+      boundedLeaves: run.boundedLeaves ?? false,
       warnings: run.tlc.warnings,
     },
     key: keyOf(packed),
@@ -90,7 +101,12 @@ async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
   const { module, cfg, libraryPaths, bound } = files;
   const { model, tlc: failed } = await prepareModel(
     {
-      ...{ module, cfg, libraryPaths, bound, signal: o.signal, jar: { jar: tlc.jar } },
+      module,
+      cfg,
+      libraryPaths,
+      bound,
+      signal: o.signal,
+      jar: { jar: tlc.jar },
       cache: new Cache({ folder: o.cache, warn: o.onWarning }),
       isOnlyRun: true,
     },
@@ -126,7 +142,10 @@ export async function fileTraces(
   const { values, variables, facts, labels } = spec;
   const { parameterNames } = facts;
   const read = readTraceFiles(paths, {
-    ...{ from: o.from, values, variables, parameterNames },
+    from: o.from,
+    values,
+    variables,
+    parameterNames,
     modelValues: modelValuesIn(spec),
     onWarning: o.onWarning,
   });

@@ -194,9 +194,15 @@ class Replay {
   private key({ key, facts }: Given): string {
     const { bound, settings, shard } = this;
     return hashParts([
-      ...[form, key, bound.hash, basename(bound.path), bound.binding.name],
+      form,
+      key,
+      bound.hash,
+      basename(bound.path),
+      bound.binding.name,
       surroundings(bound.files.root),
-      ...[JSON.stringify(settings), JSON.stringify(shard), JSON.stringify(facts)],
+      JSON.stringify(settings),
+      JSON.stringify(shard),
+      JSON.stringify(facts),
     ]);
   }
 

@@ -54,7 +54,8 @@ export async function replayVerb(
   try {
     const { report } = await replayBinding(bound, {
       ...rest,
-      ...{ from, signal },
+      from,
+      signal,
       ...(trace !== undefined && { traces: trace }),
       ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
       ...(memory !== undefined && { memoryMb: memory }),
@@ -83,13 +84,19 @@ function casesOf(report: ReplayReport, path: string): ReportCase[] {
   const group = `replay ${report.binding}`;
   const file = relativeTo(path);
   const failed = report.failures.map((failure, i): ReportCase => ({
-    ...{ group, file, name: `${report.model} ${report.mode} ${i + 1}: ${failure.kind}` },
-    ...{ verdict: 'failed', message: failure.summary },
+    group,
+    file,
+    name: `${report.model} ${report.mode} ${i + 1}: ${failure.kind}`,
+    verdict: 'failed',
+    message: failure.summary,
     details: `${failure.text}\nagain: ${failure.repeat}`,
   }));
   const { verdict, seconds, reason } = report;
   const whole: ReportCase = {
-    ...{ group, file, seconds, name: `${report.model} ${report.mode}` },
+    group,
+    file,
+    seconds,
+    name: `${report.model} ${report.mode}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
     ...(reason !== null && { message: reason }),
   };
@@ -112,7 +119,10 @@ function pageOf(report: ReplayReport): ReportPage {
       ['seed', String(seed)],
     ],
     coverage: report.actions.map(({ action, ...row }) => ({
-      ...{ group: model, action, edges: row.edges, reached: row.replayed },
+      group: model,
+      action,
+      edges: row.edges,
+      reached: row.replayed,
     })),
     counterexamples: byCause(report.failures).map(({ first }) => {
       const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;

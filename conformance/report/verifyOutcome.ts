@@ -74,7 +74,10 @@ function modelCase(model: ModelReport): ReportCase {
   const [first = `the verdict is ${model.verdict}`] = problems.join('\n').split('\n');
   const { warnings = [] } = model;
   const base = {
-    ...{ group: room, name, verdict, seconds: time + replaySeconds },
+    group: room,
+    name,
+    verdict,
+    seconds: time + replaySeconds,
     ...(warnings.length > 0 && { warnings }),
   };
   if (verdict === 'passed') return base;

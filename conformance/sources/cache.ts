@@ -83,7 +83,8 @@ export class Cache {
     try {
       makeFolder(join(this.folder, key.slice(0, 2)));
       await writeFile(aside, Buffer.concat([magic, sha256(bytes), bytes]), {
-        ...{ flag: 'wx', mode: entryMode },
+        flag: 'wx',
+        mode: entryMode,
       });
       await rename(aside, path);
     } catch (error) {

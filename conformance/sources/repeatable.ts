@@ -16,8 +16,18 @@ const impure = new RegExp(
 );
 /** Modules of TLC, and of proofs, in which there is nothing else of that kind. */
 const known = new Set([
-  ...['Naturals', 'Integers', 'Reals', 'ProtoReals', 'RealTime', 'Sequences', 'FiniteSets', 'Bags'],
-  ...['TLC', 'TLCExt', 'Toolbox', 'TLAPS'],
+  'Naturals',
+  'Integers',
+  'Reals',
+  'ProtoReals',
+  'RealTime',
+  'Sequences',
+  'FiniteSets',
+  'Bags',
+  'TLC',
+  'TLCExt',
+  'Toolbox',
+  'TLAPS',
 ]);
 
 // A comment ends in one way alone: else as many ways are tried as there are ends of comments behind it.

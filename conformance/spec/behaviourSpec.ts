@@ -87,8 +87,15 @@ function nextOf(syntax: SpecSyntax, text: TextAt, action: XmlElement): Definitio
   if (operator?.kind === 'operator' && operator.arity === 0) return operator;
   const span = spanOf(action);
   return {
-    ...{ id: inlineNext, kind: 'operator', name: `(${text(span)})`, arity: 0 },
-    ...{ level: 2, span, params: [], isLocal: false, body: action },
+    id: inlineNext,
+    kind: 'operator',
+    name: `(${text(span)})`,
+    arity: 0,
+    level: 2,
+    span,
+    params: [],
+    isLocal: false,
+    body: action,
   };
 }
 

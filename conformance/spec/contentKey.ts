@@ -31,7 +31,8 @@ export async function contentKey(o: SpecSource): Promise<string> {
   await assertSpecExists(o.module);
   readers ??= hashRooms('tlc', 'spec', 'value', 'graph');
   const parts: string[] = [
-    ...[form, readers],
+    form,
+    readers,
     o.module.split(/[\\/]/).at(-1) ?? '',
     (await getJar(o.jar)).sha256,
   ];

@@ -28,9 +28,27 @@ interface ModulesOptions {
 
 /** The modules by whose names one tells that a spec needs these. */
 const names = new Set([
-  ...['BagsExt', 'Bitwise', 'Combinatorics', 'CSV', 'DifferentialEquations', 'DyadicRationals'],
-  ...['FiniteSetsExt', 'Folds', 'Functions', 'Graphs', 'GraphViz', 'HTML', 'IOUtils', 'Json'],
-  ...['Relation', 'SequencesExt', 'ShiViz', 'Statistics', 'SVG', 'TLCExt', 'UndirectedGraphs'],
+  'BagsExt',
+  'Bitwise',
+  'Combinatorics',
+  'CSV',
+  'DifferentialEquations',
+  'DyadicRationals',
+  'FiniteSetsExt',
+  'Folds',
+  'Functions',
+  'Graphs',
+  'GraphViz',
+  'HTML',
+  'IOUtils',
+  'Json',
+  'Relation',
+  'SequencesExt',
+  'ShiViz',
+  'Statistics',
+  'SVG',
+  'TLCExt',
+  'UndirectedGraphs',
   'VectorClocks',
 ]);
 

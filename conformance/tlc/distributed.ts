@@ -90,9 +90,18 @@ export async function runDistributed(o: TlcOptions, d: Distribution): Promise<Tl
       `-Djava.rmi.server.hostname=${host}`,
       `-D${serverName}.expectedFPSetCount=0`,
       `-D${serverName}.report=${reportMs}`,
-      ...['-cp', jar.path, serverName, '-tool', '-metadir', stage.meta, '-checkpoint', '0'],
+      '-cp',
+      jar.path,
+      serverName,
+      '-tool',
+      '-metadir',
+      stage.meta,
+      '-checkpoint',
+      '0',
       ...(o.deadlock === false ? ['-deadlock'] : []),
-      ...['-config', `${root}.cfg`, `${root}.tla`],
+      '-config',
+      `${root}.cfg`,
+      `${root}.tla`,
     ];
     return await served(o, d, setting, args);
   } finally {
@@ -189,7 +198,10 @@ async function workerRun(
     ...javaFlags(s, o.folder),
     ...(s.host === loopback ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
     `-D${workerName}.threadCount=${o.threads}`,
-    ...['-cp', s.jar.path, workerName, s.host],
+    '-cp',
+    s.jar.path,
+    workerName,
+    s.host,
   ];
   return runJvm({
     ...jvmBase(s, args, o.folder),

@@ -78,9 +78,15 @@ export function tlcFlags(
   const meta = checkpoints?.folder ?? stage.meta;
   return [
     '-tool',
-    ...['-workers', `${o.workers ?? 1}`, '-metadir', meta, '-config', `${root}.cfg`],
+    '-workers',
+    `${o.workers ?? 1}`,
+    '-metadir',
+    meta,
+    '-config',
+    `${root}.cfg`,
     // Zero: none. TLC would otherwise stop every half hour to write what nobody reads.
-    ...['-checkpoint', `${checkpoints?.minutes ?? 0}`],
+    '-checkpoint',
+    `${checkpoints?.minutes ?? 0}`,
     ...(checkpoints?.recover === undefined ? [] : ['-recover', checkpoints.recover]),
     ...(o.deadlock === false ? ['-deadlock'] : []),
     ...(o.continueAfter ? ['-continue'] : []),

@@ -21,8 +21,10 @@ export interface JvmRun {
  * and Java 19 and later choose the encoding of what they print by themselves.
  */
 export const textFlags: readonly string[] = [
-  ...['-Dfile.encoding=UTF-8', '-Dstdout.encoding=UTF-8'],
-  ...['-Duser.language=en', '-Duser.country=US'],
+  '-Dfile.encoding=UTF-8',
+  '-Dstdout.encoding=UTF-8',
+  '-Duser.language=en',
+  '-Duser.country=US',
 ];
 
 const stderrCharsMax = 64 * 1024;

@@ -4,8 +4,14 @@
 import { isCommunityModule } from './communityModules.ts';
 
 const ofProofSystem = new Set([
-  ...['NaturalsInduction', 'SequenceTheorems', 'SequencesTheorems', 'FiniteSetTheorems'],
-  ...['FunctionTheorems', 'WellFoundedInduction', 'BagsTheorems', 'SequenceOpTheorems'],
+  'NaturalsInduction',
+  'SequenceTheorems',
+  'SequencesTheorems',
+  'FiniteSetTheorems',
+  'FunctionTheorems',
+  'WellFoundedInduction',
+  'BagsTheorems',
+  'SequenceOpTheorems',
 ]);
 const ofApalache = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
 

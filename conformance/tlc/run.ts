@@ -175,7 +175,9 @@ async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
   const args = [
     ...jvmFlags(o, s.stage),
     ...s.archive.flags,
-    ...['-cp', classPath(s), 'tlc2.TLC'],
+    '-cp',
+    classPath(s),
+    'tlc2.TLC',
     ...tlcFlags(o, s.stage, s.root, pipe?.path),
   ];
   const run = (onStart?: (stop: () => void) => void): Promise<JvmRun> =>

@@ -100,7 +100,11 @@ export async function inferTypes(
     return why === undefined ? [] : [`${name}: ${why}`];
   });
   return {
-    ...{ module: declarations.module, constants, variables, actions, unknown },
+    module: declarations.module,
+    constants,
+    variables,
+    actions,
+    unknown,
     ...(noActions === undefined ? {} : { noActions }),
   };
 }

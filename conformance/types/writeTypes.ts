@@ -32,7 +32,9 @@ export interface WriteTypesOptions {
 
 export async function writeTypes(o: WriteTypesOptions): Promise<Outcome> {
   const files = await specFiles({
-    ...{ spec: o.spec, community: o.community, from: o.cwd },
+    spec: o.spec,
+    community: o.community,
+    from: o.cwd,
     ...(o.cfg && { cfg: o.cfg }),
     ...(o.libraries && { libraries: o.libraries }),
   });

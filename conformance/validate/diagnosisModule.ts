@@ -94,7 +94,9 @@ function guardLines(
   const all = [
     { name: 'args', formula: 'TRUE', answer: `outside ${part}` },
     ...(guards.get(action) ?? []).map(({ formula }, k) => ({
-      ...{ name: String(k), formula: `ENABLED (${formula})`, answer: `false ${part} ${k}` },
+      name: String(k),
+      formula: `ENABLED (${formula})`,
+      answer: `false ${part} ${k}`,
     })),
   ];
   const lines = all.map(({ name, formula }) => `BisimGuard${part}_${name}${head} ==\n ${formula}`);

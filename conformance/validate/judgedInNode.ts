@@ -38,7 +38,8 @@ interface JudgedInNode {
 }
 
 const nothing: BatchRun = {
-  ...{ batch: [], spoilt: [] },
+  batch: [],
+  spoilt: [],
   reached: { matched: [], failures: new Map(), seconds: 0, jar: '', version: '' },
 };
 
@@ -171,13 +172,18 @@ async function programFor(
 ): Promise<Program> {
   const table = new ValueTable();
   const ofRun = [...constants].map(([name, value]) => ({
-    ...{ name, kind: '=' as const, value: table.format(table.intern(value)) },
+    name,
+    kind: '=' as const,
+    value: table.format(table.intern(value)),
   }));
   // Of a recorded run only its steps are asked for.
   const cfg: Cfg = {
     ...model.cfg,
     constants: [...model.cfg.constants.filter(({ name }) => !constants.has(name)), ...ofRun],
-    ...{ invariants: [], properties: [], constraints: [], actionConstraints: [] },
+    invariants: [],
+    properties: [],
+    constraints: [],
+    actionConstraints: [],
   };
   const syntax = await loadSyntax(limits, await contentKey(limits));
   const { bound } = model;

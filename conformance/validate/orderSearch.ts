@@ -107,7 +107,12 @@ export class OrderSearch {
     const width = this.#width;
     const [part, lane, base, silent, ...at] = row.slice(width) as number[];
     return {
-      ...{ state: row.slice(0, width), part: part!, lane: lane!, base: base!, silent: silent!, at },
+      state: row.slice(0, width),
+      part: part!,
+      lane: lane!,
+      base: base!,
+      silent: silent!,
+      at,
     };
   }
 

@@ -140,7 +140,9 @@ function columnOf({ event, isSpoilt }: PlannedEvent, name: string, kind: Column[
   const change = event.changed!.get(name)!;
   if (change.kind === 'is') return { kind: 'is', value: fromTla(change.value) };
   const parts = change.parts.map(({ path, kind: how, value }) => ({
-    ...{ path: path.map((each) => fromTla(each)), kind: how, value: fromTla(value) },
+    path: path.map((each) => fromTla(each)),
+    kind: how,
+    value: fromTla(value),
   }));
   return { kind: 'parts', parts };
 }

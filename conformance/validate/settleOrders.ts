@@ -67,7 +67,8 @@ function settledTrace(given: PlannedTrace, found: FoundOrder, matched: number): 
 }
 
 const inOrder = (given: PlannedTrace, events: readonly PlannedEvent[]): PlannedTrace => ({
-  ...{ ...given, events },
+  ...given,
+  events,
   trace: { ...given.trace, events: events.map(({ event }) => event) },
 });
 

@@ -149,8 +149,12 @@ export async function validateTraces(
   const rules =
     bound.binding === undefined ? unboundRules(bound, read, variables) : rulesOf(bound.binding);
   const key = cacheKey([
-    ...[form, hashRooms('validate', 'recording', 'engine'), model.key],
-    ...[JSON.stringify(rules), `${o.explain}`, read.key],
+    form,
+    hashRooms('validate', 'recording', 'engine'),
+    model.key,
+    JSON.stringify(rules),
+    `${o.explain}`,
+    read.key,
   ]);
   const kept = (await o.cache?.getJson(key)) as ValidateOutcome | undefined;
   if (kept !== undefined) return { ...kept, cached: true };
@@ -205,7 +209,11 @@ async function validated(setting: Setting): Promise<ValidateOutcome> {
     return isRejected ? matched : undefined;
   };
   const byTlc = await settleOrders(left, {
-    ...{ plan, model, limits, rejectedAt, stepsMax },
+    plan,
+    model,
+    limits,
+    rejectedAt,
+    stepsMax,
     ...(o.onProgress && { onProgress: o.onProgress }),
   });
   await run(byTlc.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));

@@ -75,7 +75,8 @@ async function heldTo(path: string, flags: ValidateFlags, from: string): Promise
       spec: path,
       ...cfg,
       ...(library && { libraries: library }),
-      ...{ community, from },
+      community,
+      from,
     });
     return { files, ...(silent && { silent }) };
   }

@@ -85,14 +85,17 @@ class Watch<S> implements StepWatch<S> {
     this.#o = o;
     const { spec, model, libraries, hidden } = binding;
     const setup: WatchSetup = {
-      ...{ spec, from: o.from ?? process.cwd() },
+      spec,
+      from: o.from ?? process.cwd(),
       ...(model !== undefined && { model }),
       ...(libraries && { libraries }),
       ...(hidden && { hidden }),
     };
     this.#pool = new WorkerPool({
       path: workerOf('watchWorker.js', import.meta.url),
-      ...{ threads: 1, setup, memoryMb: o.memoryMb ?? memoryMbDefault },
+      threads: 1,
+      setup,
+      memoryMb: o.memoryMb ?? memoryMbDefault,
     });
   }
 

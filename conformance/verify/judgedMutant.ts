@@ -51,7 +51,15 @@ function reportOf({ row, model }: Mutant, judged: Judged): MutantReport {
   const { id, title, file, property } = row;
   const { verdict, reason, cached, seconds, judgedBy, breaks } = judged;
   return {
-    ...{ id, title, file, model: model.name, property, verdict, reason, cached, seconds },
+    id,
+    title,
+    file,
+    model: model.name,
+    property,
+    verdict,
+    reason,
+    cached,
+    seconds,
     ...(judgedBy && { judgedBy }),
     ...(breaks !== undefined && { breaks }),
   };

@@ -60,7 +60,9 @@ export async function runModel(
   // What the code did just now is no old news, even where TLC's part of it is.
   const cached = explored.cached && done?.cached !== false;
   const report = reportOf(task.model, {
-    ...{ facts, expected, done: done?.result },
+    facts,
+    expected,
+    done: done?.result,
     explored: { ...explored, cached },
   });
   return {

@@ -78,8 +78,14 @@ async function known(mutant: Mutant, work: Work) {
   if (unrepeatable(closure.files, readCfgText(cfg)) !== undefined)
     return { ...(await run()), cached: false };
   const parts = [
-    ...['spec-mutant', basename(module), hash, context.tlc?.sha256 ?? '', String(isTwice)],
-    ...[graphReader(), hashRooms('engine', 'mutate'), JSON.stringify(row)],
+    'spec-mutant',
+    basename(module),
+    hash,
+    context.tlc?.sha256 ?? '',
+    String(isTwice),
+    graphReader(),
+    hashRooms('engine', 'mutate'),
+    JSON.stringify(row),
   ];
   const isSame = (): boolean => isStill(hash, () => modelHash(context.root, closure, cfg));
   return remembered(cache, parts, { run, isSame });

@@ -48,7 +48,10 @@ function run(flags: VerifyFlags, context: VerifyContext): Promise<VerifyResult> 
   const { cwd, ...rest } = context;
   return verify({
     ...rest,
-    ...{ cache, record, tier, from: cwd },
+    cache,
+    record,
+    tier,
+    from: cwd,
     ...(config === undefined ? {} : { config }),
     ...(only === undefined ? {} : { only }),
     ...(jar === undefined ? {} : { jar }),

@@ -19,8 +19,14 @@ export interface TraceCheck {
 }
 
 const settings: ShareSettings = {
-  ...{ mode: 'trace', coverage: 'edge', inRow: 2, seed: 1 },
-  ...{ steps: 0, depth: 0, offers: true, maxFailures: 1 },
+  mode: 'trace',
+  coverage: 'edge',
+  inRow: 2,
+  seed: 1,
+  steps: 0,
+  depth: 0,
+  offers: true,
+  maxFailures: 1,
 };
 const memoryMb = 1024;
 

@@ -18,8 +18,17 @@ export interface Rights {
 
 const free: readonly string[] = ['DescribeLimits', 'DescribeEndpoints'];
 const reading: readonly string[] = [
-  ...['BatchGetItem', 'DescribeContinuousBackups', 'DescribeTable', 'DescribeTimeToLive'],
-  ...['GetItem', 'ListBackups', 'ListStreams', 'ListTables', 'ListTagsOfResource', 'Query', 'Scan'],
+  'BatchGetItem',
+  'DescribeContinuousBackups',
+  'DescribeTable',
+  'DescribeTimeToLive',
+  'GetItem',
+  'ListBackups',
+  'ListStreams',
+  'ListTables',
+  'ListTagsOfResource',
+  'Query',
+  'Scan',
   'DescribeContributorInsights',
   'DescribeGlobalTable',
   'DescribeGlobalTableSettings',

@@ -23,7 +23,8 @@ function isDue({ counts, createdMs }: Table, nowMs: number): boolean {
 }
 
 const more = ({ items, bytes }: Counted, added: number): Counted => ({
-  ...{ items: items + 1, bytes: bytes + added },
+  items: items + 1,
+  bytes: bytes + added,
 });
 const none: Counted = { items: 0, bytes: 0 };
 

@@ -204,7 +204,10 @@ export function indexOf(
   const [sort, ...sorts] = keysOf('RANGE');
   const hasMore = partitions.length + sorts.length > 0;
   const index: Index = {
-    ...{ name, id, partition: partition!, projection: projection as Index['projection'] },
+    name,
+    id,
+    partition: partition!,
+    projection: projection as Index['projection'],
     ...(sort && { sort }),
     ...(hasMore && { more: { partition: partitions, sort: sorts } }),
     ...(included && { included }),

@@ -28,7 +28,10 @@ interface Job {
 }
 
 export const beginning = (phase: IndexWork['phase'], atMs: number): IndexWork => ({
-  ...{ phase, group: 1, after: '', atMs },
+  phase,
+  group: 1,
+  after: '',
+  atMs,
 });
 
 function jobOf(context: Context, table: Table | undefined, signal: AbortSignal): Job | undefined {

@@ -36,7 +36,8 @@ const endOf = (key: string): string => key.slice(itemMark.length + tableIdLength
 
 type Keys = Pick<Index, 'partition' | 'sort' | 'more'>;
 const onlyKeys = ({ partition, sort, more }: Keys): Keys => ({
-  ...{ partition, ...(sort && { sort }) },
+  partition,
+  ...(sort && { sort }),
   ...(more && { more }),
 });
 
@@ -68,7 +69,10 @@ function globalOf(table: Table, index: Index): GlobalIndex {
   const held = heldNames(table, index);
   const { name, id, since, work, vector } = index;
   return {
-    ...{ name, id, ...onlyKeys(index), ...(held && { held }) },
+    name,
+    id,
+    ...onlyKeys(index),
+    ...(held && { held }),
     ...(vector && { vector }),
     ...(since !== undefined && { since }),
     ...(work !== undefined && { isFilling: true }),
@@ -110,9 +114,13 @@ export function indexingOf(
     replicas: replicas && { ...replicas, isExpiry },
     destination: destination && { ...destination, isExpiry },
     stream: stream && { ...stream, isExpiry },
-    ...{ key, end: endOf(key), marks, atMs },
+    key,
+    end: endOf(key),
+    marks,
+    atMs,
     local: local.map((index) => ({
-      ...{ name: index.name, ...onlyKeys(index) },
+      name: index.name,
+      ...onlyKeys(index),
       from: inTable(partition, index.id),
       held: heldNames(table, index) ?? 'all',
     })),

@@ -83,8 +83,10 @@ export const sendHealthy = (response: ServerResponse, host: string): void =>
 export function sendAllowed(request: IncomingMessage, response: ServerResponse): void {
   const { headers } = request;
   response.writeHead(200, {
-    ...{ 'x-amzn-requestid': newId(), 'content-length': 0 },
-    ...{ 'access-control-allow-origin': '*', 'access-control-max-age': '172800' },
+    'x-amzn-requestid': newId(),
+    'content-length': 0,
+    'access-control-allow-origin': '*',
+    'access-control-max-age': '172800',
     'access-control-allow-headers': headers['access-control-request-headers'] ?? '*',
     'access-control-allow-methods': headers['access-control-request-method'] ?? '*',
   });
@@ -92,8 +94,12 @@ export function sendAllowed(request: IncomingMessage, response: ServerResponse):
 }
 
 const exposed = [
-  ...['x-amzn-RequestId', 'x-amzn-ErrorType', 'x-amz-request-id', 'x-amz-id-2'],
-  ...['x-amzn-ErrorMessage', 'Date'],
+  'x-amzn-RequestId',
+  'x-amzn-ErrorType',
+  'x-amz-request-id',
+  'x-amz-id-2',
+  'x-amzn-ErrorMessage',
+  'Date',
 ].join(',');
 
 /** To be called before the answer to a page's script. */

@@ -84,7 +84,10 @@ export interface AdmissionOptions {
 function tollsOf({ client, clock }: TableServiceOptions, o: AdmissionOptions): Tolls {
   const { isHeld, serverMs = 250 } = o;
   return new Tolls({
-    ...{ clock, isHeld, router: randomName(), servers: client.nodes },
+    clock,
+    isHeld,
+    router: randomName(),
+    servers: client.nodes,
     ask: async (node, asked) =>
       readTokens((await client.askNode(node, tokensKey(asked), serverMs)) ?? null),
   });
@@ -111,14 +114,12 @@ export class TableService {
     this.served = o.report && new Served({ tables, clock, send: o.report });
     const failed = (error: unknown): void => this.#failed(error);
     this.context = {
-      ...{
-        items,
-        clock,
-        nowMs,
-        host,
-        groups,
-        tolls: o.admission && tollsOf(o, o.admission),
-      },
+      items,
+      clock,
+      nowMs,
+      host,
+      groups,
+      tolls: o.admission && tollsOf(o, o.admission),
       tables,
       transactions: transactionsOf({ items, tables, groups, clock, nowMs }, failed),
       failed,

@@ -91,7 +91,12 @@ async function startParts(
   const kinesis = region.kinesis && kinesisAt(region.kinesis);
   atEnd(() => kinesis?.close());
   const endpoint = await startEndpoint({
-    ...{ host, port, client, groups, nowMs: wallMs, ...(router && { router }) },
+    host,
+    port,
+    client,
+    groups,
+    nowMs: wallMs,
+    ...(router && { router }),
     regionMs: regionTime({ region, clock: realClock, dateOf: (door) => dateAt(door, { keys }) }),
     archive,
     kinesis,

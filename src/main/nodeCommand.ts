@@ -32,12 +32,21 @@ async function node({ config, node: id, fresh, record, held }: NodeFlags): Promi
   const folder = dirname(config);
   const log = logger(id);
   const keys = keysFor({
-    ...{ region, config, role: 'node', name: id, isNew: fresh && !region.inMemory },
+    region,
+    config,
+    role: 'node',
+    name: id,
+    isNew: fresh && !region.inMemory,
     warn: (message) => log.warn(message),
   });
   const traced = await nodeTrace({ node: id, log, held, ...(record !== undefined && { record }) });
   const started = await startNode({
-    ...{ region, node: id, folder, fresh, logger: log, keys },
+    region,
+    node: id,
+    folder,
+    fresh,
+    logger: log,
+    keys,
     ...(traced.trace && { trace: traced.trace }),
   });
   const failure = await Promise.race([ended, started.failed]);

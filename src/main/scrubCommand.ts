@@ -51,7 +51,9 @@ async function scrubRegion(flags: ScrubFlags): Promise<void> {
   }, progressMs);
   try {
     const report = await scrub({
-      ...{ region, keys, mends },
+      region,
+      keys,
+      mends,
       ...(group !== undefined && { groups: [group] }),
       signal: broken.signal,
       unsaved: (number, error) =>

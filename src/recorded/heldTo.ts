@@ -15,11 +15,15 @@ export interface HeldTo {
 
 export const heldTo: readonly HeldTo[] = [
   {
-    ...{ name: 'Membership', spec: members.memberStep },
-    ...{ isOfSpec: members.isOfSpec, statesOf: memberStates },
+    name: 'Membership',
+    spec: members.memberStep,
+    isOfSpec: members.isOfSpec,
+    statesOf: memberStates,
   },
   {
-    ...{ name: 'Replication', spec: calls.replicationStep },
-    ...{ isOfSpec: calls.isOfSpec, statesOf: callStates },
+    name: 'Replication',
+    spec: calls.replicationStep,
+    isOfSpec: calls.isOfSpec,
+    statesOf: callStates,
   },
 ];

@@ -15,10 +15,7 @@ export const recorded = defineRecordedSpec({
   spec: join(folder, 'RecordedMembership.tla'),
   model: join(folder, 'RecordedMembership.cfg'),
   libraries: [join(root, 'specs/membership'), join(root, 'specs/library')],
-  hidden: [
-    ...['msgs', 'made', 'lin', 'alive', 'crashes'],
-    ...['votes', 'kept', 'grants', 'held', 'waits'],
-  ],
+  hidden: ['msgs', 'made', 'lin', 'alive', 'crashes', 'votes', 'kept', 'grants', 'held', 'waits'],
   optional: ['Advance'],
   lower: lowerGroups('as-membership', lower),
 });

@@ -117,7 +117,8 @@ export async function dial<T>(
     opened({ socket: readAtOnce(address), event: 'connect', address, patienceMs }, taken);
   if (keys === undefined) return plainly();
   const socket = connectSecurely({
-    ...{ ...address, ...keys.secure },
+    ...address,
+    ...keys.secure,
     checkServerIdentity: ofRegion(keys, roles),
   });
   return opened({ socket, event: 'secureConnect', address, patienceMs }, (secured) => {

@@ -68,8 +68,13 @@ async function startingAt(
       '',
     ].join('\n');
     const only = {
-      ...{ init: `${moduleName}Init`, next: `${moduleName}Next`, invariants: cfg.invariants },
-      ...{ properties: [], constraints: [], actionConstraints: [], checkDeadlock: false },
+      init: `${moduleName}Init`,
+      next: `${moduleName}Next`,
+      invariants: cfg.invariants,
+      properties: [],
+      constraints: [],
+      actionConstraints: [],
+      checkDeadlock: false,
       constants,
     };
     const modules = [...(o.modules ?? []), { name: moduleName, text }];

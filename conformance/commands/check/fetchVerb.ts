@@ -19,7 +19,11 @@ export async function fetchVerb(
     schema: 'bisim.fetch.1',
     verdict: 'ok',
     jar: path,
-    ...{ version, sha256, source, features, notes },
+    version,
+    sha256,
+    source,
+    features,
+    notes,
   };
   const text = [
     path,

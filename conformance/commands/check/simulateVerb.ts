@@ -72,7 +72,10 @@ async function behaviours(
   signal: AbortSignal,
 ): Promise<SimulationResult> {
   const common = {
-    ...{ module, cfg, libraryPaths, signal },
+    module,
+    cfg,
+    libraryPaths,
+    signal,
     jar: { jar },
     timeoutMs: (timeout ?? timeoutSecondsDefault) * 1000,
     memoryMb: memory ?? Math.floor(totalmem() / 4 / megabyte),
@@ -169,7 +172,8 @@ function outcomeOf(
   };
   if (tlc.trace) {
     const steps = tlc.trace.map(({ action = 'Init', args = [], state }) => ({
-      ...{ action, state },
+      action,
+      state,
       args: [...args],
     }));
     report.traces.push(steps);

@@ -69,8 +69,14 @@ export async function workerVerb(
   const verdict = verdictOf(run.end, failed ? undefined : run.exitCode, signal.aborted);
   const message = run.stderr.trim().split('\n').at(-1) || last;
   const report: WorkerReport = {
-    ...{ schema: 'bisim.worker.1', verdict, host, port, threads },
-    ...{ jar: jar.path, message, seconds },
+    schema: 'bisim.worker.1',
+    verdict,
+    host,
+    port,
+    threads,
+    jar: jar.path,
+    message,
+    seconds,
   };
   const words = {
     ok: 'the search is done',

@@ -54,8 +54,8 @@ export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<
   const nothing = reached.reached === 0 && recorded.size === 0;
   if (nothing && gathered.verdict === 'ok') problems.push('nothing of the spec was reached');
   const covered = {
-    ...{ binding: bound.binding.name, model: bound.files.name },
-    ...{ ...reached, from, problems },
+    binding: bound.binding.name, model: bound.files.name,
+    ...reached, from, problems,
   };
   return {
     covered,
@@ -71,8 +71,8 @@ async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   const problems = report.failures.map(({ text }) => text);
   if (report.reason !== null) problems.push(report.reason);
   return {
-    ...{ model, taken: taken ?? new Uint8Array(model.graph.edgeCount), recorded: new Map() },
-    ...{ from: [`replay of ${report.mode}`], problems, verdict: report.verdict },
+    model, taken: taken ?? new Uint8Array(model.graph.edgeCount), recorded: new Map(),
+    from: [`replay of ${report.mode}`], problems, verdict: report.verdict,
   };
 }
 
@@ -81,8 +81,8 @@ async function byFiles(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   const model = await modelGraph(bound.files, settings);
   const from = o.from ?? process.cwd();
   const gathered: Gathered = {
-    ...{ model, taken: new Uint8Array(model.graph.edgeCount), recorded: new Map<string, number>() },
-    ...{ from: [...o.files], problems: [], verdict: 'ok' },
+    model, taken: new Uint8Array(model.graph.edgeCount), recorded: new Map<string, number>(),
+    from: [...o.files], problems: [], verdict: 'ok',
   };
   const events = o.files.filter((file) => isRecording(resolve(from, file)));
   const states = o.files.filter((file) => !events.includes(file));

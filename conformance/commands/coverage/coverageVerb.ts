@@ -48,7 +48,7 @@ export async function coverageVerb(
       progress.started(bound.binding.name);
       const one = await coverBinding(bound, {
         ...rest,
-        ...{ from, signal, files: trace, cacheFolder: cacheFolder('results') },
+        from, signal, files: trace, cacheFolder: cacheFolder('results'),
         ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
         ...(memory !== undefined && { memoryMb: memory }),
         onDetail: (text) => progress.detail(bound.binding.name, text),
@@ -89,7 +89,7 @@ function outcomeOf(
   );
   const bindings = all.map(({ covered }) => covered);
   const report: CoverageReport = {
-    ...{ schema: 'bisim.coverage.1', verdict: verdict ?? 'ok', bindings, seconds },
+    schema: 'bisim.coverage.1', verdict: verdict ?? 'ok', bindings, seconds,
   };
   const code =
     verdict === undefined
@@ -121,7 +121,7 @@ function caseOf({ covered, verdict }: Covered): ReportCase {
   const { binding, model, problems } = covered;
   const [message] = problems;
   return {
-    ...{ group: 'coverage', name: `${binding} on ${model}` },
+    group: 'coverage', name: `${binding} on ${model}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
     ...(message !== undefined && {
       message: message.split('\n')[0]!,

@@ -28,11 +28,11 @@ export function reachedOf(
   const statesReached = states.reduce((sum, one) => sum + one, 0);
   const allowed = allowedIn(graph, states);
   const guards = coverage.labels().map(({ action, edges, replayed }, label) => ({
-    ...{ label: labelText(graph, label), action, edges, reached: replayed },
-    ...{ allowedIn: allowed[label]!, forbiddenIn: statesReached - allowed[label]! },
+    label: labelText(graph, label), action, edges, reached: replayed,
+    allowedIn: allowed[label]!, forbiddenIn: statesReached - allowed[label]!,
   }));
   const actions = coverage.actions(o.actions).map(({ action, edges, replayed, ignored }) => ({
-    ...{ action, ignored: ignored === true, edges, reached: replayed },
+    action, ignored: ignored === true, edges, reached: replayed,
     recorded: o.recorded.get(action) ?? 0,
   }));
   const never = [
@@ -48,8 +48,8 @@ export function reachedOf(
   ];
   const { replayed } = coverage;
   return {
-    ...{ states: graph.nodeCount, statesReached, edges: graph.edgeCount, reached: replayed },
-    ...{ actions, guards, never },
+    states: graph.nodeCount, statesReached, edges: graph.edgeCount, reached: replayed,
+    actions, guards, never,
   };
 }
 

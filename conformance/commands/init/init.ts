@@ -53,7 +53,8 @@ export function init({ folder: given, cwd, version, pluscal = false }: InitOptio
   const next = [
     ...entering(folder, cwd),
     ...(fresh ? ['npm install'] : missingParts(manifest, toolkit)),
-    ...['npm test', 'npx bisim verify'],
+    'npm test',
+    'npx bisim verify',
   ];
   const notes = kept.map(({ instead, note }) => {
     const there = instead.find((path) => exists(join(folder, path))) ?? '';

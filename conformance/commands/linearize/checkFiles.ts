@@ -108,7 +108,10 @@ export async function checkJob(
   const isNamed = model !== undefined && !isOfTransactions(consistency);
   const named = isNamed ? { model: await namedModel(model, cwd) } : {};
   const results = await linearizeEach(file === '-' ? file : resolve(cwd, file), {
-    ...{ consistency, recover, signal, name: file === '-' ? 'standard input' : file },
+    consistency,
+    recover,
+    signal,
+    name: file === '-' ? 'standard input' : file,
     ...named,
     ...(init === undefined ? {} : { init: initOf(init) }),
     ...(job.order === true ? { order: true } : {}),
@@ -140,7 +143,10 @@ function initOf(text: string): unknown {
 function jobOf(o: FilesToCheck, file: string): FileJob {
   const { model, init, named, recover, limitMs, timeline, cwd } = o;
   return {
-    ...{ file, consistency: named, recover, cwd },
+    file,
+    consistency: named,
+    recover,
+    cwd,
     ...(model === undefined ? {} : { model }),
     ...(init === undefined ? {} : { init }),
     ...(o.order === true ? { order: true } : {}),

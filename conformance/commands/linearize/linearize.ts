@@ -40,8 +40,12 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   }
   const repeat = (named: readonly string[]): string =>
     repeatCommand({
-      ...{ files: named, consistency, recover, ...(limit && { limit }) },
-      ...{ ...(model && { model }), ...(init && { init }) },
+      files: named,
+      consistency,
+      recover,
+      ...(limit && { limit }),
+      ...(model && { model }),
+      ...(init && { init }),
     });
   const timed = limit === undefined ? {} : { limitMs: await limitOf(limit) };
   const asked = asUsage(() => consistencyNamed(consistency));

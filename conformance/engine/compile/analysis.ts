@@ -19,7 +19,11 @@ export interface Needs {
 
 const noIds: ReadonlySet<string> = new Set();
 const none: Needs = {
-  ...{ free: noIds, primed: noIds, readsState: false, primes: false, applies: false },
+  free: noIds,
+  primed: noIds,
+  readsState: false,
+  primes: false,
+  applies: false,
   variables: 0,
 };
 
@@ -50,9 +54,27 @@ const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 /** They evaluate their first operand, and perhaps no other. */
 const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>']);
 const truths = new Set([
-  ...['TRUE', 'FALSE', '=', '/=', '\\lnot', '\\neg', '\\land', '\\lor', '=>', '\\equiv', '\\in'],
-  ...['\\notin', '\\subseteq', '$ConjList', '$DisjList', '$BoundedExists', '$BoundedForall'],
-  ...['ENABLED', 'UNCHANGED', '$SquareAct', '$AngleAct'],
+  'TRUE',
+  'FALSE',
+  '=',
+  '/=',
+  '\\lnot',
+  '\\neg',
+  '\\land',
+  '\\lor',
+  '=>',
+  '\\equiv',
+  '\\in',
+  '\\notin',
+  '\\subseteq',
+  '$ConjList',
+  '$DisjList',
+  '$BoundedExists',
+  '$BoundedForall',
+  'ENABLED',
+  'UNCHANGED',
+  '$SquareAct',
+  '$AngleAct',
 ]);
 
 export class Analysis {

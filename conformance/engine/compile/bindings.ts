@@ -12,7 +12,10 @@ type Binding = Extract<Term, { kind: 'binding' }>;
 type Write = (c: Compiler, term: Binding, scope: Scope) => string;
 
 const value = (js: string, { isNext }: Scope): Named => ({
-  ...{ kind: 'value', js, isNext, isRigid: true },
+  kind: 'value',
+  js,
+  isNext,
+  isRigid: true,
 });
 
 /** Names for the parts of a tuple. */

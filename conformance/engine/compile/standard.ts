@@ -25,13 +25,21 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Naturals: arithmetic,
   Integers: arithmetic,
   Sequences: {
-    ...{ Len: 'length', '\\o': 'concat', Append: 'append', Head: 'head', Tail: 'tail' },
-    ...{ SubSeq: 'subSequence', Seq: 'sequencesOver' },
+    Len: 'length',
+    '\\o': 'concat',
+    Append: 'append',
+    Head: 'head',
+    Tail: 'tail',
+    SubSeq: 'subSequence',
+    Seq: 'sequencesOver',
   },
   FiniteSets: { Cardinality: 'cardinality', IsFiniteSet: 'isFinite' },
   TLC: {
-    ...{ ':>': 'onePair', '@@': 'joined', Permutations: 'permutations', TLCEval: 'same' },
-    ...{ ToString: 'shown' },
+    ':>': 'onePair',
+    '@@': 'joined',
+    Permutations: 'permutations',
+    TLCEval: 'same',
+    ToString: 'shown',
   },
 };
 
@@ -42,7 +50,14 @@ const values: Readonly<Record<string, string>> = {
 
 /** Their steps and answers depend on more than the state. */
 const refused = new Set([
-  ...['Print', 'PrintT', 'TLCGet', 'TLCSet', 'JavaTime', 'RandomElement', 'Any', 'SortSeq'],
+  'Print',
+  'PrintT',
+  'TLCGet',
+  'TLCSet',
+  'JavaTime',
+  'RandomElement',
+  'Any',
+  'SortSeq',
 ]);
 
 const ownName = (name: string): string => name.slice(name.lastIndexOf('!') + 1);

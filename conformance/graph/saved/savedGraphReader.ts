@@ -241,9 +241,17 @@ class RecordingReader {
       edgeOffset[node + 1] = at;
     }
     return {
-      ...{ variables: Object.freeze([...variables]), values: this.values, nodeCount, states },
-      ...{ initial: nodes.slice(0, initialCount), edgeOffset, edgeTarget, edgeLabel },
-      ...{ labels: Object.freeze(labels), edgeCount, rawEdgeCount },
+      variables: Object.freeze([...variables]),
+      values: this.values,
+      nodeCount,
+      states,
+      initial: nodes.slice(0, initialCount),
+      edgeOffset,
+      edgeTarget,
+      edgeLabel,
+      labels: Object.freeze(labels),
+      edgeCount,
+      rawEdgeCount,
     };
   }
 

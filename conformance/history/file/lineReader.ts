@@ -152,7 +152,9 @@ export class LineReader {
     this.#oneAtATime(columns, line);
     const { origin } = this.#times;
     return {
-      ...{ ...columns, line, absent: this.#absent },
+      ...columns,
+      line,
+      absent: this.#absent,
       ...(this.#suggested === undefined ? {} : { suggested: this.#suggested }),
       ...(this.#torn === undefined ? {} : { torn: this.#torn }),
       ...(origin === undefined ? {} : { origin }),

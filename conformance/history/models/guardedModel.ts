@@ -25,7 +25,9 @@ function watching(model: Model): Model {
   const { name, operations, init, hash, equal, partition, pure } = model;
   const taken = new Map<string, number>();
   return {
-    ...{ name, operations, init },
+    name,
+    operations,
+    init,
     step: (state, operation) => {
       const count = taken.get(operation.op) ?? 0;
       if (count >= watchedMax) return stepped(model, state, operation);

@@ -12,11 +12,19 @@ import type { Operation } from '../operation.ts';
 import { valueSteps } from './valueSteps.ts';
 
 const kvKinds = {
-  ...{ get: 'get', put: 'put', append: 'append', cas: 'cas', delete: 'delete' },
+  get: 'get',
+  put: 'put',
+  append: 'append',
+  cas: 'cas',
+  delete: 'delete',
 } as const satisfies Record<string, RegisterKind>;
 
 const registerKinds = {
-  ...{ read: 'get', write: 'put', cas: 'cas', get: 'get', put: 'put' },
+  read: 'get',
+  write: 'put',
+  cas: 'cas',
+  get: 'get',
+  put: 'put',
 } as const satisfies Record<string, RegisterKind>;
 
 type Required = Readonly<Record<string, readonly ('key' | 'value' | 'result')[]>>;
@@ -31,8 +39,11 @@ const kvRequired: Required = {
 
 /** A single register needs no key. */
 const registerRequired: Required = {
-  ...{ read: ['result'], write: ['value'], cas: ['value', 'result'] },
-  ...{ get: ['key', 'result'], put: ['key', 'value'] },
+  read: ['result'],
+  write: ['value'],
+  cas: ['value', 'result'],
+  get: ['key', 'result'],
+  put: ['key', 'value'],
 };
 
 function stepOf(kinds: Readonly<Record<string, RegisterKind>>, missing: unknown) {

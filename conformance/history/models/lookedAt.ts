@@ -31,7 +31,11 @@ export function watched(operation: Operation, looks: LookedAt): Operation {
     return operation[field];
   };
   return {
-    ...{ op, key, value, result, status },
+    op,
+    key,
+    value,
+    result,
+    status,
     get process() {
       return told('process');
     },

@@ -11,7 +11,8 @@ import { set } from './setModel.ts';
 import { stack } from './stackModel.ts';
 
 const all: Readonly<Record<string, Model>> = {
-  ...{ kv, register },
+  kv,
+  register,
   set: set,
   queue: queue,
   stack: stack,

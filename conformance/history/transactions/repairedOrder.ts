@@ -116,8 +116,10 @@ function restricted(
       key,
       writers: within(writers),
       readers: kept.map((at) => within(readers[at] as readonly number[])),
-      ...{ told: within(others.told), initial: within(others.initial) },
-      ...{ emptied: within(others.emptied), sawNothing: within(others.sawNothing) },
+      told: within(others.told),
+      initial: within(others.initial),
+      emptied: within(others.emptied),
+      sawNothing: within(others.sawNothing),
     },
   ];
 }

@@ -79,8 +79,12 @@ export class DependencyReader {
     });
     const transactions = committed.map(({ operation }) => operation);
     const keys = keyWriters({
-      ...{ accesses: this.#accesses, writers: this.#writers, emptied: this.#emptied },
-      ...{ table: this.#table, lists: this.#lists, place },
+      accesses: this.#accesses,
+      writers: this.#writers,
+      emptied: this.#emptied,
+      table: this.#table,
+      lists: this.#lists,
+      place,
     });
     const whole = this.#initial <= initialMax && !this.#ambiguous;
     return { transactions, edges, direct: this.#direct, keys, whole };

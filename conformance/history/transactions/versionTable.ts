@@ -53,9 +53,15 @@ export function versionTable(size: number, keys: readonly KeyWriters[]): Version
     });
   };
   return {
-    ...{ isTold: marked(({ told }) => told, 0), isEmpty: marked(({ emptied }) => emptied, 1) },
+    isTold: marked(({ told }) => told, 0),
+    isEmpty: marked(({ emptied }) => emptied, 1),
     sawNothing,
-    ...{ size, keys: keys.length, reads, writes, readersOf },
-    ...{ keyOf: Int32Array.from(keyOf), writerOf: Int32Array.from(writerOf) },
+    size,
+    keys: keys.length,
+    reads,
+    writes,
+    readersOf,
+    keyOf: Int32Array.from(keyOf),
+    writerOf: Int32Array.from(writerOf),
   };
 }

@@ -71,7 +71,9 @@ export function* explain(
   const wrong = yield* whatIsWrong({ columns, failed, model, describe, frontier, beginning });
   const operationsInvolved = yield* operationsAt(columns, wrong.rows);
   return {
-    ...{ key: plain.key, reason: wrong.reason, operationsInvolved },
+    key: plain.key,
+    reason: wrong.reason,
+    operationsInvolved,
     ...(model.describe === undefined ? {} : { told: operationsInvolved.map(describe) }),
     minimal: wrong.minimal,
     longestPrefix: beginning.prefix,

@@ -213,7 +213,12 @@ export class Lanes<S> {
     return {
       verdict: failed.length > 0 ? 'violation' : reason === undefined ? 'ok' : 'unknown',
       ...(reason !== undefined && { reason }),
-      ...{ paths, steps, diverged, failed, histories, seconds },
+      paths,
+      steps,
+      diverged,
+      failed,
+      histories,
+      seconds,
     };
   }
 

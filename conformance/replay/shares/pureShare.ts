@@ -65,8 +65,13 @@ function walks(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
   const given = { ...options, seed, steps, depth, maxFailures, taken, onProgress, shard };
   const result = walkGraph(graph, binding, given);
   return {
-    ...{ verdict: result.verdict, taken, paths: result.walks, steps: result.steps, diverged: 0 },
-    ...{ failures: result.failures, failureCount: result.failureCount },
+    verdict: result.verdict,
+    taken,
+    paths: result.walks,
+    steps: result.steps,
+    diverged: 0,
+    failures: result.failures,
+    failureCount: result.failureCount,
     knownBad: result.verdict === 'ok' ? knownBadCases(binding.name, ground, options) : [],
   };
 }
@@ -96,8 +101,12 @@ function tours(ground: PureGround, job: ShareJob, tools: ShareTools): RawAnswer 
   }
   return {
     verdict: failures.length > 0 ? 'violation' : 'ok',
-    ...{ taken: coverage.taken, paths, steps, diverged: 0 },
-    ...{ failures, failureCount: failures.length },
+    taken: coverage.taken,
+    paths,
+    steps,
+    diverged: 0,
+    failures,
+    failureCount: failures.length,
     knownBad: failures.length === 0 && first !== undefined ? spoiltTour(ground, runner, first) : [],
   };
 }

@@ -31,7 +31,9 @@ export async function runRunning(
   const { offers, maxFailures, seed, depth } = settings;
   const common = {
     ...modelOf(ground),
-    ...{ offers, maxFailures, signal: tools.signal },
+    offers,
+    maxFailures,
+    signal: tools.signal,
     onProgress: (done: number) => tools.onProgress(done, undefined),
   };
   let first: Path | undefined;
@@ -66,7 +68,12 @@ function answerOf(run: GraphRun, knownBad: readonly KnownBadCase[]): RawAnswer {
     return { verdict: 'ok', taken: coverage.taken, ...none };
   }
   return {
-    ...{ verdict, taken: coverage.taken, paths, steps, diverged, knownBad },
+    verdict,
+    taken: coverage.taken,
+    paths,
+    steps,
+    diverged,
+    knownBad,
     ...(reason !== undefined && { reason }),
     failures: failed.map(({ failure }) => failure),
     failureCount: failed.length,

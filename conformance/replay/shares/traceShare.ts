@@ -77,7 +77,12 @@ export async function runTraces(
   return {
     verdict: found.length > 0 ? 'violation' : undecided > 0 ? 'unknown' : 'ok',
     ...(undecided > 0 && { reason: `${undecided} traces could not be followed to their ends` }),
-    ...{ paths, steps, diverged: 0, dropped, failures: found, failureCount: found.length },
+    paths,
+    steps,
+    diverged: 0,
+    dropped,
+    failures: found,
+    failureCount: found.length,
     knownBad: passed ? await spoilt(first!, run, binding) : [],
   };
 }

@@ -56,7 +56,9 @@ const all: Inputs = {
   },
   BatchWriteItem: {
     'RequestItems!': mapOf(listOf(writeRequest, { min: 1, max: 25 }), {
-      ...{ keys: tableName, min: 1, max: 25 },
+      keys: tableName,
+      min: 1,
+      max: 25,
     }),
     ReturnConsumedCapacity: capacity,
     ReturnItemCollectionMetrics: metrics,
@@ -89,9 +91,13 @@ const all: Inputs = {
     ReturnValuesOnConditionCheckFailure: ofFailure,
   },
   GetItem: {
-    ...{ 'TableName!': tableName, 'Key!': attributes, AttributesToGet: attributesToGet },
-    ...{ ConsistentRead: flag, ReturnConsumedCapacity: capacity },
-    ...{ ProjectionExpression: text(), ExpressionAttributeNames: attributeNames },
+    'TableName!': tableName,
+    'Key!': attributes,
+    AttributesToGet: attributesToGet,
+    ConsistentRead: flag,
+    ReturnConsumedCapacity: capacity,
+    ProjectionExpression: text(),
+    ExpressionAttributeNames: attributeNames,
   },
   GetResourcePolicy: { 'ResourceArn!': arn },
   ListContributorInsights: {
@@ -131,8 +137,11 @@ const all: Inputs = {
     ContributorInsightsMode: oneOf('ACCESSED_AND_THROTTLED_KEYS', 'THROTTLED_KEYS'),
   },
   UpdateItem: {
-    ...{ 'TableName!': tableName, 'Key!': attributes, AttributeUpdates: updates },
-    ...{ ...write, UpdateExpression: text() },
+    'TableName!': tableName,
+    'Key!': attributes,
+    AttributeUpdates: updates,
+    ...write,
+    UpdateExpression: text(),
   },
   UpdateTable: {
     AttributeDefinitions: definitions,

@@ -13,8 +13,19 @@ export const metrics = oneOf('SIZE', 'NONE');
 export const ofFailure = oneOf('ALL_OLD', 'NONE');
 const operator = oneOf('OR', 'AND');
 const comparison = oneOf(
-  ...['IN', 'NULL', 'BETWEEN', 'LT', 'NOT_CONTAINS', 'EQ', 'GT', 'NOT_NULL'],
-  ...['NE', 'LE', 'BEGINS_WITH', 'GE', 'CONTAINS'],
+  'IN',
+  'NULL',
+  'BETWEEN',
+  'LT',
+  'NOT_CONTAINS',
+  'EQ',
+  'GT',
+  'NOT_NULL',
+  'NE',
+  'LE',
+  'BEGINS_WITH',
+  'GE',
+  'CONTAINS',
 );
 const returned = oneOf('ALL_NEW', 'UPDATED_OLD', 'ALL_OLD', 'NONE', 'UPDATED_NEW');
 const select = oneOf('SPECIFIC_ATTRIBUTES', 'COUNT', 'ALL_ATTRIBUTES', 'ALL_PROJECTED_ATTRIBUTES');

@@ -110,7 +110,9 @@ export const batchGetItem: Operation = async (given, context) => {
   const requests = given.neededObject('RequestItems');
   const wantsCapacity = wantedCapacity(given);
   const asked = [...(given.members('RequestItems') ?? [])].map(([name, each]): Asked => ({
-    ...{ name, given: each, keys: each.list('Keys') ?? [] },
+    name,
+    given: each,
+    keys: each.list('Keys') ?? [],
     isConsistent: each.flag('ConsistentRead') ?? false,
   }));
   refuseBoth(

@@ -116,8 +116,13 @@ export async function tableAsked(given: Parameters, context: Context): Promise<T
   if (view) await checkNodes(context);
   if (given.asksFor('VectorIndexes')) await checkNodesKnowVectors(context);
   return {
-    ...{ name, id: context.newId(), status: 'ACTIVE', createdMs: context.nowMs() },
-    ...{ ...keys, ...paid, isProtected },
+    name,
+    id: context.newId(),
+    status: 'ACTIVE',
+    createdMs: context.nowMs(),
+    ...keys,
+    ...paid,
+    isProtected,
     ...(kmsKey && { kmsKey }),
     ...(tableClass !== undefined && { tableClass }),
     ...(view && { streams: [firstStream(view, context)] }),

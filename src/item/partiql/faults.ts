@@ -6,8 +6,18 @@ import type { IToken, TokenType } from 'chevrotain';
 import * as t from './tokens.ts';
 
 export const ending: readonly TokenType[] = [
-  ...[t.Identifier, t.Quoted, t.Text, t.Whole, t.NumberText, t.Parameter, t.Star],
-  ...[t.True, t.False, t.Null, t.Missing, ...t.closing],
+  t.Identifier,
+  t.Quoted,
+  t.Text,
+  t.Whole,
+  t.NumberText,
+  t.Parameter,
+  t.Star,
+  t.True,
+  t.False,
+  t.Null,
+  t.Missing,
+  ...t.closing,
 ];
 const joining: readonly TokenType[] = [t.Comparator, t.Equals, t.And, t.Or, t.Plus, t.Minus, t.In];
 const operators: readonly TokenType[] = [t.Comparator, t.Equals, t.Plus, t.Minus, t.Star];

@@ -85,8 +85,23 @@ export const opening = [Open, OpenList, OpenMap, OpenSet];
 export const closing = [Close, CloseList, CloseMap, CloseSet];
 const signs = [Parameter, OpenSet, CloseSet, Comparator, Equals, Plus, Minus, Star, Colon, Comma];
 export const tokens = [
-  ...[Space, Comment, ...keywords, Identifier, Quoted, Text, Whole, NumberText, ...signs],
-  ...[Dot, Open, Close, OpenList, CloseList, OpenMap, CloseMap, Other],
+  Space,
+  Comment,
+  ...keywords,
+  Identifier,
+  Quoted,
+  Text,
+  Whole,
+  NumberText,
+  ...signs,
+  Dot,
+  Open,
+  Close,
+  OpenList,
+  CloseList,
+  OpenMap,
+  CloseMap,
+  Other,
 ];
 
 const lexer = new Lexer(tokens, { positionTracking: 'onlyOffset' });

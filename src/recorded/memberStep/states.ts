@@ -110,7 +110,8 @@ class Lowering {
     const told = message === undefined || message.type === 'epoch' ? undefined : message.ballot;
     const bal = ballot ?? told;
     return {
-      ...{ action, start: this.#values.names.slot(start) },
+      action,
+      start: this.#values.names.slot(start),
       bal: bal === undefined ? 0 : this.#values.names.ballot(bal),
       plan:
         action === 'Reconfigure'
@@ -126,9 +127,12 @@ class Lowering {
     const n = this.#values.names;
     const log = CommandLog.of(entries, start);
     const source: View = {
-      ...{ epoch: n.epoch(from.epoch), members: n.members(from.members) },
-      ...{ opened: n.slot(from.opened), first: n.slot(start) },
-      ...{ log: this.#values.log(log), commit: n.slot(log.length) },
+      epoch: n.epoch(from.epoch),
+      members: n.members(from.members),
+      opened: n.slot(from.opened),
+      first: n.slot(start),
+      log: this.#values.log(log),
+      commit: n.slot(log.length),
     };
     for (const [name, value] of Object.entries(source)) {
       view[name] = { ...(view[name] as View), a: value };

@@ -83,7 +83,9 @@ export function ballotsOf({ args, before, after }: Taken): Ballot[] {
     ...(ballot === undefined ? [] : [ballot]),
     ...promises.flatMap((vote) => [vote.logBallot, ...vote.grants.map((g) => g.ballot)]),
     ...[before, after].flatMap((state) => [
-      ...[state.promised, state.logBallot, state.ballot],
+      state.promised,
+      state.logBallot,
+      state.ballot,
       ...[...state.grants, ...state.waits].map((grant) => grant.ballot),
       ...state.unsynced.slice(0, 1).flatMap(({ was }) => [was.promised, was.logBallot]),
     ]),

@@ -91,7 +91,9 @@ export class StepValues {
         return { type, bal, left: this.#ofRenewal(message.sentAtMs) };
       case 'grant':
         return {
-          ...{ type, bal, from: n.member(message.from) },
+          type,
+          bal,
+          from: n.member(message.from),
           left: this.#ofRenewal(message.sentAtMs),
         };
       default:

@@ -20,7 +20,13 @@ import { EpochBallots, Plans } from './names.ts';
 
 const leftOut = new Set(['Recognize', 'Reply', 'EventualRead']);
 const plainVariables = new Set([
-  ...['phase', 'barrier', 'commit', 'epoch', 'opened', 'members', 'first'],
+  'phase',
+  'barrier',
+  'commit',
+  'epoch',
+  'opened',
+  'members',
+  'first',
 ]);
 
 class Lowering extends RunLowering {

@@ -17,8 +17,15 @@ export const replicationStep = {
 
 /** Membership's, what an operator forces, and how a process begins. */
 const leftOut = new Set([
-  ...['Reconfigure', 'Announce', 'Install', 'Copy', 'Truncate', 'Force', 'Keep'],
-  ...['Start', 'Restart'],
+  'Reconfigure',
+  'Announce',
+  'Install',
+  'Copy',
+  'Truncate',
+  'Force',
+  'Keep',
+  'Start',
+  'Restart',
 ]);
 
 export function isOfSpec({ action, args, before, after }: Taken): boolean {

@@ -94,7 +94,8 @@ class Lowering {
     this.#names = new CallNames(before, {
       from: Math.min(firstOf(taken), Math.max(before.log.base, asked)),
       ballots: [...ballotsOf(taken), before.relinquished, after.relinquished],
-      ...{ key: args.key, given },
+      key: args.key,
+      given,
     });
     this.#values = new StepValues(taken, this.#names);
     this.#call = args.call === undefined ? '' : this.#names.call(args.call);
@@ -136,8 +137,10 @@ class Lowering {
       each.ok || before.waiting.includes(each) ? none : this.#valueSeen(each.value);
     return new Set(
       waiting.map((each) => ({
-        ...{ call: this.#names.call(each.call), slot: this.#names.slot(each.slot) },
-        ...{ ok: each.ok, value: valueOf(each) },
+        call: this.#names.call(each.call),
+        slot: this.#names.slot(each.slot),
+        ok: each.ok,
+        value: valueOf(each),
       })),
     );
   }

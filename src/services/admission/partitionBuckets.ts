@@ -161,7 +161,10 @@ export class PartitionBuckets {
     const state = init(setup, before);
     const tick = this.#tick;
     const partition = known ?? {
-      ...{ setup, state, tick, share },
+      setup,
+      state,
+      tick,
+      share,
       toldTick: { read: 0, write: 0 },
       owed: { read: 0, write: 0 },
     };

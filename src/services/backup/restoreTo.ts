@@ -263,7 +263,9 @@ class GroupFilling {
     const { number, members } = this.#group;
     const names = (all: GroupConfig['members']): string[] => all.map((each) => each.replica);
     const configuration = {
-      ...{ epoch: 1, opened: 0, members: names(members) },
+      epoch: 1,
+      opened: 0,
+      members: names(members),
       storage: names(members.filter(({ role }) => role === 'storage')),
     };
     // The config tells of its own groups in which epoch they begin.
@@ -274,8 +276,13 @@ class GroupFilling {
       slot === 0
         ? empty
         : imageRecord({
-            ...{ replica, promised: ballot, logBallot: ballot, base: slot, kept: slot },
-            ...{ configuration, tokens: this.#tokens },
+            replica,
+            promised: ballot,
+            logBallot: ballot,
+            base: slot,
+            kept: slot,
+            configuration,
+            tokens: this.#tokens,
           });
     await this.#nodes.get(node)!.log.append(entryOf(number, record));
   }

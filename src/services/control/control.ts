@@ -95,7 +95,11 @@ function placingOf(
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire });
   return new Placing({
-    ...{ region, wire, logger, clock: realClock, client },
+    region,
+    wire,
+    logger,
+    clock: realClock,
+    client,
     statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
   });
 }
@@ -142,7 +146,9 @@ function endedOf(
     there: () => placing.there,
     keepMs: backupDays * dayMs,
     regionMs: regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) }),
-    ...{ clock: realClock, nowMs: wallMs, logger },
+    clock: realClock,
+    nowMs: wallMs,
+    logger,
   });
 }
 
@@ -264,8 +270,12 @@ export async function startControl(
   const written = new GroupWrites(splitting.consumers, realClock);
   const healer = new Healer({
     written: () => written.current,
-    ...{ region, logger, wire: securedWire(keys), clock: realClock },
-    ...{ fetchPage: fetchLast, placed: () => placing.groups },
+    region,
+    logger,
+    wire: securedWire(keys),
+    clock: realClock,
+    fetchPage: fetchLast,
+    placed: () => placing.groups,
   });
   logger.info({ address: region.control }, 'ready');
   return {

@@ -90,9 +90,16 @@ function recoveryOf(
   }
   const out = gone.find((member) => nodeOf(group, member) === to.id) ?? gone[0]!;
   return {
-    ...{ group: number, from: best.node, replica: best.status.replica, slot: best.status.log },
+    group: number,
+    from: best.node,
+    replica: best.status.replica,
+    slot: best.status.log,
     commit: best.status.commit,
-    ...{ out, to, epoch, members, storage },
+    out,
+    to,
+    epoch,
+    members,
+    storage,
     lost,
     silent: lost.filter((node) => !seen.some((each) => each?.node === node)),
   };

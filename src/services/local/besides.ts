@@ -15,7 +15,9 @@ export async function besides(region: RegionConfig): Promise<RegionConfig> {
   };
   const { nodes, metadata, control } = region;
   return {
-    ...{ ...region, nodes: nodes.map(moved), control: other(control) },
+    ...region,
+    nodes: nodes.map(moved),
+    control: other(control),
     ...(metadata && { metadata: metadata.map(moved) }),
   };
 }

@@ -26,8 +26,11 @@ const messagesSchema = z.array(
   z.discriminatedUnion('type', [
     z.object({ type: z.literal('Charge'), ...total }),
     z.object({
-      ...{ type: z.literal('Report'), ...total },
-      ...{ from: z.string(), number: z.number(), tokens: z.number() },
+      type: z.literal('Report'),
+      ...total,
+      from: z.string(),
+      number: z.number(),
+      tokens: z.number(),
     }),
   ]),
 );
@@ -116,11 +119,14 @@ export class NodeAdmission {
     const { storage } = lasting.group;
     const served = isLeader
       ? {
-          ...{ partition: `${group}`, term: ballot.epoch * epochRounds + ballot.round },
+          partition: `${group}`,
+          term: ballot.epoch * epochRounds + ballot.round,
           followers: this.#followersOf(group, lasting.group),
         }
       : {
-          ...{ partition: `${group} copy`, term: 0, followers: [] },
+          partition: `${group} copy`,
+          term: 0,
+          followers: [],
           share: asked.share / storage.length,
         };
     return this.#partitions.admit({ ...asked, ...served }) !== 'throttled';

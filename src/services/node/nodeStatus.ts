@@ -165,9 +165,22 @@ export function withPlaced(
 
 /** Each field of a group: one that is left out does not compile. */
 const compared: Readonly<Record<keyof GroupStatus, true>> = {
-  ...{ group: true, replica: true, role: true, phase: true, serving: true, leader: true },
-  ...{ epoch: true, members: true, storage: true, copied: true, round: true, log: true },
-  ...{ base: true, commit: true, pieces: true, logBallot: true },
+  group: true,
+  replica: true,
+  role: true,
+  phase: true,
+  serving: true,
+  leader: true,
+  epoch: true,
+  members: true,
+  storage: true,
+  copied: true,
+  round: true,
+  log: true,
+  base: true,
+  commit: true,
+  pieces: true,
+  logBallot: true,
 };
 const fields = Object.keys(compared) as readonly (keyof GroupStatus)[];
 

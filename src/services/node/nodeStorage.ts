@@ -134,7 +134,9 @@ export class NodeStorage {
       let logged = (_: ReadonlyMap<number, number>): Promise<unknown> => Promise.resolve();
       const turn = (): Promise<void> => new Promise((done) => o.clock.soon(done));
       const options: ItemStoreOptions = {
-        ...{ pendingBytesMax, failed, turn },
+        pendingBytesMax,
+        failed,
+        turn,
         ...(o.itemsFolder !== undefined && { widen: once(() => widen(o.disk)) }),
         logged: (slots) => logged(slots),
       };

@@ -48,7 +48,10 @@ export class OwnIdentity {
     this.earlierGrantMs = found?.grantMs ?? grantMs;
     const begins = fresh && node === founderOf(region);
     this.#identity = {
-      ...{ region: region.region, node, placement, groups: beginningsOf(region.groups) },
+      region: region.region,
+      node,
+      placement,
+      groups: beginningsOf(region.groups),
       history: begins ? newHistory() : '',
       disk: newDisk(),
       ...found,

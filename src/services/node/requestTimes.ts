@@ -37,8 +37,13 @@ export class RequestTimes {
       return { answers: statuses.map(() => 0), within: boundsMs.map(() => 0), sumMs: 0 };
     };
     this.#of = {
-      ...{ put: times(), cas: times(), get: times(), eventualGet: times() },
-      ...{ change: times(), item: times(), range: times() },
+      put: times(),
+      cas: times(),
+      get: times(),
+      eventualGet: times(),
+      change: times(),
+      item: times(),
+      range: times(),
     };
   }
 

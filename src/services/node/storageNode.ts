@@ -71,7 +71,9 @@ export class StorageNode {
       this.#mayHaveLost();
     };
     this.admission = new NodeAdmission({
-      ...{ node: o.node, clock: o.clock, wallMs: o.wallMs ?? nowMs },
+      node: o.node,
+      clock: o.clock,
+      wallMs: o.wallMs ?? nowMs,
       send: (node, group, message) => this.#links.peers.send(node, group, message),
       nodeOf: (group, replica) => this.#hosting?.nodeOf(group, replica) ?? '',
     });
@@ -153,7 +155,9 @@ export class StorageNode {
     await this.#own.keep(storage);
     const { peers } = this.#links;
     this.#others = await OtherLogs.open({
-      ...{ ...this.#o, peers, own: () => ({ starts: this.#own.starts, ...storage.position }) },
+      ...this.#o,
+      peers,
+      own: () => ({ starts: this.#own.starts, ...storage.position }),
       behind: (error) => this.#stop(error),
       mayHaveLost: () => this.#mayHaveLost(),
     });

@@ -67,13 +67,20 @@ export function termsOf(region: RegionConfig, node: string, history: string): Te
   const beginnings = beginningsOf(groups);
   const { leaseMs, driftMs, inMemory } = region;
   return {
-    ...{ node, region: region.region, history, groups: groups.length, placement },
+    node,
+    region: region.region,
+    history,
+    groups: groups.length,
+    placement,
     role: region.nodes.find(({ id }) => id === node)?.role ?? 'storage',
     members: createHash('sha256')
       .update(beginnings.join('\n'))
       .digest('hex')
       .slice(0, digestLength),
-    ...{ inMemory, archives: region.archive !== undefined, leaseMs, driftMs },
+    inMemory,
+    archives: region.archive !== undefined,
+    leaseMs,
+    driftMs,
     ...flags,
     formats: { ...init, reads: newestFormat },
     nodes: region.nodes.map(({ id }) => id),

@@ -27,7 +27,10 @@ export function itemsSourceOf(
   beside: () => Beside,
 ): ItemsSource {
   return new ItemsSource({
-    ...{ nowMs, beside, sendTo, snapshot: () => items.snapshot() },
+    nowMs,
+    beside,
+    sendTo,
+    snapshot: () => items.snapshot(),
     turns: copies.served,
     failed: unreadable,
   });
@@ -45,7 +48,10 @@ export const catchUpOf = (
   },
 ): CatchUp =>
   new CatchUp({
-    ...{ state: own.state, nowMs: o.nowMs, sendTo: o.sendTo, copied: own.copied },
+    state: own.state,
+    nowMs: o.nowMs,
+    sendTo: o.sendTo,
+    copied: own.copied,
     keep: (at, entries) => own.persist([copyRecord(at, entries)]),
     takeUp: (slot, from, tokens) => {
       own.tokens.know(tokens);
@@ -63,7 +69,10 @@ export function floorOf(
   const { number, nowMs, send, items, archived, log, trace, image, limits } = o;
   return new Floor({
     ...own,
-    ...{ nowMs, send, archived, limits },
+    nowMs,
+    send,
+    archived,
+    limits,
     applied: () => items.kept,
     write: (kept, base) => log.append(entryOf(number, keptRecord(kept, base))),
     truncate: (through) => act('Truncate', actions.Truncate, { through }),

@@ -89,7 +89,10 @@ export class Replica {
     this.#suspicion = suspicionOf(o, this.state, this.#candidate);
     this.calls = callsOf(o, { ...this.#own, isOut: () => this.#isOut });
     this.#catchUp = catchUpOf(o, {
-      ...{ copied, act: this.#act, state: this.#lasting, tokens: this.calls.tokens },
+      copied,
+      act: this.#act,
+      state: this.#lasting,
+      tokens: this.calls.tokens,
       persist: (records) => this.#persist(records, () => undefined),
     });
     this.#shared = new SharedLog(
@@ -98,12 +101,16 @@ export class Replica {
     );
     this.#outbox = new Outbox(o, this.#shared);
     this.#news = new EpochNews({
-      ...{ ...this.#own, sendTo: o.sendTo },
-      ...{ catchUp: this.#catchUp, outbox: this.#outbox, leftOut: () => (this.#isOut = true) },
+      ...this.#own,
+      sendTo: o.sendTo,
+      catchUp: this.#catchUp,
+      outbox: this.#outbox,
+      leftOut: () => (this.#isOut = true),
     });
     this.#itemsSource = itemsSourceOf(o, () => besideOf(this.state, this.calls.tokens));
     this.floor = floorOf(o, {
-      ...{ act: this.#act, state: this.#lasting },
+      act: this.#act,
+      state: this.#lasting,
       leader: () => this.leader,
       held: () => Math.min(this.#catchUp.held, this.#itemsSource.held),
     });

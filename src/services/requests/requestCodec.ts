@@ -274,7 +274,9 @@ function requestOf(
       return { id, group, key, op: { kind, enough: from.count() } };
     case 'split':
       return {
-        ...{ id, group, key },
+        id,
+        group,
+        key,
         op: { kind, generation: from.count(), at: from.text(), child: from.count() },
       };
     case 'bear':

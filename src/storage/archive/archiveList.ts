@@ -66,7 +66,10 @@ export class ArchiveList {
     const bytes = encodeArchivePage(this.#group, listed);
     const marks = listed.flatMap((each) => each.marks?.at(-1) ?? []).slice(-1);
     const page = {
-      ...{ first: from.first, last: to.last, digest: hexOf(bytes), level: (from.level ?? 0) + 1 },
+      first: from.first,
+      last: to.last,
+      digest: hexOf(bytes),
+      level: (from.level ?? 0) + 1,
       ...(marks.length > 0 && { marks }),
     };
     const name = pageName(this.#group, page);

@@ -11,7 +11,12 @@ const depthMax = 500;
 const closing: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', '#{': '}' };
 
 const characters: Readonly<Record<string, string>> = {
-  ...{ newline: '\n', space: ' ', tab: '\t', return: '\r', formfeed: '\f', backspace: '\b' },
+  newline: '\n',
+  space: ' ',
+  tab: '\t',
+  return: '\r',
+  formfeed: '\f',
+  backspace: '\b',
 };
 
 /** Fewer digits than this no number loses. */

@@ -10,9 +10,14 @@ import { operationNamed } from './operationNames.ts';
 
 /** By flag what it says when it is set, and when it is not. */
 const flags: Readonly<Record<string, readonly [set: string, unset: string]>> = {
-  ...{ write: ['write', 'read'], iswrite: ['write', 'read'] },
-  ...{ read: ['read', 'write'], isread: ['read', 'write'] },
-  ...{ put: ['put', 'get'], isput: ['put', 'get'], get: ['get', 'put'], isget: ['get', 'put'] },
+  write: ['write', 'read'],
+  iswrite: ['write', 'read'],
+  read: ['read', 'write'],
+  isread: ['read', 'write'],
+  put: ['put', 'get'],
+  isput: ['put', 'get'],
+  get: ['get', 'put'],
+  isget: ['get', 'put'],
 };
 
 const unknowns = ['unknown', 'indeterminate', 'timeout', 'timedout', 'pending', 'ambiguous'];

@@ -16,10 +16,24 @@ const begins = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];
 const ends = ['return', 'response', 'end', 'finish', 'complete', 'completed', 'ok', 'fail', 'info'];
 
 const statuses: Readonly<Record<string, string>> = {
-  ...{ ok: 'ok', success: 'ok', succeeded: 'ok', successful: 'ok', completed: 'ok', true: 'ok' },
-  ...{ fail: 'fail', failed: 'fail', failure: 'fail', rejected: 'fail' },
-  ...{ info: 'info', unknown: 'info', timeout: 'info', timedout: 'info', indeterminate: 'info' },
-  ...{ pending: 'info', incomplete: 'info', crashed: 'info' },
+  ok: 'ok',
+  success: 'ok',
+  succeeded: 'ok',
+  successful: 'ok',
+  completed: 'ok',
+  true: 'ok',
+  fail: 'fail',
+  failed: 'fail',
+  failure: 'fail',
+  rejected: 'fail',
+  info: 'info',
+  unknown: 'info',
+  timeout: 'info',
+  timedout: 'info',
+  indeterminate: 'info',
+  pending: 'info',
+  incomplete: 'info',
+  crashed: 'info',
 };
 
 export class NamedRecords implements Adapter {
