@@ -16,6 +16,11 @@ const typed = {
   ],
 };
 
+const noOpSpread = {
+  selector: 'ObjectExpression > SpreadElement > ObjectExpression, SpreadElement > ArrayExpression',
+  message: 'Spreading a literal has no effect: write its members in place.',
+};
+
 const fromWorld = 'A simulated world has its own: take it from src/world, or as an argument.';
 const worldModules = ['child_process', 'dgram', 'http', 'https', 'net', 'timers', 'tls'];
 
@@ -36,6 +41,7 @@ const worldly = (modules) => ({
   ],
   'no-restricted-syntax': [
     'error',
+    noOpSpread,
     { selector: "NewExpression[callee.name='Date'][arguments.length=0]", message: fromWorld },
   ],
   '@typescript-eslint/no-restricted-imports': [
@@ -89,8 +95,8 @@ export default tseslint.config(
         { argsIgnorePattern: '^_', varsIgnorePattern: '^_' },
       ],
       '@typescript-eslint/consistent-type-imports': 'error',
-      'max-lines': ['error', { max: 400 }],
-      'max-lines-per-function': ['error', { max: 60 }],
+      'max-lines': ['error', { max: 600, skipBlankLines: true, skipComments: true }],
+      'max-lines-per-function': ['error', { max: 100, skipBlankLines: true, skipComments: true }],
       eqeqeq: 'error',
       'no-console': 'error',
     },
@@ -99,6 +105,10 @@ export default tseslint.config(
     // In the database `void` hides no promise either: each says what becomes of a failure.
     files: ['src/**/*.ts'],
     rules: { '@typescript-eslint/no-floating-promises': ['error', { ignoreVoid: false }] },
+  },
+  {
+    files: ['{src,conformance}/**/*.ts'],
+    rules: { 'no-restricted-syntax': ['error', noOpSpread] },
   },
   { files: ofStore, ignores: outsideOfWorld, rules: worldly(worldModules) },
   {

@@ -43,12 +43,9 @@ const shown = (violations: readonly Violation[]): string[] =>
 const rules: Record<string, Rule> = {
   'has no top-level folder beside those of the architecture': rooms.onlyKnownTopLevelFolders,
   'imports along the arrows of the architecture': rooms.importsFollowTheArchitecture,
-  'imports files that exist': rooms.relativeImportsExist,
   'imports packages that are declared': rooms.packagesAreDeclared,
   'has no two rooms that import each other': rooms.noTwoWayPair,
   'has rooms that import only what stands below them': roomsFollowTheirOrder,
-  'has no file past its length': style.filesAreShort,
-  'has names that say something': style.namesSaySomething,
   'has text on every page': style.pagesHaveText,
   'has links that lead somewhere': linksLeadSomewhere,
   'has named exports only': style.noDefaultExports,

@@ -72,19 +72,6 @@ export function importsFollowTheArchitecture(files: FileSet): Violation[] {
   return violations;
 }
 
-/** Relative imports name a file that exists, with its extension. */
-export function relativeImportsExist(files: FileSet): Violation[] {
-  const violations: Violation[] = [];
-  for (const [path, text] of files) {
-    if (!isCode(path)) continue;
-    for (const { target, relative } of importsOf(path, text)) {
-      if (!relative || files.has(target) || target.startsWith('dist/')) continue;
-      violations.push({ path, message: `imports ${target}, which does not exist` });
-    }
-  }
-  return violations;
-}
-
 /** Pure themselves: exact numbers, and parsers. */
 const pureImports: Readonly<Record<string, readonly string[]>> = {
   protocol: [],

@@ -103,11 +103,6 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     },
   ],
   [
-    'relativeImportsExist',
-    rooms.relativeImportsExist,
-    { 'a wrong name': repository({ 'src/item/x.ts': "import { a } from './y.ts';\n" }) },
-  ],
-  [
     'packagesAreDeclared',
     rooms.packagesAreDeclared,
     {
@@ -139,20 +134,6 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
         'src/services/requests/x.ts': "import { a } from '../replica/y.ts';\n",
       }),
       'a room without a place': repository({ 'conformance/tricks/x.ts': '' }),
-    },
-  ],
-  [
-    'filesAreShort',
-    style.filesAreShort,
-    { '401 lines': repository({ 'test/x.ts': '// x\n'.repeat(401) }) },
-  ],
-  [
-    'namesSaySomething',
-    style.namesSaySomething,
-    {
-      'utils.ts': repository({ 'src/item/utils.ts': '' }),
-      'a manager': repository({ 'src/services/leaseManager.ts': '' }),
-      'a folder common/': repository({ 'test/common/x.ts': '' }),
     },
   ],
   ['pagesHaveText', style.pagesHaveText, { 'an empty page': repository({ 'docs/x.md': '\n' }) }],

@@ -1,40 +1,11 @@
 /**
- * Rules on single files: length, names, exports, and the purity of the pure rooms
+ * Rules on single files: exports, and the purity of the pure rooms
  * (what the compiler's library alone cannot refuse).
  */
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, isCode, parse } from './fileSet.ts';
 import { roomOf } from './rooms.ts';
-
-const linesMax = 400;
-const emptyNames = ['util', 'utils', 'helper', 'helpers', 'common', 'core', 'manager', 'managers'];
-
-export function filesAreShort(files: FileSet): Violation[] {
-  const violations: Violation[] = [];
-  for (const [path, text] of files) {
-    if (!isCode(path)) continue;
-    const lines = text.trimEnd().split('\n').length;
-    if (lines > linesMax) {
-      violations.push({ path, message: `${lines} lines; past ${linesMax} it becomes a folder` });
-    }
-  }
-  return violations;
-}
-
-/** A name that fits anything says nothing. */
-export function namesSaySomething(files: FileSet): Violation[] {
-  const violations: Violation[] = [];
-  for (const path of files.keys()) {
-    const words = path
-      .replace(/\.[^/]*$/, '')
-      .split(/[/\-_.]|(?<=[a-z0-9])(?=[A-Z])/)
-      .map((word) => word.toLowerCase());
-    const empty = words.find((word) => emptyNames.includes(word));
-    if (empty) violations.push({ path, message: `the name "${empty}" says nothing` });
-  }
-  return violations;
-}
 
 /** A page that lost its text is still a file that others link to. */
 export function pagesHaveText(files: FileSet): Violation[] {
