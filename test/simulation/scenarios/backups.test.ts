@@ -1,0 +1,229 @@
+/** Backups and restores of tables that are written to, split and deleted. With BISIM_LONG=1 to 200 seconds. */
+import { expect, it, vi } from 'vitest';
+import { removeAged } from '../../../src/api/backup/ageing.ts';
+import { placeAfter } from '../../../src/storage/placement.ts';
+import { bankTable as TableName, booking } from '../bankCalls.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { recoverableBank } from '../recoverableBank.ts';
+import { SeededRandom } from '../seededRandom.ts';
+import { WrittenHistory } from '../writtenHistory.ts';
+
+const restores = process.env['BISIM_LONG'] === '1' ? 200 : 8;
+
+it(
+  'brings a table back to any second at which it was written, though its groups split',
+  { timeout: 1_800_000 },
+  () =>
+    inCalmRegion(async (calm) => {
+      const { ask, scan } = await recoverableBank(calm);
+      const random = new SeededRandom(1);
+      const nowMs = (): number => calm.first.context.nowMs();
+      const history = new WrittenHistory(calm, await scan(TableName));
+      await calm.seconds(2);
+      const beganMs = nowMs();
+      for (let splits = 0; splits < 4; splits += 1) {
+        await calm.seconds(restores / 4);
+        const place = placeAfter(random.between(1, 996), 997);
+        expect(await calm.region.controls[0]!.split(TableName, place)).toBe(true);
+      }
+      const endedMs = nowMs();
+      await calm.seconds(2);
+      await history.end();
+      for (let i = 0; i < restores; i += 1) {
+        const atMs = random.between(beganMs, endedMs);
+        await ask('RestoreTableToPointInTime', {
+          SourceTableName: TableName,
+          TargetTableName: `then${i}`,
+          RestoreDateTime: atMs / 1_000,
+        });
+        const items = await scan(`then${i}`);
+        expect(history.wrongAt(atMs, items), `at ${atMs}`).toEqual([]);
+        // The history is close enough to tell this second from its neighbours.
+        for (const offMs of [-2_000, 2_000])
+          expect(history.wrongAt(atMs + offMs, items)).not.toEqual([]);
+        await ask('DeleteTable', { TableName: `then${i}` });
+      }
+    }),
+);
+
+it('makes the backup of a table that is deleted meanwhile, by endpoints that are killed meanwhile', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, until, scan, backUp } = await recoverableBank(calm);
+    const items = await scan(TableName);
+    await calm.region.controls[0]!.split(TableName, 'A');
+    const backup = await backUp();
+    await ask('RestoreTableToPointInTime', {
+      SourceTableName: TableName,
+      TargetTableName: 'latest',
+      UseLatestRestorableTime: true,
+    });
+    await calm.seconds(1);
+    await ask('UpdateItem', booking('later', 1, 1));
+    await ask('DeleteTable', { TableName });
+    const late = { TableName, BackupName: 'late' };
+    expect((await calm.first.ask('CreateBackup', late)).error).toBe('TableInUse');
+    expect((await calm.first.ask('DeleteBackup', backup)).error).toBe('BackupInUse');
+    expect((await calm.first.ask('Scan', { TableName: 'latest' })).error).toBe('ResourceNotFound');
+    await calm.seconds(1);
+    for (const endpoint of calm.endpoints.all) {
+      endpoint.kill();
+      endpoint.start();
+    }
+    await until('DescribeTable', { TableName }, 'ResourceNotFound');
+    await ask('RestoreTableFromBackup', { ...backup, TargetTableName: TableName });
+    expect([
+      await scan(TableName, { IndexName: 'byMoney' }),
+      await scan(TableName),
+      await scan('latest'),
+    ]).toEqual([items, items, items]);
+    await ask('UpdateItem', booking('later', 1, 1));
+    await ask('DeleteBackup', backup);
+    const id = backup.BackupArn.split('/').at(-1)!;
+    expect([...calm.region.objects.all.keys()].filter((name) => name.includes(id))).toEqual([]);
+  }));
+
+it('keeps a system backup of a deleted table for 35 days', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, until, scan } = await recoverableBank(calm);
+    const items = await scan(TableName);
+    await ask('DeleteTable', { TableName });
+    await until('DescribeTable', { TableName }, 'ResourceNotFound');
+    expect(await ask('ListBackups', {})).toEqual({ BackupSummaries: [] });
+    const { BackupSummaries } = await ask('ListBackups', { BackupType: 'SYSTEM' });
+    expect(BackupSummaries).toMatchObject([
+      { BackupName: 'bank$DeletedTableBackup', BackupType: 'SYSTEM' },
+    ]);
+    const { BackupArn } = (BackupSummaries as { BackupArn: string }[])[0]!;
+    expect((await calm.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
+    await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: TableName });
+    expect(await scan(TableName)).toEqual(items);
+
+    const kept = () =>
+      [...calm.region.objects.all.keys()].filter((name) => name.startsWith('table-'));
+    const age = (days: number): Promise<void> => {
+      for (const endpoint of calm.endpoints.all) endpoint.aheadMs = days * 86_400_000;
+      return removeAged(calm.first.context);
+    };
+    expect(kept().join()).toContain('-stream-');
+    await age(34.9);
+    expect(kept().join()).not.toContain('-stream-');
+    expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBeUndefined();
+    await age(35.1);
+    expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBe('BackupNotFound');
+    expect(kept()).toEqual([]);
+  }));
+
+it('ends a deletion whose groups an earlier version has dropped', () =>
+  inCalmRegion(async (calm) => {
+    const { until } = await recoverableBank(calm);
+    const { tables, groups } = calm.first.context;
+    const { id } = await tables.get(TableName);
+    for (const { context } of calm.endpoints.all)
+      vi.spyOn(context.archive!.jobs, 'has').mockReturnValue(true);
+    await tables.update(TableName, (table) => ({ ...table, status: 'DELETING' }));
+    while (!(await groups!.drop(id))) await calm.seconds(0.1);
+    vi.restoreAllMocks();
+    await until('ListTables', {}, '[]');
+  }));
+
+it('serves nothing of a backup that is damaged', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, until, backUp } = await recoverableBank(calm);
+    const warned: unknown[] = [];
+    for (const { context } of calm.endpoints.all)
+      vi.spyOn(context, 'failed').mockImplementation((error) => warned.push(error));
+    const backup = await backUp();
+    await until('DescribeBackup', backup, 'AVAILABLE');
+    for (const [name, bytes] of calm.region.objects.all)
+      if (name.includes('-part-')) bytes[40]! ^= 1;
+    await ask('RestoreTableFromBackup', { ...backup, TargetTableName: 'broken' });
+    await until('DescribeTable', { TableName: 'broken' }, 'ResourceNotFound');
+    expect(String(warned[0])).toContain('table broken cannot be restored');
+  }));
+
+async function withoutArchive(
+  { region: { objects }, seconds }: Calm,
+  failing: number,
+): Promise<void> {
+  objects.times = { ...objects.calm, failing };
+  await seconds(20);
+  objects.times = objects.calm;
+}
+
+it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
+  'knows when writes were made that waited to be archived as %s failed',
+  (failing) =>
+    inCalmRegion(async (calm) => {
+      const { ask, scan } = await recoverableBank(calm);
+      await calm.seconds(1);
+      const RestoreDateTime = calm.first.context.nowMs() / 1_000;
+      const items = await scan(TableName);
+      if (typeof failing === 'number') await withoutArchive(calm, failing);
+      else {
+        calm.region.powerOff(failing);
+        await calm.seconds(5);
+        calm.region.start(failing);
+      }
+      await ask('RestoreTableToPointInTime', {
+        SourceTableName: TableName,
+        TargetTableName: 'then',
+        RestoreDateTime,
+      });
+      expect(await scan('then')).toEqual(items);
+    }),
+);
+
+it('refuses a time at which the archive had missed a split', () =>
+  inCalmRegion(async (calm) => {
+    await recoverableBank(calm);
+    const RestoreDateTime = calm.first.context.nowMs() / 1_000 + 10;
+    await Promise.all([withoutArchive(calm, 1), calm.region.controls[0]!.split(TableName, 'A')]);
+    await calm.seconds(30);
+    const request = { SourceTableName: TableName, TargetTableName: 'then', RestoreDateTime };
+    expect((await calm.first.ask('RestoreTableToPointInTime', request)).error).toBe(
+      'InvalidRestoreTime',
+    );
+  }));
+
+it('refuses a restore whose source is deleted just before its target is made', () =>
+  inCalmRegion(async (calm) => {
+    const { until } = await recoverableBank(calm);
+    const { tables } = calm.first.context;
+    const create = tables.create.bind(tables);
+    vi.spyOn(tables, 'create').mockImplementation((table) =>
+      calm.second.ask('DeleteTable', { TableName }).then(() => create(table)),
+    );
+    const request = {
+      SourceTableName: TableName,
+      TargetTableName: 'then',
+      UseLatestRestorableTime: true,
+    };
+    expect((await calm.first.ask('RestoreTableToPointInTime', request)).error).toBe(
+      'TableNotFound',
+    );
+    await until('ListTables', {}, '[]');
+  }));
+
+it('refuses times that a table has not had, a name that is taken, and a path for a backup', () =>
+  inCalmRegion(async (calm) => {
+    const { ask } = await recoverableBank(calm);
+    const now = calm.first.context.nowMs() / 1_000;
+    const restore = async (more: object) =>
+      (
+        await calm.first.ask('RestoreTableToPointInTime', {
+          SourceTableName: TableName,
+          TargetTableName: 'never',
+          ...more,
+        })
+      ).error;
+    expect(await restore({ RestoreDateTime: now - 3_600 })).toBe('InvalidRestoreTime');
+    expect(await restore({ RestoreDateTime: now + 3_600 })).toBe('InvalidRestoreTime');
+    expect(await restore({})).toBe('Validation');
+    expect(await restore({ RestoreDateTime: now, TargetTableName: TableName })).toBe(
+      'TableAlreadyExists',
+    );
+    const BackupArn = 'arn:aws:dynamodb:local:000000000000:table/bank/backup/../../region.json';
+    expect((await calm.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
+    expect(await ask('ListTables', {})).toEqual({ TableNames: [TableName] });
+  }));

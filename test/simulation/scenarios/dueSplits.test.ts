@@ -1,0 +1,57 @@
+/** The control plane's looks for groups that are due to split, where not all is well. */
+import { expect, it, vi } from 'vitest';
+import { SplitRefused } from '../../../src/services/control/splitter.ts';
+import type { PlacedRecord } from '../../../src/services/metadata/tableRecords.ts';
+import { middlePlace } from '../../../src/storage/placement.ts';
+import { booking, createBank } from '../bankCalls.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+
+async function tablesIn({ endpoints, first }: Calm, count: number): Promise<PlacedRecord> {
+  const names = Array.from({ length: count }, (_, i) => `table${i}`);
+  for (const TableName of names)
+    await endpoints.insist('CreateTable', { ...createBank, TableName });
+  const [table] = await Promise.all(names.map((name) => first.context.tables.findMade(name)));
+  return table as PlacedRecord;
+}
+
+it('comes to each table every half minute while a node is silent', () =>
+  inCalmRegion(async (calm) => {
+    await tablesIn(calm, 4);
+    const loads = vi.spyOn(calm.region.controls[0]!.beginSplitting(1e10), 'loads');
+    calm.region.powerOff('n3');
+    await calm.seconds(65);
+    expect(loads.mock.calls.filter(([{ name }]) => name === 'table3').length).toBeGreaterThan(1);
+  }));
+
+it('measures the other groups of a table where one has no leader, and splits none that has split since', () =>
+  inCalmRegion(async (calm) => {
+    const table = await tablesIn(calm, 1);
+    const splitter = calm.region.controls[0]!.beginSplitting(1e10);
+    await calm.seconds(3);
+    const [away, other] = table.parts!.map(({ group }) => group);
+    const seen = (await splitter.statuses()).map(
+      (status) =>
+        status && { ...status, groups: status.groups.filter(({ group }) => group !== away) },
+    );
+    const loads = await splitter.loads(table, 0, seen);
+    expect(loads.map(({ range }) => range.group)).toEqual([other]);
+    const { range } = loads[0]!;
+    const middle = middlePlace(range.from, range.until)!;
+    await splitter.splitMeasured(table, range, middle);
+    const late = splitter.splitMeasured(table, range, middlePlace(range.from, middle)!);
+    await expect(late).rejects.toThrow(SplitRefused);
+  }));
+
+it('shows the partitions of a table that it has split before it looks again', () =>
+  inCalmRegion(async ({ region, endpoints, seconds }) => {
+    await endpoints.insist('CreateTable', createBank);
+    for (let id = 0; id < 20; id += 1)
+      await endpoints.insist('UpdateItem', booking(`a${id}`, id, 0));
+    const control = region.controls[0]!;
+    const split = vi.spyOn(control.beginSplitting(1), 'splitMeasured');
+    await seconds(9);
+    const [{ parts, owners }] = control.splitting!.tables as [PlacedRecord];
+    expect(split).toHaveBeenCalled();
+    expect(owners).toHaveLength(parts!.length + split.mock.calls.length);
+  }));

@@ -1,0 +1,205 @@
+/** An endpoint that is held up in the middle of some work, and goes on when the table has changed. */
+import { expect, it, vi } from 'vitest';
+import { readRankings } from '../../../src/api/insights/reports.ts';
+import { Metadata } from '../../../src/services/metadata/metadata.ts';
+import { Unavailable } from '../../../src/services/requests/client.ts';
+import { itemMark } from '../../../src/storage/placement.ts';
+import { bankTable, booking } from '../bankCalls.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { recoverableBank } from '../recoverableBank.ts';
+import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+
+const TableName = 'held';
+const create = {
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
+  AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+  KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+};
+const living = (Enabled: boolean) => ({
+  TableName,
+  TimeToLiveSpecification: { Enabled, AttributeName: 'until' },
+});
+
+it('lets nothing expire once the time to live is switched off', () =>
+  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+    await endpoints.insist('CreateTable', create);
+    second.kill();
+    const { items, nowMs } = first.context;
+    const range = items.range.bind(items);
+    const held: (() => void)[] = [];
+    vi.spyOn(items, 'range').mockImplementation(async (asked) => {
+      if (asked.isEventual) await new Promise<void>((goOn) => held.push(goOn));
+      return range(asked);
+    });
+    // It may change once in an hour.
+    first.aheadMs = -3_700_000;
+    expect((await first.ask('UpdateTimeToLive', living(true))).error).toBeUndefined();
+    first.aheadMs = 0;
+    while (held.length === 0) await seconds(1);
+    expect((await first.ask('UpdateTimeToLive', living(false))).error).toBeUndefined();
+    const Item = { k: { S: 'a' }, until: { N: `${Math.floor(nowMs() / 1_000) - 100}` } };
+    await first.ask('PutItem', { TableName, Item });
+    await seconds(1);
+    vi.mocked(items.range).mockRestore();
+    for (const goOn of held) goOn();
+    await seconds(5);
+    expect((await first.ask('Scan', { TableName })).json['Items']).toEqual([Item]);
+  }));
+
+it('leaves no groups of a table that was deleted while it looked at its making', () =>
+  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+    await endpoints.insist('CreateTable', { ...create, TableName: 'other' });
+    const groups = second.context.groups!;
+    const made = groups.made.bind(groups);
+    let held: { readonly id: string; readonly goOn: () => void } | undefined;
+    vi.spyOn(groups, 'made').mockImplementationOnce(async (id, ...rest) => {
+      await new Promise<void>((goOn) => (held = { id, goOn }));
+      return made(id, ...rest);
+    });
+    const asked = second.ask('CreateTable', create);
+    await seconds(3);
+    expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
+    await seconds(30);
+    const metadata = new Metadata(first.context.items);
+    await metadata.find();
+    expect(await metadata.placements.find(held!.id)).toBeUndefined();
+    held!.goOn();
+    await asked;
+    await seconds(30);
+    expect(await metadata.placements.find(held!.id)).toBeUndefined();
+  }));
+
+it('has a transaction that was decided in the last backup of a deleted table', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, until, scan } = await recoverableBank(calm);
+    const { first, second, seconds } = calm;
+    const before = await scan(bankTable);
+    const { coordinator } = first.context.transactions;
+    const release = vi.spyOn(coordinator, 'release').mockReturnValue(new Promise(() => undefined));
+    void first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
+    while (release.mock.calls.length === 0) await seconds(0.01);
+    release.mockRestore();
+    await second.ask('DeleteTable', { TableName: bankTable });
+    await until('DescribeTable', { TableName: bankTable }, 'ResourceNotFound');
+    const { BackupSummaries } = await ask('ListBackups', { BackupType: 'SYSTEM' });
+    const [{ BackupArn }] = BackupSummaries as [{ BackupArn: string }];
+    await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: 'again' });
+    expect(await scan('again')).toHaveLength(before.length + 1);
+  }));
+
+async function backedUp(calm: Calm): Promise<{ readonly BackupArn: string }> {
+  await recoverableBank(calm);
+  calm.second.kill();
+  const { json } = await calm.first.ask('CreateBackup', {
+    TableName: bankTable,
+    BackupName: 'one',
+  });
+  return { BackupArn: (json['BackupDetails'] as { BackupArn: string }).BackupArn };
+}
+
+async function untilMade(at: SimulatedEndpoint, { seconds }: Calm, backup: object): Promise<void> {
+  while (!JSON.stringify(await at.ask('DescribeBackup', backup)).includes('AVAILABLE'))
+    await seconds(1);
+}
+
+it('writes the items of a restore nowhere once its table is deleted', () =>
+  inCalmRegion(async (calm) => {
+    const { first, seconds } = calm;
+    const backup = await backedUp(calm);
+    await untilMade(first, calm, backup);
+    const { archive, items, tables } = first.context;
+    const read = archive!.backups.items.bind(archive!.backups);
+    const slow = vi.spyOn(archive!.backups, 'items').mockImplementation(async function* (id) {
+      await seconds(8);
+      yield* read(id);
+    });
+    await first.ask('RestoreTableFromBackup', { ...backup, TargetTableName: TableName });
+    while (slow.mock.calls.length === 0) await seconds(0.3);
+    const from = itemMark + (await tables.find(TableName))!.id;
+    expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
+    await seconds(14);
+    const left = { group: 1, from, until: `${from}\u007f`, isEventual: false, itemsMax: 99 };
+    expect((await items.range(left)).items).toEqual([]);
+  }));
+
+it('leaves nothing of a backup that another one has made, and its client deleted', () =>
+  inCalmRegion(async (calm) => {
+    const { first, second, region, seconds } = calm;
+    const { backups } = first.context.archive!;
+    const write = backups.write.bind(backups);
+    let goOn: (() => void) | undefined;
+    vi.spyOn(backups, 'write').mockImplementationOnce((id, texts) => {
+      goOn = first.stop();
+      return write(id, texts);
+    });
+    const backup = await backedUp(calm);
+    while (goOn === undefined) await seconds(0.3);
+    second.start();
+    await untilMade(second, calm, backup);
+    await second.ask('DeleteBackup', backup);
+    goOn();
+    await seconds(15);
+    expect(
+      [...region.objects.all.keys()].filter((name) => name.startsWith('table-backup')),
+    ).toEqual([]);
+  }));
+
+it('takes no transaction of a deleted table once those before it are ended', () =>
+  inCalmRegion(async (calm) => {
+    const { until } = await recoverableBank(calm);
+    const { first, second, seconds } = calm;
+    const write = () =>
+      first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
+    await write();
+    // The first endpoint goes on believing in the table, and leaves its end to the second.
+    const table = (await first.context.tables.find(bankTable))!;
+    vi.spyOn(first.context.tables, 'all').mockResolvedValue([]);
+    vi.spyOn(first.context.tables, 'get').mockResolvedValue(table);
+    const withId = first.context.tables.withId.bind(first.context.tables);
+    vi.spyOn(first.context.tables, 'withId').mockImplementation((name, id, isStale) =>
+      isStale ? withId(name, id, true) : Promise.resolve(table),
+    );
+    const { sweep } = second.context.transactions;
+    const endAllOf = sweep.endAllOf.bind(sweep);
+    let late: string | undefined = 'not asked';
+    vi.spyOn(sweep, 'endAllOf').mockImplementationOnce(async (id) => {
+      await endAllOf(id);
+      late = (await write()).error;
+    });
+    await second.ask('DeleteTable', { TableName: bankTable });
+    await seconds(10);
+    expect(late).toBe('ResourceNotFound');
+    await until('DescribeTable', { TableName: bankTable }, 'ResourceNotFound');
+  }));
+
+it('tells why a batch has failed of which nothing was written', () =>
+  inCalmRegion(async ({ endpoints, first }) => {
+    await endpoints.insist('CreateTable', create);
+    await first.context.tables.get(TableName);
+    vi.spyOn(first.context.items, 'change').mockRejectedValue(new Unavailable('no leader'));
+    const RequestItems = { [TableName]: [{ PutRequest: { Item: { k: { S: 'a' } } } }] };
+    expect((await first.ask('BatchWriteItem', { RequestItems })).error).toBe('ServiceUnavailable');
+  }));
+
+it('counts a contributor once though a report could not be written', () =>
+  inCalmRegion(async ({ endpoints, first, seconds }) => {
+    await endpoints.insist('CreateTable', create);
+    await first.ask('UpdateContributorInsights', {
+      TableName,
+      ContributorInsightsAction: 'ENABLE',
+    });
+    await first.ask('PutItem', { TableName, Item: { k: { S: 'a' } } });
+    await seconds(3);
+    const { items, nowMs } = first.context;
+    const change = items.change.bind(items);
+    const failing = vi.spyOn(items, 'change').mockImplementation((key, ...rest) => {
+      if (!key.includes('insights')) return change(key, ...rest);
+      failing.mockRestore();
+      return Promise.reject(new Unavailable('no leader'));
+    });
+    await seconds(6);
+    expect(vi.isMockFunction(items.change)).toBe(false);
+    expect(await readRankings(items, nowMs())).toMatchObject([{ top: [['k="a"', 3]] }]);
+  }));

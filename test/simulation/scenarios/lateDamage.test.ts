@@ -1,0 +1,56 @@
+/** A read that takes its time may meet damage when its replica has long been built anew. */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
+import type { Request } from '../../../src/services/requests/requestCodec.ts';
+import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
+import { ItemSnapshot } from '../../../src/storage/items/itemSnapshot.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** The next read of many items waits; gives what has it meet damage. */
+function holdRead(): () => void {
+  let fail = (_: Error): void => undefined;
+  const held = new Promise<never>((_, failed) => (fail = failed));
+  vi.spyOn(ItemSnapshot.prototype, 'batches').mockImplementationOnce(async function* () {
+    yield await held;
+  });
+  return () => fail(new ItemsDamaged('a bit of it has flipped'));
+}
+
+function askerOf({ region }: Calm): (op: Request['op']) => Promise<unknown> {
+  const life = region.lifeOn('control');
+  const { id, address } = region.config.nodes[0]!;
+  const to = { id, address, region: region.config.region, wire: region.network.wireOf(life) };
+  const link = new NodeLink({ ...to, clock: life.clock, role: 'control' });
+  return (op) => link.ask({ group: 1, key: '', op }, 60_000);
+}
+
+describe.each<[string, (slot: number) => Request['op']]>([
+  [
+    'a range',
+    () => ({ kind: 'range', until: 'z', isEventual: true, isReverse: false, itemsMax: 9 }),
+  ],
+  ['a scrub', (slot) => ({ kind: 'checksum', slot, waitMs: 1_000 })],
+])('damage that %s meets', (_, opAt) => {
+  it.each([
+    ['is laid on the replica that was read', false, [1]],
+    ['is not laid on one that was built in its place meanwhile', true, []],
+  ])('%s', (_, isBuiltAnew, damaged) =>
+    inCalmRegion(async (calm) => {
+      await calm.region.clientOn('c0', 10_000).client.put('k', 'v');
+      await calm.seconds(1);
+      const node = calm.region.machine('n1').node!;
+      const { commit, group } = node.replicas.get(1)!.state;
+      const [ask, meetDamage] = [askerOf(calm), holdRead()];
+      const read = ask(opAt(commit));
+      if (isBuiltAnew) await ask({ kind: 'wrong', replica: group.id });
+      await calm.seconds(isBuiltAnew ? 10 : 0.1);
+      expect(node.replicas.get(1)!.state.group.id !== group.id).toBe(isBuiltAnew);
+      meetDamage();
+      await read;
+      expect(node.damagedGroups).toEqual(damaged);
+    }),
+  );
+});

@@ -1,0 +1,25 @@
+/** What an endpoint begins beside its requests. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, it } from 'vitest';
+import { inCalmRegion } from '../calmRegion.ts';
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+
+it('leaves nothing behind in an endpoint that goes on', async () => {
+  let outcome: WeakRef<object> | undefined;
+  const context = await inCalmRegion(async ({ first, seconds }) => {
+    first.context.later(() => {
+      const made = {};
+      outcome = new WeakRef(made);
+      return Promise.resolve(made as never);
+    });
+    await seconds(0.1);
+    return first.context;
+  });
+  // A WeakRef holds on until the turn in which it was made is over.
+  await new Promise((done) => setImmediate(done));
+  collectGarbage();
+  expect([outcome!.deref(), context.host]).toEqual([undefined, expect.any(String)]);
+});

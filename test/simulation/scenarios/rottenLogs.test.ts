@@ -1,0 +1,119 @@
+/** The logs of all three nodes are damaged at rest, each at another record of the same group. */
+import { expect, it } from 'vitest';
+import { noCopy } from '../../../src/services/control/recovery.ts';
+import { toRecover } from '../../../src/services/control/toRecover.ts';
+import { barrierAgeMs } from '../../../src/services/node/archiving/archiver.ts';
+import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
+import { nodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import type { Client } from '../../../src/services/requests/client.ts';
+import { tear } from '../../services/node/tear.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+
+const restSeconds = 20;
+const times = { ...calmTimes, limits: { ...usualLimits, logRestMs: restSeconds * 1_000 } };
+const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
+
+const inRegion = (work: (calm: Calm, client: Client) => Promise<void>): Promise<void> =>
+  inCalmRegion(
+    (calm) => work(calm, calm.region.clientOn('c0', 10_000).client),
+    undefined,
+    1,
+    times,
+  );
+
+/** Each key has its own name for a value. */
+async function writeAndRot({ region, seconds }: Calm, client: Client): Promise<void> {
+  for (const key of keys) await client.put(key, key);
+  await seconds(10);
+  for (const [i, id] of storageNodes.entries()) {
+    const { disk } = region.machine(id);
+    region.machine(id).harmed = true;
+    await tear(disk, ({ group, slot }) => group === 1 && slot === 4 + i, 'body');
+    const file = await disk.open(
+      (await disk.list()).find((one) => one.endsWith('.wal'))!,
+      'existing',
+    );
+    await file.sync();
+  }
+}
+
+function statuses({ region }: Calm): readonly NodeStatus[] {
+  return [...region.machines.values()].map(({ node, around }) => {
+    return nodeStatus(node!, nodeHealth(node!, around!));
+  });
+}
+
+const reasonsIn = (calm: Calm): readonly string[] =>
+  statuses(calm).flatMap(({ reasons }) => reasons ?? []);
+
+function losePower({ region }: Calm): void {
+  for (const host of region.hosts) region.powerOff(host);
+  region.startAll();
+}
+
+const readBy = (client: Client): Promise<unknown> =>
+  Promise.all(keys.map((key) => client.get(key)));
+
+it('is mended by the nodes as they run, so that they may all start together', () =>
+  inRegion(async (calm, client) => {
+    await writeAndRot(calm, client);
+    await calm.seconds(barrierAgeMs / 1_000 + 10);
+    const findings = storageNodes.map((id) => calm.region.machine(id).node!.logFindings);
+    expect(findings).toMatchObject(storageNodes.map(() => ({ found: 1, rotten: [] })));
+    losePower(calm);
+    expect(await readBy(client)).toEqual(keys);
+    expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
+  }));
+
+it('is told where no archive takes the records, and mended by one start after the other', () =>
+  inRegion(async (calm, client) => {
+    const { region, seconds } = calm;
+    await seconds(1);
+    region.objects.times = { ...times.objects, failing: 1 };
+    await writeAndRot(calm, client);
+    await seconds(restSeconds);
+    const told = (): number => reasonsIn(calm).filter((why) => /log has been dam/.test(why)).length;
+    for (const [mended, id] of storageNodes.entries()) {
+      expect(told()).toBe(storageNodes.length - mended);
+      expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
+      region.close(id);
+      region.start(id);
+      await seconds(10);
+    }
+    await seconds(restSeconds);
+    expect(told()).toBe(0);
+    losePower(calm);
+    expect(await readBy(client)).toEqual(keys);
+  }));
+
+it('stops the group where all start before they have found it, and nothing is given up', () =>
+  inRegion(async (calm, client) => {
+    const { region, seconds } = calm;
+    await writeAndRot(calm, client);
+    losePower(calm);
+    await seconds(1);
+    const machines = storageNodes.map((id) => region.machine(id));
+    const kept = (): unknown =>
+      machines.map(({ log, disk }) => ({ damage: log!.damage, files: [...disk.files.keys()] }));
+    const atFirst = kept();
+    expect(atFirst).toMatchObject(
+      [4, 5, 6].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
+    );
+    const asked = [client.get('k0'), client.eventualGet('k0'), client.put('k0', 'other')];
+    const ends = await Promise.allSettled(asked);
+    expect(ends.map(({ status }) => status)).toEqual(asked.map(() => 'rejected'));
+    await seconds(20);
+    expect(kept()).toEqual(atFirst);
+    const damaged = expect.stringContaining('of group 1 is damaged');
+    const seen = statuses(calm);
+    expect(seen.slice(0, 3).map(({ reasons }) => reasons)).toEqual([
+      [damaged],
+      [damaged],
+      [damaged],
+    ]);
+    expect(toRecover(region.config, seen).stuck).toEqual([{ group: 1, why: noCopy }]);
+  }));

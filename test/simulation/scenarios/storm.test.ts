@@ -1,0 +1,115 @@
+/** Whole regions under faults that are drawn anew for every seed; see storm.ts and `npm run storm`. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { HeldSteps } from '../heldSteps.ts';
+import { storm } from '../storm.ts';
+
+const first = Number(process.env['BISIM_SEED'] ?? 1);
+const isLong = process.env['BISIM_LONG'] === '1';
+const seeds = Array.from({ length: isLong ? 10_000 : 77 }, (_, i) => first + i);
+const twice = isLong ? seeds.length : 10;
+/** Of so many seeds one has each step of its replicas held to the specs, which takes twice the time. */
+const heldEach = 8;
+const isHeld = (seed: number): boolean => seed % heldEach === 0;
+const simulator = join(import.meta.dirname, '..');
+
+function expectJudged(counts: HeldSteps['counts']): void {
+  expect(counts.map(({ spec }) => spec)).toEqual(['Membership', 'Replication']);
+  for (const { spec, judged, skipped } of counts) {
+    expect(judged, spec).toBeGreaterThan(0);
+    expect(skipped, spec).toBeLessThanOrEqual((judged + skipped) / 100);
+  }
+}
+
+describe('a simulated region', () => {
+  it.each(seeds.slice(0, twice))(
+    'loses nothing, serves again and is the same twice, with seed %i',
+    async (seed) => {
+      const { failure, digest } = await storm({ seed });
+      expect(failure).toBeUndefined();
+      expect((await storm({ seed })).digest).toBe(digest);
+    },
+  );
+
+  it.each(seeds.slice(twice))('loses nothing and serves again, with seed %i', async (seed) => {
+    const { failure, held } = await storm({ seed, held: isHeld(seed) });
+    expect(failure).toBeUndefined();
+    if (isHeld(seed)) expectJudged(held);
+  });
+
+  // The other faults of a seed take longer than its close calls.
+  it.each(isLong ? seeds.slice(0, 1_000) : [first + 1])(
+    'comes through close calls by the steps of the specs, with seed %i',
+    async (seed) => {
+      const less = !isLong && { only: [], clients: 1 };
+      const { failure, held, changes } = await storm({ seed, held: true, aimed: true, ...less });
+      expect(failure).toBeUndefined();
+      expectJudged(held);
+      expect(changes).toBeGreaterThan(0);
+    },
+  );
+
+  // So many seeds make a million calls.
+  it.each(isLong ? seeds.slice(0, 250) : [])(
+    'loses nothing while groups split and move, with seed %i',
+    async (seed) => {
+      expect((await storm({ seed, splits: true })).failure).toBeUndefined();
+    },
+  );
+
+  it('takes writes again after more of them came at once than it remembers', async () => {
+    const { failure, said } = await storm({ seed: 204 });
+    expect(failure).toBeUndefined();
+    expect(said.map(({ what }) => what)).toContain('the drill lateRequests begins');
+  });
+
+  it.each([
+    [30_219, 'damagedLogs', 'which a blackout of the storm has no part in'],
+    [45_147, 'damagedLogs', 'which leaves a follower in doubt'],
+    [46_815, 'rollingRestart', 'before which a disk was slow'],
+  ])('passes with seed %i the drill %s, %s', async (seed, drill) => {
+    const { failure, said } = await storm({ seed });
+    expect(failure).toBeUndefined();
+    expect(said.map(({ what }) => what)).toContain(`the drill ${drill} begins`);
+  });
+
+  it.each([
+    [47_271, 'a late request meets a slow clock'],
+    [50_020, 'a late look of a healer meets a member in doubt'],
+  ])('passes with seed %i, in which %s', async (seed) => {
+    expect((await storm({ seed })).failure).toBeUndefined();
+  });
+
+  it.each(isLong ? seeds.slice(0, 1_000) : [])(
+    'takes no step that the specs refuse, with seed %i',
+    async (seed) => {
+      const { failure, held } = await storm({ seed, held: true });
+      expect(failure).toBeUndefined();
+      expectJudged(held);
+    },
+  );
+});
+
+describe('the bugs that simulated regions are held to', () => {
+  const table = readFileSync(join(simulator, 'pastBugs.json'), 'utf8');
+  const bugs = JSON.parse(table) as { title: string; file: string; find: string }[];
+
+  it.each(bugs)('can be planted: $title', ({ file, find }) => {
+    expect(readFileSync(join(simulator, '../..', file), 'utf8').split(find)).toHaveLength(2);
+  });
+
+  it('are all that the specs have, but for guards that no region meets, each with its reason', () => {
+    const never = JSON.parse(readFileSync(join(simulator, 'neverMet.json'), 'utf8')) as {
+      mutant: string;
+      why: string;
+    }[];
+    const known = ['replication', 'membership', 'wal', 'scrub'].flatMap((room) => {
+      const path = join(simulator, '../../specs', room, 'mutants.json');
+      const all = JSON.parse(readFileSync(path, 'utf8')) as { id: string; file: string }[];
+      return all.filter(({ file }) => file.startsWith('src/')).map(({ id }) => `${room}-${id}`);
+    });
+    expect(known).toEqual(expect.arrayContaining(never.map(({ mutant }) => mutant)));
+    expect(never.filter(({ why }) => why === '')).toEqual([]);
+  });
+});

@@ -1,0 +1,257 @@
+/** Streams over days, and over many splits. With BISIM_LONG=1 a node and an endpoint are killed at each split. */
+import { expect, it, vi } from 'vitest';
+import { answer } from '../../../src/api/answer.ts';
+import { Unavailable } from '../../../src/services/requests/client.ts';
+import { placeAfter } from '../../../src/storage/placement.ts';
+import { bankTable as TableName, booking, createBank, streamIn } from '../bankCalls.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { StreamReader } from '../streamReader.ts';
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+const killsEvery = process.env['BISIM_LONG'] === '1' ? 1 : 5;
+
+async function streamed({ endpoints }: Calm) {
+  const ask = endpoints.insist.bind(endpoints);
+  await ask('CreateTable', createBank);
+  const StreamArn = streamIn(await ask('DescribeTable', { TableName }));
+  const setClocks = (aheadMs: number): void =>
+    endpoints.all.forEach((each) => (each.aheadMs = aheadMs));
+  const readAll = async () => {
+    const reader = new StreamReader(ask, StreamArn);
+    while (await reader.round(100));
+    return reader.records;
+  };
+  return { ask, StreamArn, setClocks, readAll };
+}
+
+it(
+  'has no gap, nothing twice and all in order, over 20 splits and kills',
+  { timeout: 1_800_000 },
+  () =>
+    inCalmRegion(async (calm) => {
+      const { region, seconds } = calm;
+      const { ask, StreamArn } = await streamed(calm);
+      const reader = new StreamReader(ask, StreamArn);
+      let isOver = false;
+      const repeat = async (
+        work: (i: number) => Promise<unknown>,
+        restSeconds: number,
+      ): Promise<void> => {
+        for (let i = 0; !isOver; i += 1) await work(i).then(() => seconds(restSeconds));
+      };
+      const clients = [
+        repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
+        repeat(() => reader.round(5), 0.3),
+      ];
+      for (let i = 1; i <= 20; i += 1) {
+        while (!(await region.controls[0]!.split(TableName, placeAfter((i * 7) % 23, 23))))
+          await seconds(1);
+        const node = `n${1 + (i % 3)}`;
+        const endpoint = calm.endpoints.all[i % 2]!;
+        const isKilled = i % killsEvery === 0;
+        if (isKilled) {
+          region.powerOff(node);
+          endpoint.kill();
+        }
+        await seconds(0.3);
+        region.start(node);
+        if (isKilled) endpoint.start();
+      }
+      isOver = true;
+      await Promise.all(clients);
+      while (await reader.round(100));
+      const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
+      expect(reader.judge(Items as unknown[])).toBeUndefined();
+      expect(reader.records.length).toBeGreaterThan(200);
+      expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
+        'StreamDescription.Shards.length',
+        42,
+      );
+    }),
+);
+
+it('keeps records for a day, iterators for 15 minutes, and tells who comes later', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
+    for (const account of 'abcdefgh') await ask('UpdateItem', booking(account, 1, 0));
+    setClocks(23.9 * hourMs);
+    await ask('UpdateItem', booking('a', 2, 0));
+    await calm.seconds(61);
+    expect(await readAll()).toHaveLength(9);
+    const { StreamDescription } = await ask('DescribeStream', { StreamArn });
+    const [shard] = (StreamDescription as { Shards: object[] }).Shards;
+    const iterator = await ask('GetShardIterator', {
+      StreamArn,
+      ...shard,
+      ShardIteratorType: 'TRIM_HORIZON',
+    });
+    setClocks(24 * hourMs);
+    await calm.seconds(61);
+    expect(await readAll()).toMatchObject([{ eventName: 'MODIFY' }]);
+    expect((await calm.first.ask('GetRecords', iterator)).error).toBe('TrimmedDataAccess');
+    const latest = await ask('GetShardIterator', {
+      StreamArn,
+      ...shard,
+      ShardIteratorType: 'LATEST',
+    });
+    setClocks(24 * hourMs + 14.9 * minuteMs);
+    expect(await ask('GetRecords', latest)).toMatchObject({ Records: [] });
+    setClocks(24 * hourMs + 15.1 * minuteMs);
+    expect((await calm.first.ask('GetRecords', latest)).error).toBe('ExpiredIterator');
+    await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
+    setClocks(49 * hourMs);
+    expect((await calm.first.ask('GetRecords', iterator)).error).toBe('ExpiredIterator');
+    await calm.seconds(61);
+    expect(await ask('ListStreams', {})).toEqual({ Streams: [] });
+  }));
+
+it('tells of an item whose time to live is over that the service has removed it', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, readAll } = await streamed(calm);
+    const ends = { N: String(Math.floor(calm.first.context.nowMs() / 1_000) - 10) };
+    await ask('PutItem', { TableName, Item: { k: { S: 'a' }, ends } });
+    await ask('UpdateTimeToLive', {
+      TableName,
+      TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
+    });
+    await calm.seconds(65);
+    expect((await readAll())[1]).toMatchObject({
+      eventName: 'REMOVE',
+      userIdentity: { Type: 'Service' },
+    });
+  }));
+
+it('is read to its end after its table is deleted, and for a day', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
+    const reader = new StreamReader(ask, StreamArn);
+    for (let i = 0; i < 30; i += 1) {
+      await ask('UpdateItem', booking(`a${i % 10}`, i, 0));
+      if (i === 10) await reader.round(2);
+      if (i === 15) await calm.region.controls[0]!.split(TableName, 'A');
+    }
+    const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
+    await ask('DeleteTable', { TableName });
+    await reader.round(2);
+    while ((await calm.first.ask('DescribeTable', { TableName })).error === undefined)
+      await calm.seconds(0.5);
+    expect(await ask('ListStreams', { TableName })).toMatchObject({ Streams: [{ StreamArn }] });
+    await ask('CreateTable', createBank);
+    while (await reader.round(2));
+    expect(reader.records).toHaveLength(30);
+    expect(reader.judge(Items as unknown[])).toBeUndefined();
+    expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
+      'StreamDescription.StreamStatus',
+      'DISABLED',
+    );
+    setClocks(23.9 * hourMs);
+    expect(await readAll()).toHaveLength(30);
+    expect(await ask('ListStreams', {})).toHaveProperty('Streams.length', 2);
+    setClocks(24.1 * hourMs);
+    expect((await calm.first.ask('DescribeStream', { StreamArn })).error).toBe('ResourceNotFound');
+    expect(await ask('ListStreams', {})).toHaveProperty('Streams.length', 1);
+  }));
+
+it('keeps its policy after its table is deleted', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, StreamArn } = await streamed(calm);
+    const denied = {
+      Effect: 'Deny',
+      Principal: '*',
+      Action: 'dynamodb:DescribeStream',
+      Resource: StreamArn,
+    };
+    await ask('PutResourcePolicy', {
+      ResourceArn: StreamArn,
+      Policy: JSON.stringify({ Statement: [denied] }),
+    });
+    await ask('DeleteTable', { TableName });
+    const describe = () =>
+      answer('DescribeStream', { StreamArn }, calm.first.context, {
+        keyId: 'ANY',
+        isSecure: false,
+      });
+    while ((await calm.first.ask('DescribeTable', { TableName })).error === undefined)
+      await calm.seconds(0.5);
+    await expect(describe()).rejects.toThrow('explicit deny');
+    await ask('CreateTable', createBank);
+    await ask('DescribeTable', { TableName });
+    await expect(describe()).rejects.toThrow('explicit deny');
+  }));
+
+interface Timed {
+  readonly eventID: string;
+  readonly dynamodb: { readonly ApproximateCreationDateTime: number };
+}
+
+it('begins at the first record of a time, though writes have overtaken each other', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, StreamArn } = await streamed(calm);
+    for (let i = 0; i < 40; i += 1) {
+      // As a write that has waited for a leader.
+      calm.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
+      await calm.first.ask('UpdateItem', booking('a0', i, 0));
+      await calm.seconds(0.5);
+    }
+    calm.first.aheadMs = 0;
+    const { StreamDescription } = await ask('DescribeStream', { StreamArn });
+    const { Shards } = StreamDescription as { Shards: { ShardId: string }[] };
+    const from = async (where: object): Promise<readonly Timed[]> => {
+      const pages = Shards.map(async ({ ShardId }) =>
+        ask('GetRecords', await ask('GetShardIterator', { StreamArn, ShardId, ...where })),
+      );
+      return (await Promise.all(pages)).flatMap(({ Records }) => Records as Timed[]);
+    };
+    const all = await from({ ShardIteratorType: 'TRIM_HORIZON' });
+    const times = all.map(({ dynamodb }) => dynamodb.ApproximateCreationDateTime);
+    expect(all).toHaveLength(40);
+    for (const Timestamp of new Set(times)) {
+      const first = times.findIndex((time) => time >= Timestamp);
+      expect(await from({ ShardIteratorType: 'AT_TIMESTAMP', Timestamp })).toEqual(
+        all.slice(first),
+      );
+    }
+  }));
+
+/** The endpoints reach no group of a table, until what this gives is called. */
+async function keepFrom({ endpoints, first }: Calm, name: string): Promise<() => void> {
+  const { parts = [] } = (await first.context.tables.findMade(name))!;
+  const spies = endpoints.all.map(({ context: { items } }) => {
+    const get = items.get.bind(items);
+    return vi
+      .spyOn(items, 'get')
+      .mockImplementation((key, isEventual, group, toll) =>
+        parts.some((part) => part.group === group)
+          ? Promise.reject(new Unavailable('away'))
+          : get(key, isEventual, group, toll),
+      );
+  });
+  return () => spies.forEach((spy) => spy.mockRestore());
+}
+
+it('has its table UPDATING until all groups know of it', () =>
+  inCalmRegion(async (calm) => {
+    const { ask } = await streamed(calm);
+    const bringBack = await keepFrom(calm, TableName);
+    await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
+    const status = (): Promise<unknown> => ask('DescribeTable', { TableName });
+    await calm.seconds(3);
+    expect(await status()).toHaveProperty('Table.TableStatus', 'UPDATING');
+    bringBack();
+    await calm.seconds(3);
+    expect(await status()).toHaveProperty('Table.TableStatus', 'ACTIVE');
+  }));
+
+it('is trimmed while the groups of another table are away', () =>
+  inCalmRegion(async (calm) => {
+    const { ask, setClocks, readAll } = await streamed(calm);
+    await ask('CreateTable', { ...createBank, TableName: 'aaa' });
+    await ask('UpdateItem', booking('a0', 1, 0));
+    await keepFrom(calm, 'aaa');
+    expect(await readAll()).toHaveLength(1);
+    setClocks(25 * hourMs);
+    await calm.seconds(61);
+    expect(await readAll()).toEqual([]);
+  }));

@@ -1,0 +1,27 @@
+/** Operations that cannot succeed take no room from those of the same client that can. */
+import { expect, it } from 'vitest';
+import { inCalmRegion } from '../calmRegion.ts';
+
+it('reads what is there while writes and strong reads wait for a majority', () =>
+  inCalmRegion(async ({ region, seconds }) => {
+    const { client } = region.clientOn('client', 30_000);
+    await client.put('key', 'value');
+    await seconds(1);
+    for (const host of ['n2', 'n3']) region.kill(host);
+    await seconds(5);
+    for (let count = 0; count < 130; count += 1) {
+      client.put('key', 'later').catch(() => undefined);
+      client.get('key').catch(() => undefined);
+    }
+    expect(await client.eventualGet('key', { timeoutMs: 2_000 })).toBe('value');
+  }));
+
+it('reads from the leader while writes wait for room on the disks', () =>
+  inCalmRegion(async ({ region, seconds }) => {
+    const { client } = region.clientOn('client', 30_000);
+    await client.put('key', 'value');
+    for (const { id, state } of region.machines.values()) state.full = id !== region.leader;
+    for (let count = 0; count < 130; count += 1) client.put('other', '').catch(() => undefined);
+    await seconds(1);
+    expect(await client.get('key', { timeoutMs: 4_000 })).toBe('value');
+  }));

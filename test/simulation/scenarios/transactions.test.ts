@@ -1,0 +1,314 @@
+/** Transactions on their bad days: a coordinator is held up at a step of the test's choice. */
+import { describe, expect, it, vi } from 'vitest';
+import { keyOfItem } from '../../../src/api/itemKeys.ts';
+import { changeText } from '../../../src/item/change.ts';
+import { stamp } from '../../../src/protocol/transaction.ts';
+import { readSteps } from '../../../src/services/transactions/readSteps.ts';
+import { stepsKey } from '../../../src/services/transactions/steps.ts';
+import type { Step } from '../../../src/services/transactions/steps.ts';
+import {
+  bankTable as TableName,
+  booking,
+  claim,
+  createBank,
+  giveUp,
+  itemAt,
+} from '../bankCalls.ts';
+import type { Calm } from '../calmRegion.ts';
+import {
+  audit,
+  booked,
+  bookedIn,
+  heldAt,
+  inBank,
+  inBankBeyondSpec,
+  transfer,
+} from '../heldTransactions.ts';
+
+const hourMs = 3_600_000;
+const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };
+
+/** Just after where the two groups begin: nearly all that they have goes to the children. */
+async function splitBoth({ region }: Calm): Promise<void> {
+  for (const at of ['--0', 'V-0'])
+    expect(await region.controls[0]!.split(TableName, at)).toBe(true);
+}
+
+describe('beside a transaction that is prepared', () => {
+  it(
+    'others are refused at once, and single reads see what was',
+    inBank(async (calm) => {
+      const { second } = calm;
+      const goOn = await heldAt('decide', calm);
+      expect((await second.ask('UpdateItem', booking('a', 2, 0))).error).toBe(
+        'TransactionConflict',
+      );
+      const RequestItems = { [TableName]: [{ PutRequest: { Item: { k: { S: 'a' } } } }] };
+      expect((await second.ask('BatchWriteItem', { RequestItems })).json).toEqual({
+        UnprocessedItems: RequestItems,
+      });
+      const other = await second.ask('TransactWriteItems', {
+        TransactItems: [claim('c', 'b'), claim('b', 'c')],
+      });
+      expect(other.json['CancellationReasons']).toEqual([{ Code: 'None' }, conflict]);
+      expect((await second.ask('TransactGetItems', audit)).json['CancellationReasons']).toEqual([
+        conflict,
+        conflict,
+      ]);
+      expect((await second.ask('TransactWriteItems', transfer)).error).toBe(
+        'TransactionInProgress',
+      );
+      expect((await second.ask('Scan', { TableName, ConsistentRead: true })).json['Items']).toEqual(
+        [],
+      );
+      expect(await goOn()).toEqual({ json: {} });
+      expect(await booked(second)).toEqual([[1], [1]]);
+    }),
+  );
+
+  it(
+    'groups split, and its locks go with their items',
+    inBank(async (calm) => {
+      const goOn = await heldAt('decide', calm);
+      await splitBoth(calm);
+      expect(await booked(calm.second)).toBe('TransactionCanceled');
+      const put = await calm.second.ask('PutItem', { TableName, Item: { k: { S: 'a' } } });
+      const deleted = await calm.second.ask('DeleteItem', itemAt('b'));
+      expect([put.error, deleted.error]).toEqual(['TransactionConflict', 'TransactionConflict']);
+      expect(await goOn()).toEqual({ json: {} });
+      expect(await booked(calm.second)).toEqual([[1], [1]]);
+    }),
+  );
+
+  it(
+    'an index is made, and has what it commits',
+    inBank(async (calm) => {
+      const goOn = await heldAt('decide', calm);
+      const Create = { ...createBank.GlobalSecondaryIndexes[0], IndexName: 'later' };
+      const { AttributeDefinitions } = createBank;
+      await calm.second.ask('UpdateTable', {
+        TableName,
+        AttributeDefinitions,
+        GlobalSecondaryIndexUpdates: [{ Create }],
+      });
+      await calm.seconds(1);
+      expect(await goOn()).toEqual({ json: {} });
+      await calm.seconds(3);
+      expect((await calm.second.ask('Scan', { TableName, IndexName: 'later' })).json['Count']).toBe(
+        2,
+      );
+    }),
+  );
+
+  it(
+    'one of its tables is deleted, and the other gets its part',
+    inBankBeyondSpec(async (calm) => {
+      await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'other' });
+      const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
+      const goOn = await heldAt('release', calm, {
+        TransactItems: [{ Put }, ...transfer.TransactItems],
+      });
+      await calm.second.ask('DeleteTable', { TableName: 'other' });
+      await calm.seconds(2);
+      expect(await goOn()).toEqual({ json: {} });
+      expect(await booked(calm.second)).toEqual([[1], [1]]);
+    }),
+  );
+});
+
+it(
+  'reads again where a transaction has passed between two of its items',
+  inBank(async ({ first, second }) => {
+    const { steps } = first.context.transactions;
+    const ask = steps.ask.bind(steps);
+    vi.spyOn(steps, 'ask').mockImplementationOnce(async (step, group) => {
+      await second.ask('TransactWriteItems', transfer);
+      return ask(step, group);
+    });
+    expect(await booked(first)).toEqual([[1], [1]]);
+  }),
+);
+
+it.each(['before', 'after'])('reads again what is written %s a split between its rounds', (when) =>
+  inBank(async (calm) => {
+    const goOn = await heldAt('confirm', calm, audit);
+    if (when === 'after') await splitBoth(calm);
+    await calm.second.ask('TransactWriteItems', transfer);
+    if (when === 'before') await splitBoth(calm);
+    expect(bookedIn(await goOn())).toEqual([[1], [1]]);
+  })(),
+);
+
+it(
+  'begins anew where its prepares come after a sweep, and after a split',
+  inBank(async (calm) => {
+    const goOn = await heldAt('prepare', calm);
+    await calm.seconds(10);
+    await splitBoth(calm);
+    expect(await goOn()).toEqual({ json: {} });
+    expect(calm.first.context.transactions.coordinator.counts.late).toBe(1);
+    expect(await booked(calm.second)).toEqual([[1], [1]]);
+  }),
+);
+
+it(
+  'keeps a token for ten minutes, whatever clocks say and whoever restarts',
+  inBank(async ({ first, second, seconds }) => {
+    second.aheadMs = hourMs;
+    await first.ask('TransactWriteItems', transfer);
+    await seconds(300);
+    for (const endpoint of [first, second]) {
+      endpoint.kill();
+      endpoint.start();
+    }
+    await seconds(299);
+    expect(await second.ask('TransactWriteItems', transfer)).toEqual({ json: {} });
+    expect(await booked(first)).toEqual([[1], [1]]);
+    await seconds(16);
+    await first.ask('TransactWriteItems', transfer);
+    expect(await booked(first)).toEqual([
+      [1, 1],
+      [1, 1],
+    ]);
+  }),
+);
+
+it(
+  'leaves the write capacity to others where a request comes again under its token',
+  inBank(async ({ endpoints, first }) => {
+    first.more = () => ({ admission: { isHeld: true } });
+    first.kill();
+    first.start();
+    await endpoints.insist('CreateTable', {
+      TableName: 'small',
+      AttributeDefinitions: createBank.AttributeDefinitions.slice(0, 1),
+      KeySchema: createBank.KeySchema,
+      ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
+    });
+    // It consumes 60 units of 300.
+    const Item = { k: { S: 'a' }, text: { S: 'x'.repeat(30_000) } };
+    const TransactItems = [{ Put: { TableName: 'small', Item } }];
+    for (let i = 0; i < 8; i += 1)
+      await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
+    expect(await first.ask('TransactWriteItems', { TransactItems })).toEqual({ json: {} });
+    // Each time it reads for 16 units.
+    for (let i = 0; i < 20; i += 1)
+      await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
+    const { error } = await first.ask('GetItem', { TableName: 'small', Key: { k: Item.k } });
+    expect(error).toBe('ProvisionedThroughputExceeded');
+  }),
+);
+
+it(
+  'admits a transaction that costs its partition more than a second, and has it paid afterwards',
+  inBank(async ({ first, seconds }) => {
+    first.more = () => ({ admission: { isHeld: true } });
+    first.kill();
+    first.start();
+    const text = { S: 'x'.repeat(390_000) };
+    const TransactItems = Array.from({ length: 10 }, (_, i) => ({
+      Put: { TableName, Item: { k: { S: `large ${i}` }, text } },
+    }));
+    const write = async () => (await first.ask('TransactWriteItems', { TransactItems })).error;
+    expect([await write(), await write()]).toEqual([undefined, 'TransactionCanceled']);
+    await seconds(10);
+    // Reads have the same clock as what is owed for writes.
+    for (const { Put } of TransactItems)
+      await first.ask('GetItem', { TableName, Key: { k: Put.Item.k }, ConsistentRead: true });
+    expect(await write()).toBeUndefined();
+  }),
+);
+
+it(
+  'takes nothing from a table for transactions that another one has throttled',
+  inBank(async ({ endpoints, first }) => {
+    first.more = () => ({ admission: { isHeld: true } });
+    first.kill();
+    first.start();
+    for (const TableName of ['rich', 'poor'])
+      await endpoints.insist('CreateTable', {
+        TableName,
+        AttributeDefinitions: createBank.AttributeDefinitions.slice(0, 1),
+        KeySchema: createBank.KeySchema,
+        ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
+      });
+    // It consumes 60 units of 300.
+    const Item = { k: { S: 'a' }, text: { S: 'x'.repeat(30_000) } };
+    const writeTo = (...names: string[]) =>
+      first.ask('TransactWriteItems', {
+        TransactItems: names.map((TableName) => ({ Put: { TableName, Item } })),
+      });
+    for (let i = 0; i < 8; i += 1) await writeTo('poor');
+    for (let i = 0; i < 8; i += 1) expect(await writeTo('rich', 'poor')).not.toEqual({ json: {} });
+    expect(await writeTo('rich')).toEqual({ json: {} });
+  }),
+);
+
+it(
+  'tells the ledger of its end with the next transaction, or a moment later',
+  inBank(async ({ first, seconds }) => {
+    const { items, transactions } = first.context;
+    await first.ask('TransactWriteItems', { TransactItems: [claim('c', 'd')] });
+    await seconds(1);
+    vi.spyOn(transactions.sweep, 'pass').mockResolvedValue();
+    const sent = vi.spyOn(items, 'change');
+    const finishes = (): readonly (readonly Step[])[] =>
+      sent.mock.calls
+        .filter(([key]) => key === stepsKey)
+        .map(([, text]) => readSteps(text))
+        .filter((steps) => steps.some(({ is }) => is === 'finish'));
+    await first.ask('TransactWriteItems', transfer);
+    await seconds(0.01);
+    expect(finishes()).toEqual([]);
+    // Its token leads to the same group.
+    await first.ask('TransactWriteItems', transfer);
+    expect(finishes()).toMatchObject([[{ is: 'finish' }, { is: 'begin' }]]);
+    await first.ask('TransactWriteItems', { TransactItems: [giveUp('c', 'd')] });
+    await seconds(1);
+    expect(finishes().at(-1)).toHaveLength(1);
+    expect(finishes()).toHaveLength(2);
+  }),
+);
+
+it.each([100, hourMs])('commits at the first try with clocks that are wrong by ± %i ms', (skewMs) =>
+  inBank(async ({ endpoints, first, second }) => {
+    [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
+    // The worst for stamps: items come and go, so that all of a group share one.
+    const client = async (name: string): Promise<void> => {
+      for (let i = 0; i < 50; i += 1) {
+        const action = i % 2 === 0 ? claim : giveUp;
+        const TransactItems = [action(name, `${name}'`), action(`${name}'`, name)];
+        expect(await endpoints.ask('TransactWriteItems', { TransactItems })).toEqual({ json: {} });
+      }
+    };
+    await Promise.all([...'abcdefgh'].map(client));
+    const late = endpoints.all.reduce(
+      (sum, { context }) => sum + context.transactions.coordinator.counts.late,
+      0,
+    );
+    console.log(`± ${skewMs} ms: ${late} further tries for 400 transactions`);
+    expect(late).toBeLessThanOrEqual(40);
+  })(),
+);
+
+it(
+  'frees a lock that the ledger knows nothing of, as a restore may leave one',
+  inBankBeyondSpec(async ({ first, seconds }) => {
+    const { tables, transactions } = first.context;
+    const key = keyOfItem(await tables.get(TableName), new Map([['k', { type: 'S', value: 'a' }]]));
+    const change = changeText({ kind: 'delete', values: new Map() });
+    const holder = { token: 'lost', stamp: stamp(1, 'gone') };
+    await transactions.steps.ofItem({
+      is: 'prepare',
+      ...holder,
+      key,
+      change,
+      shape: { version: 0 },
+      isCheck: false,
+      tellsSeen: false,
+    });
+    expect((await first.ask('UpdateItem', booking('a', 1, 0))).error).toBe('TransactionConflict');
+    await seconds(3);
+    expect(await first.ask('UpdateItem', booking('a', 1, 0))).toEqual({ json: {} });
+  }),
+);
