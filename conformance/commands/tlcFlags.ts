@@ -51,30 +51,56 @@ export function parseSimulate(input: string): SimulateFlag {
 
 /** Which TLC runs. */
 export const jarFlags = {
-  jar: { kind: 'parsed', parse: plainText, brief: 'The TLC jar to use', optional: true },
+  jar: {
+    kind: 'parsed',
+    parse: plainText,
+    brief:
+      'Path to TLC’s tla2tools.jar (default: $TLA2TOOLS_JAR, else the pinned release, ' +
+      'downloaded once)',
+    optional: true,
+  },
   jarSha256: {
     kind: 'parsed',
     parse: parseSha256,
-    brief: 'The SHA-256 of a --jar that is not known here, such as a build of 1.8',
+    brief: 'Expected SHA-256 of a --jar that Bisim does not recognize, such as a TLC 1.8 build',
     optional: true,
   },
 } as const;
 
-/** The flags that say how TLC is had and what it may take. */
+interface LimitFlag {
+  readonly kind: 'parsed';
+  readonly parse: (input: string) => number;
+  readonly brief: string;
+  readonly optional: true;
+}
+
+/** The default is only displayed: each subcommand applies its own. */
+export function timeoutFlag(defaultSeconds: number): LimitFlag {
+  const brief = `Time limit in seconds; exceeding it makes the result inconclusive (default: ${defaultSeconds})`;
+  return { kind: 'parsed', parse: seconds, brief, optional: true };
+}
+
+/** The default is only displayed: each subcommand applies its own. */
+export function memoryFlag(defaultText: string): LimitFlag {
+  const brief = `Maximum heap size of the model checker in MB (default: ${defaultText})`;
+  return { kind: 'parsed', parse: megabytes, brief, optional: true };
+}
+
+/** Module search path, resource limits and jar selection. */
 export const tlcFlags = {
   library: {
     kind: 'parsed',
     parse: plainText,
-    brief: 'A folder of modules; may be repeated',
+    brief: 'Additional directory to search for TLA+ modules. Repeatable',
     variadic: true,
     optional: true,
   },
   community: {
     kind: 'boolean',
-    brief: 'The spec may extend the CommunityModules: fetched once, held to their SHA-256',
+    brief: 'Make the TLA+ CommunityModules available to the spec (downloaded once; default: off)',
     optional: true,
   },
-  timeout: { kind: 'parsed', parse: seconds, brief: 'Seconds, then unknown', optional: true },
-  memory: { kind: 'parsed', parse: megabytes, brief: 'Heap in MB', optional: true },
+  timeout: timeoutFlag(3_600),
+  memory: memoryFlag('a quarter of system memory'),
   ...jarFlags,
 } as const;

@@ -32,15 +32,21 @@ export interface VerbContext {
 
 /** The flags that every verb has. */
 export const verbFlags = {
-  json: { kind: 'boolean', brief: 'Print one JSON object (bisim schema)', default: false },
+  json: {
+    kind: 'boolean',
+    brief: 'Print the result as one JSON object (see bisim schema)',
+    default: false,
+  },
   reporter: {
     kind: 'parsed',
     parse: parseReporter,
-    brief: 'text, json, junit, github or html, each with =FILE; may be repeated',
+    brief:
+      'Output format: text (default), json, junit, github or html. FORMAT=FILE writes it to' +
+      ' a file. Repeatable',
     variadic: true,
     optional: true,
   },
-  debug: { kind: 'boolean', brief: 'Show where errors come from', default: false },
+  debug: { kind: 'boolean', brief: 'Print stack traces with errors', default: false },
 } as const;
 
 const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

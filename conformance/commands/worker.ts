@@ -1,42 +1,51 @@
 /** `bisim worker HOST` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { WorkerFlags } from './check/workerVerb.ts';
-import { jarFlags, parseWorkers, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
+import {
+  jarFlags,
+  parseWorkers,
+  plainText,
+  timeoutFlag,
+  tlcFlags,
+  wholeNumber,
+} from './tlcFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & WorkerFlags;
-const { timeout, memory } = tlcFlags;
 
 export const workerCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'Join the distributed search of another machine',
+    brief: 'Join a distributed model-checking run as a worker',
     fullDescription:
-      'Works for the search that runs on HOST under bisim check --distributed, until it is done. ' +
-      'The spec comes from there. Both machines must reach each other on all ports: TLC speaks ' +
-      'Java RMI, unencrypted; join only machines and networks you trust.\n\n' +
+      'Connects to bisim check --distributed on HOST, receives the spec from it, and ' +
+      'explores states until the run ends. The machines must be able to reach each other on' +
+      ' all ports. TLC uses Java RMI without encryption or authentication, so use trusted ' +
+      'networks only.\n\n' +
       'Example: bisim worker build-3 --workers 8',
   },
   parameters: {
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: plainText, brief: 'Where the search runs', placeholder: 'HOST' }],
+      parameters: [
+        { parse: plainText, brief: 'Host name or address of the coordinator', placeholder: 'HOST' },
+      ],
     },
     flags: {
       ...verbFlags,
       workers: {
         kind: 'parsed',
         parse: parseWorkers,
-        brief: 'Threads; one a core if not given',
+        brief: 'Number of worker threads, or auto (default: one per CPU core)',
         optional: true,
       },
       port: {
         kind: 'parsed',
         parse: wholeNumber(1, 65_535),
-        brief: 'The port of the search, 10997 if not given',
+        brief: 'TCP port of the coordinator on HOST (default: 10997)',
         optional: true,
       },
-      timeout,
-      memory,
+      timeout: timeoutFlag(86_400),
+      memory: tlcFlags.memory,
       ...jarFlags,
     },
   },
