@@ -1,5 +1,5 @@
 /**
- * The figures of docs/lessons.md, each from a simulation with the code that a region runs.
+ * The figures of docs/internals/lessons.md, each from a simulation with the code that a region runs.
  *
  * Usage: npm run bench -- lessons [--only NAME,NAME] [--to FOLDER]
  */
@@ -12,7 +12,7 @@ import { figures } from './lessons/figures.ts';
 const { values } = parseArgs({
   options: { only: { type: 'string' }, to: { type: 'string' } },
 });
-const folder = values.to ?? resolve(import.meta.dirname, '../docs/lessons');
+const folder = values.to ?? resolve(import.meta.dirname, '../docs/internals/lessons');
 const names = values.only?.split(',') ?? Object.keys(figures);
 mkdirSync(folder, { recursive: true });
 for (const name of names) {

@@ -1,4 +1,4 @@
-/** All figures of docs/lessons.md, by the names of their files. */
+/** All figures of docs/internals/lessons.md, by the names of their files. */
 import { burstsChart } from './bursts.ts';
 import type { Chart } from './chart.ts';
 import { metadataLoadChart } from './metadataLoad.ts';

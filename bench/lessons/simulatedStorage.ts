@@ -78,7 +78,7 @@ export class Caches {
   }
 }
 
-/** The strong reads a second of three nodes: see docs/performance.md. */
+/** The strong reads a second of three nodes: see docs/internals/performance.md. */
 export const capacity = 23_000;
 /** Answers come at whole ticks: each moment at which something happens costs the simulation a turn. */
 export const tickMs = 0.25;

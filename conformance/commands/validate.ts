@@ -12,7 +12,7 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
   docs: {
     brief: 'Did recorded runs obey the spec? No trace spec to write',
     fullDescription:
-      'Holds recordings of running code, in any language (docs/recordings.md), to a spec: events ' +
+      'Holds recordings of running code, in any language (docs/bisim/recordings.md), to a spec: events ' +
       'bear the names of its actions. A binding in its place may rename, hide and compose. ' +
       'Recordings of one run are put in an order that the messages and the times of their events ' +
       'allow; a last line that a crash tore is passed over, and that is said. ITF traces are ' +

@@ -158,7 +158,7 @@ function readModel({ root, folder, libraries, bindings }: RoomContext, row: Mode
     throw new UsageError(
       'no-binding',
       `${name} is to be replayed, and ${fitting.length} bindings of its room fit it, not one`,
-      'Name the binding of its spec in bisim.config.ts (docs/config.md), or set replay to false in models.json.',
+      'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
     );
   }
   return { ...model, binding, bound: binding.names };

@@ -22,7 +22,7 @@ type Json = Record<string, unknown>;
 const kinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
 const versionRead = 1;
 const next =
-  'A recording begins with {"bisim":"trace","version":1,"process":"NAME"}; then one line an action: docs/recordings.md.';
+  'A recording begins with {"bisim":"trace","version":1,"process":"NAME"}; then one line an action: docs/bisim/recordings.md.';
 const fields = ['action', 'args', 'changed', 'partial', 'process', 'clock', 'heard', 'heardFrom'];
 const spanFields = ['begin', 'end'];
 /** What a recorder says at `maxBytes`: the one end that was asked for. */

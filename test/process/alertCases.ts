@@ -1,4 +1,4 @@
-/** For each rule of docs/operating/alerts.yml a trouble that raises it, and the nearest thing that does not. */
+/** For each rule of docs/triad/operating/alerts.yml a trouble that raises it, and the nearest thing that does not. */
 import type { Rule } from '../../src/services/availability/alarms.ts';
 import { RequestTimes } from '../../src/services/node/requestTimes.ts';
 import type { CallKind } from '../../src/services/node/requestTimes.ts';

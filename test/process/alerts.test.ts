@@ -16,7 +16,7 @@ import { alertCases, wellRegion } from './alertCases.ts';
 import type { AlertCase, Series } from './alertCases.ts';
 import { main } from './endpointProcess.ts';
 
-const shipped = join(import.meta.dirname, '../../docs/operating');
+const shipped = join(import.meta.dirname, '../../docs/triad/operating');
 const rulesFile = join(shipped, 'alerts.yml');
 const rules = readFileSync(rulesFile, 'utf8')
   .split(/^ {6}- alert: /m)

@@ -28,7 +28,10 @@ async function builtImage(): Promise<string> {
   const context = scratch();
   const image = `localhost/${basename(context).toLowerCase()}`;
   await execa('npm', ['pack', '--pack-destination', context], { cwd: repository });
-  copyFileSync(join(repository, 'docs/operating/Containerfile'), join(context, 'Containerfile'));
+  copyFileSync(
+    join(repository, 'docs/triad/operating/Containerfile'),
+    join(context, 'Containerfile'),
+  );
   await podman('build', '--network', 'host', '--tag', image, context);
   // With its containers.
   onTestFinished(async () => void (await podman('rmi', '--force', image)));

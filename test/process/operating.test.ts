@@ -14,7 +14,7 @@ import { startInProcessRegion } from '../../src/services/local/inProcessRegion.t
 import { connect } from '../../src/services/requests/client.ts';
 
 const repository = join(import.meta.dirname, '../..');
-const folder = join(repository, 'docs/operating');
+const folder = join(repository, 'docs/triad/operating');
 const main = join(repository, 'dist/src/main.js');
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 const units = readdirSync(folder).filter((name) => name.endsWith('.service'));
@@ -36,7 +36,7 @@ describe('the units of systemd', () => {
   });
 
   it.each(units)('%s is started again for ever, and has the archive as the manual says', (name) => {
-    const manual = readFileSync(join(repository, 'docs/triad.md'), 'utf8');
+    const manual = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
     const unit = read(name);
     expect(unit.split('[Service]')[0]).toMatch(/^StartLimitIntervalSec=0$/m);
     for (const setting of ['ReadWritePaths', 'EnvironmentFile']) {

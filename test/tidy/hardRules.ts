@@ -1,10 +1,10 @@
 /**
- * docs/hard-rules.md as a promise: each of the nine rules names tests, and each of these exists
+ * docs/internals/hard-rules.md as a promise: each of the nine rules names tests, and each of these exists
  * under its title.
  */
 import type { FileSet, Violation } from './fileSet.ts';
 
-const page = 'docs/hard-rules.md';
+const page = 'docs/internals/hard-rules.md';
 const rulesCount = 9;
 
 export function hardRulesNameTests(files: FileSet): Violation[] {

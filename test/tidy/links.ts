@@ -35,7 +35,9 @@ function whyBroken(files: FileSet, from: string, link: string): string | undefin
 }
 
 export function linksLeadSomewhere(files: FileSet): Violation[] {
-  const pages = [...files].filter(([path]) => /^(README|docs\/.+)\.md$/.test(path));
+  const pages = [...files].filter(([path]) =>
+    /^(README|CONTRIBUTING|CHANGELOG|docs\/.+)\.md$/.test(path),
+  );
   return pages.flatMap(([path, text]) => {
     const prose = withoutCode(text).replace(/`[^`\n]*`/g, '');
     return [...prose.matchAll(/\]\(([^):\s]+)\)/g)].flatMap(([, link = '']) => {

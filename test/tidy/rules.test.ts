@@ -301,7 +301,7 @@ describe('the tidy rules', () => {
     const rows = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `${at}. Rule.\n   - \`a.test.ts\`: holds\n`);
     const files = (more: string): FileSet =>
       new Map([
-        ['docs/hard-rules.md', `## Held by\n\n${rows.join('')}${more}`],
+        ['docs/internals/hard-rules.md', `## Held by\n\n${rows.join('')}${more}`],
         ['a.test.ts', "it('holds', check);"],
       ]);
     const said = (more: string): string[] => hardRulesNameTests(files(more)).map((v) => v.message);

@@ -155,8 +155,11 @@ describe('a project is refused, with a next step, where', () => {
   });
 });
 
-describe('docs/config.md', () => {
-  const page = readFileSync(new URL('../../docs/config.md', import.meta.url), 'utf8');
+describe('docs/bisim/reference/config.md', () => {
+  const page = readFileSync(
+    new URL('../../docs/bisim/reference/config.md', import.meta.url),
+    'utf8',
+  );
   /** By field: the last cell of its row in the table with this head. */
   const rows = (head: string): Record<string, string> => {
     const [, table = ''] = page.split(new RegExp(`^\\| ${head} .*$`, 'm'));

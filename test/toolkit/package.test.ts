@@ -103,7 +103,7 @@ describe('the packed package', () => {
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const meant = [
       /^(package\.json|README\.md|LICENSE|specs\/README\.md)$/,
-      /^docs\/([\w-]+\.md|lessons\/\w+\.svg|operating\/[\w@.-]+)$/,
+      /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(conformance|quick|src)\/.*\.(js|d\.ts)$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
@@ -192,7 +192,11 @@ describe('the packed package', () => {
 
 describe('the guide', () => {
   const blocks = (page: string): string =>
-    [...readFileSync(join(repository, 'docs', page), 'utf8').matchAll(/^```sh\n([^]*?)^```/gm)]
+    [
+      ...readFileSync(join(repository, 'docs/bisim', page), 'utf8').matchAll(
+        /^```sh\n([^]*?)^```/gm,
+      ),
+    ]
       .map(([, text]) => text)
       .join('\n');
 
@@ -237,7 +241,7 @@ describe('the guide', () => {
     () => {
       const project = join(folder, 'my-protocol');
       const pages = [
-        readFileSync(join(repository, 'docs/ci.md'), 'utf8'),
+        readFileSync(join(repository, 'docs/bisim/ci.md'), 'utf8'),
         readFileSync(join(project, '.github/workflows/conformance.yml'), 'utf8'),
       ].join('\n');
       const fenced = pages.replaceAll(/`npx[^`\n]*`/g, '');

@@ -1,4 +1,4 @@
-/** What the control plane measures of its region; docs/operating/alerts.yml has rules for it. */
+/** What the control plane measures of its region; docs/triad/operating/alerts.yml has rules for it. */
 import { Gauge } from 'prom-client';
 import { availabilityMetrics } from '../availability/availabilityMetrics.ts';
 import { processRegistry } from '../region/processMetrics.ts';

@@ -1,5 +1,5 @@
 /**
- * The items of all groups of a node, in one embedded store: see docs/decisions for the choice. What
+ * The items of all groups of a node, in one embedded store: see docs/internals/decisions for the choice. What
  * is applied is visible at once and stands in memory; a commit writes what all groups applied since
  * the last one, with their slots, as one synced batch. What must hold: on the disk a group's items
  * are those at its slot, never between two; recovery is that, and the log from the next slot on.

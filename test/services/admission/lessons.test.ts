@@ -1,10 +1,10 @@
-/** The figures of docs/lessons.md are what their command makes, and show what the page says. */
+/** The figures of docs/internals/lessons.md are what their command makes, and show what the page says. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { svgOf } from '../../../bench/lessons/chart.ts';
 import { figures } from '../../../bench/lessons/figures.ts';
 
-const docs = new URL('../../../docs/', import.meta.url);
+const docs = new URL('../../../docs/internals/', import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, docs), 'utf8');
 const page = read('lessons.md').replaceAll(/\s+/g, ' ');
 

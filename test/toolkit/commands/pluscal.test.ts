@@ -45,7 +45,7 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
   it(
     'works from an empty folder, each command as it is written',
     () => {
-      const page = readFileSync(join(repository, 'docs/pluscal.md'), 'utf8');
+      const page = readFileSync(join(repository, 'docs/bisim/pluscal.md'), 'utf8');
       const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
       const { exit, out, err } = run('bash', ['-c', `set -euo pipefail\n${blocks.join('\n')}`]);
       expect(exit, `${out}\n${err}`).toBe(0);

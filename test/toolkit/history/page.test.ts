@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
 
-const page = readFileSync(new URL('../../../docs/history.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/bisim/history.md', import.meta.url), 'utf8');
 const entry = fileURLToPath(new URL('../../../conformance/history.ts', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-history-page-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -15,7 +15,7 @@ const blocks = (language: string): string[] =>
     ([, text]) => text ?? '',
   );
 
-describe('docs/history.md', () => {
+describe('docs/bisim/history.md', () => {
   it.each(blocks('ts').map((text, at) => [at + 1, text]))(
     'example %i prints what it says',
     async (at, text) => {

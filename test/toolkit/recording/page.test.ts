@@ -1,5 +1,5 @@
 /**
- * docs/recordings.md, literally: its writers in Python and Go are run, and what they write is held to
+ * docs/bisim/recordings.md, literally: its writers in Python and Go are run, and what they write is held to
  * the spec that `bisim init` writes, without a binding.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { commandHere } from '../commandHere.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 
-const page = readFileSync(new URL('../../../docs/recordings.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/bisim/recordings.md', import.meta.url), 'utf8');
 const blocks = (language: string): string[] =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(([, text]) => text!);
 const isThere = (command: string, arg: string): boolean => spawnSync(command, [arg]).status === 0;
