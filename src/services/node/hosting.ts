@@ -8,12 +8,15 @@ import { ItemsDamaged } from '../../storage/items/itemCodec.ts';
 import type { Kept } from '../../storage/log/log.ts';
 import { recordBytes } from '../../storage/log/record.ts';
 import { placedAfter } from '../../storage/placement.ts';
+import type { Clock } from '../../world/clock.ts';
 import { Elections } from '../replica/elections.ts';
 import { bornRecord, entryOf, replicaRecord } from '../replica/groupRecords.ts';
 import type { GroupRecord } from '../replica/groupRecords.ts';
 import { LeaseRounds } from '../replica/leaseShares.ts';
-import type { GroupConfig } from '../region/regionConfig.ts';
-import type { HostingOptions } from './hostingOptions.ts';
+import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
+import type { Limits } from '../replica/limits.ts';
+import type { GroupMessage } from '../replica/messageCodec.ts';
+import type { RegionTrace } from '../replica/replicationTrace.ts';
 import { Births } from './births.ts';
 import type { Begun } from './births.ts';
 import { ByGroup } from './byGroup.ts';
@@ -21,12 +24,12 @@ import { DamagedGroups } from './damagedGroups.ts';
 import { Doubts } from './doubts.ts';
 import { electionTimes } from './electionTimes.ts';
 import { KnownGroups } from './knownGroups.ts';
-import { namedReplica } from './namedReplica.ts';
 import { Replica } from '../replica/replica.ts';
 import { ItemsLost } from '../replica/replicaOptions.ts';
 import type { Copies } from '../replica/replicaOptions.ts';
 import { newReplica, nodesOf, replicaOn } from '../region/replicaNames.ts';
-import { shortGroupsOf } from './shortGroups.ts';
+import type { NodeStorage } from './nodeStorage.ts';
+import type { OwnIdentity } from './ownIdentity.ts';
 import { Ticks } from './timerWheel.ts';
 import { Turns } from '../replica/copying/turns.ts';
 
@@ -37,6 +40,33 @@ export const tickMs = 100;
 export const copiesMax = 16;
 
 const endBytes = recordBytes(replicaRecord('').body.length);
+
+export interface HostingOptions {
+  readonly region: RegionConfig;
+  readonly node: string;
+  readonly storage: NodeStorage;
+  /** The name of the node's disk; `bears`: to be called before it bears a group. */
+  readonly own?: Pick<OwnIdentity, 'disk' | 'bears' | 'hasForgotten'>;
+  readonly clock: Clock;
+  /** Of the node; alone a replica takes each round by itself. */
+  readonly leases?: LeaseRounds;
+  /** How long leases may still hold that an earlier process granted; see ownIdentity.ts. */
+  readonly earlierGrantMs?: number;
+  readonly send: (node: string, group: number, message: GroupMessage) => void;
+  readonly dirty: (replica: Replica) => void;
+  /** How much later than others this node stands for election now. */
+  readonly holdBackMs?: () => number;
+  /** Whether an election can be won in its group, by all `but` one member; see fullDisks.ts. */
+  readonly canElect?: (replica: Replica, but?: string) => boolean;
+  /** Whether another node answers this one. */
+  readonly reaches?: (node: string) => boolean;
+  /** The last slot of a group that the archive lists, where this node leads it; see archiver.ts. */
+  readonly archivedOf?: (group: number) => number;
+  readonly trace?: RegionTrace;
+  /** Told once of each group whose items here are not as they were written; see `damaged`. */
+  readonly damaged?: (group: number, error: Error) => void;
+  readonly limits?: Limits;
+}
 
 export class Hosting {
   readonly replicas: Map<number, Replica>;
@@ -388,4 +418,44 @@ export class Hosting {
     await this.doubts.close();
     await Promise.all([...this.replicas.values()].map((replica) => replica.close()));
   }
+}
+
+/** The replica that this node holds at startup, from its log or (at bootstrap) the config; '' if none. */
+function namedReplica(
+  { storage, node, own }: HostingOptions,
+  { number, members }: GroupConfig,
+  fresh: boolean,
+): string {
+  const named = storage.replicaOf(number);
+  if (named !== undefined) return named;
+  // A disk that has forgotten groups begins no region, whatever it is told: it may have lost this member.
+  const begins = fresh && own?.hasForgotten !== true;
+  // A log of the time when it did not say whose it is.
+  const known = begins || storage.holds(number);
+  return (known && members.find((member) => member.node === node)?.replica) || '';
+}
+
+/**
+ * Lists the groups in which a log replica has replaced a storage replica. It is called several times a
+ * second, so the result is cached until `changes` advances.
+ */
+function shortGroupsOf(
+  replicas: ReadonlyMap<number, Replica>,
+  changes: () => number,
+): () => readonly number[] {
+  let last: { readonly at: number; readonly groups: readonly number[] } | undefined;
+  return () => {
+    const at = changes();
+    if (last?.at !== at) last = { at, groups: findShortGroups(replicas) };
+    return last.groups;
+  };
+}
+
+function findShortGroups(replicas: ReadonlyMap<number, Replica>): readonly number[] {
+  const short: number[] = [];
+  for (const [number, { lasting }] of replicas) {
+    const { members, storage } = lasting.group;
+    if (lasting.epoch > 1 && storage.length < members.length) short.push(number);
+  }
+  return short;
 }

@@ -5,21 +5,26 @@
  */
 import { serving } from '../../protocol/membership/operators.ts';
 import type { Configuration, Output, State } from '../../protocol/membership/state.ts';
+import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Join, Message } from '../../protocol/replication/state.ts';
 import { sameBallot } from '../../protocol/replication/ballot.ts';
 import { Drive } from '../../world/drive.ts';
 import { actions, changesGrants, changesLeasesAlone, received } from './actions.ts';
-import type { Action } from './actions.ts';
+import type { Act, Action } from './actions.ts';
 import { askedAgain, isOutranked } from './askedAgain.ts';
-import type { Calls } from './calls.ts';
-import type { CatchUp } from './copying/catchUp.ts';
+import { Calls } from './calls.ts';
+import type { CallsOptions } from './calls.ts';
+import { CatchUp } from './copying/catchUp.ts';
 import { EpochNews } from './epochNews.ts';
 import type { ForceArgs } from './force.ts';
-import type { Floor } from './truncationFloor.ts';
-import { callsOf, catchUpOf, floorOf, itemsSourceOf } from './parts.ts';
+import { copyRecord, entryOf, keptRecord } from './groupRecords.ts';
+import type { GroupRecord } from './groupRecords.ts';
+import type { Tokens } from './tokens.ts';
+import { Floor } from './truncationFloor.ts';
+import type { FloorOptions } from './truncationFloor.ts';
 import { applies } from './items.ts';
-import { besideOf } from './copying/itemsSource.ts';
-import type { ItemsSource } from './copying/itemsSource.ts';
+import { besideOf, ItemsSource } from './copying/itemsSource.ts';
+import type { Beside } from './copying/itemsSource.ts';
 import { behindSlots } from './joining.ts';
 import { isLease, LeaseShares } from './leaseShares.ts';
 import type { LeaseRound, Lasting } from './leaseShares.ts';
@@ -404,4 +409,69 @@ export class Replica {
   reconfigure(next: Configuration): boolean {
     return this.#act('Reconfigure', actions.Reconfigure, { ...next, nowMs: this.#o.nowMs() });
   }
+}
+
+const callsOf = (
+  { items, nowMs, image, inherited, limits }: ReplicaOptions,
+  own: Pick<CallsOptions, 'state' | 'isOut' | 'act'>,
+): Calls => new Calls({ ...own, items, nowMs, tokens: image?.tokens ?? [], inherited, limits });
+
+/** What other nodes copy of its items, in turns with those of the other groups here. */
+function itemsSourceOf(
+  { nowMs, items, sendTo, copies, unreadable }: ReplicaOptions,
+  beside: () => Beside,
+): ItemsSource {
+  return new ItemsSource({
+    nowMs,
+    beside,
+    sendTo,
+    snapshot: () => items.snapshot(),
+    turns: copies.served,
+    failed: unreadable,
+  });
+}
+
+/** How it comes by what it lacks of the log, and of the items. */
+const catchUpOf = (
+  o: ReplicaOptions,
+  own: {
+    readonly state: () => State;
+    readonly act: Act;
+    readonly tokens: Tokens;
+    readonly copied: readonly Command[];
+    readonly persist: (records: readonly GroupRecord[]) => void;
+  },
+): CatchUp =>
+  new CatchUp({
+    state: own.state,
+    nowMs: o.nowMs,
+    sendTo: o.sendTo,
+    copied: own.copied,
+    keep: (at, entries) => own.persist([copyRecord(at, entries)]),
+    takeUp: (slot, from, tokens) => {
+      own.tokens.know(tokens);
+      own.act('Copy', actions.Copy, { start: slot, entries: [], from });
+    },
+    items: o.takesItems ? o.items : undefined,
+    turns: o.copies.made,
+  });
+
+/** What it needs of its log no more: how it stands, and where that is written down. */
+function floorOf(
+  o: ReplicaOptions,
+  { act, ...own }: Pick<FloorOptions, 'state' | 'leader' | 'held'> & { readonly act: Act },
+): Floor {
+  const { number, nowMs, send, items, archived, log, trace, image, limits } = o;
+  return new Floor({
+    ...own,
+    nowMs,
+    send,
+    archived,
+    limits,
+    applied: () => items.kept,
+    write: (kept, base) => log.append(entryOf(number, keptRecord(kept, base))),
+    truncate: (through) => act('Truncate', actions.Truncate, { through }),
+    keeps: (kept) => trace?.('Keep', { kept }, own.state(), own.state(), []),
+    kept: image?.kept ?? 0,
+  });
 }

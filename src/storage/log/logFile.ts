@@ -12,7 +12,6 @@ import type { BatchEntry } from './batchWriter.ts';
 import { DamageMap } from './damageMap.ts';
 import { GroupQuarantined, LogBusy, LogFull, LogInUse, LogStopped } from './log.ts';
 import type { Damage, Kept, Log, LogEntry, LogMode, LogOptions } from './log.ts';
-import { failureOf } from './logFailure.ts';
 import { LogFolder } from './logFolder.ts';
 import { LogScrub } from './logScrub.ts';
 import { encodeCover, encodeRepair, encodeVerdict, ownKind, verdictMax } from './ownRecords.ts';
@@ -390,4 +389,16 @@ export class LogFile implements Log {
     this.#file = undefined;
     await this.#unlock();
   }
+}
+
+const isFull = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && ['ENOSPC', 'EDQUOT'].includes(String(error.code));
+
+/** What the log says from now on to whoever asks it to write. */
+function failureOf(error: unknown, isWritten: boolean): Error {
+  if (error instanceof LogStopped) return error;
+  const cause = { cause: error };
+  if (!isWritten && isFull(error)) return new LogFull('the disk of the log is full', cause);
+  const reason = error instanceof Error ? error.message : String(error);
+  return new LogStopped(`the disk of the log failed, and nothing is tried again: ${reason}`, cause);
 }
