@@ -66,7 +66,7 @@ const outsideOfWorld = [
   'src/services/local/**',
   'src/services/gameday/{endpointCalls,machines,ownDisks}.ts',
   'src/services/region/{fetchPage,httpDoor,portsFree,regionKeys}.ts',
-  'src/api/endpoint.ts',
+  'src/api/http/endpoint.ts',
   'src/services/availability/{reportAvailability,signedHttp}.ts',
 ];
 const ofStore = ['src/{api,protocol,services,storage}/**/*.ts'];

@@ -2,7 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import type { Logger } from 'pino';
-import type { Endpoint } from '../api/endpoint.ts';
+import type { Endpoint } from '../api/http/endpoint.ts';
 import { sendReports } from '../services/availability/sendReports.ts';
 import { kinesisAt } from '../services/kinesis/kinesis.ts';
 import { AskedKeys } from '../services/region/askedKeys.ts';
@@ -81,7 +81,7 @@ async function startParts(
   const router = routerOf(region, keys);
   atEnd(() => router?.close());
   // The other processes of a region are spared its grammars.
-  const { startEndpoint } = await import('../api/endpoint.ts');
+  const { startEndpoint } = await import('../api/http/endpoint.ts');
   const { archiveAccess } = await import('../services/backup/tableHistory.ts');
   const archive = await archiveAccess(region);
   atEnd(() => archive?.store.close?.());

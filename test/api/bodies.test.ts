@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { expect, it } from 'vitest';
-import { Bodies } from '../../src/api/bodies.ts';
+import { Bodies } from '../../src/api/http/bodies.ts';
 import { ApiError } from '../../src/api/errors.ts';
 
 const patienceMs = 1_000;

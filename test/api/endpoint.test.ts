@@ -2,7 +2,7 @@
 import { request } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Signatures } from '../../src/api/signature.ts';
+import { Signatures } from '../../src/api/http/signature.ts';
 import { officialClient } from './officialClient.ts';
 import { signerOf } from './signer.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startEndpoint } from '../../src/api/endpoint.ts';
+import { startEndpoint } from '../../src/api/http/endpoint.ts';
 import { severalText } from '../../src/item/change.ts';
 import { init, reserve } from '../../src/protocol/placement.ts';
 import { consumptionPage } from '../../src/services/admission/consumption.ts';

@@ -5,8 +5,8 @@
 import { expect, it } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { statementsIn } from '../../src/api/policy/document.ts';
-import { Signatures } from '../../src/api/signature.ts';
-import { wholeRequest } from '../../src/api/wholeRequests.ts';
+import { Signatures } from '../../src/api/http/signature.ts';
+import { wholeRequest } from '../../src/api/http/wholeRequests.ts';
 import { Expressions } from '../../src/item/expressions/expressions.ts';
 import { attributesOf } from '../../src/item/json.ts';
 import { statementOf } from '../../src/item/partiql/statement.ts';

@@ -2,9 +2,9 @@
 import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Signatures } from '../../src/api/signature.ts';
-import type { SignedRequest } from '../../src/api/signature.ts';
-import { SigningKey } from '../../src/api/signingKey.ts';
+import { Signatures } from '../../src/api/http/signature.ts';
+import type { SignedRequest } from '../../src/api/http/signature.ts';
+import { SigningKey } from '../../src/api/http/signingKey.ts';
 import { signerOf } from './signer.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect } from 'vitest';
-import { startEndpoint } from '../../src/api/endpoint.ts';
+import { startEndpoint } from '../../src/api/http/endpoint.ts';
 import { severalText } from '../../src/item/change.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
 import { Splitter } from '../../src/services/control/splitter.ts';

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { UnreadAnswers } from '../../src/api/unreadAnswers.ts';
+import { UnreadAnswers } from '../../src/api/http/unreadAnswers.ts';
 import { realClock } from '../../src/world/clock.ts';
 
 const megabyte = 1 << 20;

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { takeWholeRequests, wholeRequest } from '../../src/api/wholeRequests.ts';
+import { takeWholeRequests, wholeRequest } from '../../src/api/http/wholeRequests.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 

@@ -1,6 +1,6 @@
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
-import { nothing } from '../response.ts';
+import { nothing } from '../http/response.ts';
 import { changeTags, tagsIn, withTags } from '../tags.ts';
 
 export const tagResource: Operation = async (given, { tables }) => {

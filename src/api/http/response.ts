@@ -1,7 +1,7 @@
 /** Answers as the service writes them. What must hold: each has the checksum that clients compare. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { crc32 } from 'node:zlib';
-import { randomName } from '../world/random.ts';
+import { randomName } from '../../world/random.ts';
 
 const jsonType = 'application/x-amz-json-1.0';
 /** The service's own have 52 letters and digits, and this end. */

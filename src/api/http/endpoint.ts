@@ -7,20 +7,20 @@ import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'n
 import { createServer as createSecureServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
-import { keysHealth } from '../services/region/certificates.ts';
-import type { KeyRing } from '../world/keys.ts';
-import { program } from '../services/region/formats.ts';
-import { reportTarget } from '../services/availability/report.ts';
-import type { Client } from '../services/requests/client.ts';
-import { regionsPath } from '../services/global/regionWire.ts';
-import type { HttpRegions } from '../services/global/httpRegions.ts';
-import { realClock } from '../world/clock.ts';
-import { operationIn, read } from './answer.ts';
-import { apiErrorOf } from './apiErrorOf.ts';
+import { keysHealth } from '../../services/region/certificates.ts';
+import type { KeyRing } from '../../world/keys.ts';
+import { program } from '../../services/region/formats.ts';
+import { reportTarget } from '../../services/availability/report.ts';
+import type { Client } from '../../services/requests/client.ts';
+import { regionsPath } from '../../services/global/regionWire.ts';
+import type { HttpRegions } from '../../services/global/httpRegions.ts';
+import { realClock } from '../../world/clock.ts';
+import { operationIn, read } from '../answer.ts';
+import { apiErrorOf } from '../apiErrorOf.ts';
 import { Bodies, smallBytesMax } from './bodies.ts';
-import { ApiError, unavailable, unknownClient, unknownOperation } from './errors.ts';
-import type { Json } from './errors.ts';
-import { replyTo } from './global/answers.ts';
+import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { replyTo } from '../global/answers.ts';
 import {
   exposeTo,
   sendAllowed,
@@ -31,11 +31,11 @@ import {
 } from './response.ts';
 import { regionSignedFor, Signatures } from './signature.ts';
 import type { Secrets, SignedRequest, Signer } from './signature.ts';
-import { TableService } from './tableService.ts';
+import { TableService } from '../tableService.ts';
 import { UnreadAnswers } from './unreadAnswers.ts';
 import { takeWholeRequests } from './wholeRequests.ts';
 import type { WholeRequest } from './wholeRequests.ts';
-import type { TableServiceOptions } from './tableService.ts';
+import type { TableServiceOptions } from '../tableService.ts';
 
 /** What its process is called among those of a region. */
 export const endpointRole = 'endpoint';

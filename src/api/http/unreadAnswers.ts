@@ -3,7 +3,7 @@
  * for ever; large ones are bounded together; a small one costs neither a timer nor a record.
  */
 import type { Socket } from 'node:net';
-import type { Clock, Timer } from '../world/clock.ts';
+import type { Clock, Timer } from '../../world/clock.ts';
 
 /** The system takes so much at once, whether or not anybody reads. */
 const smallBytesMax = 64 << 10;

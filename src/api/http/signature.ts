@@ -3,15 +3,15 @@
  * its body included; how long a comparison takes tells nothing of the right signature.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
-import type { Rights } from './authorization.ts';
-import type { Caller } from './context.ts';
+import type { Rights } from '../authorization.ts';
+import type { Caller } from '../context.ts';
 import {
   incompleteSignature,
   missingToken,
   unavailable,
   unknownClient,
   wrongSignature,
-} from './errors.ts';
+} from '../errors.ts';
 import { SigningKey } from './signingKey.ts';
 
 export interface SignedRequest {

@@ -4,7 +4,7 @@
  * one slowly keeps nobody else out.
  */
 import type { IncomingMessage } from 'node:http';
-import { crowded, tooLarge } from './errors.ts';
+import { crowded, tooLarge } from '../errors.ts';
 
 const bodyBytesMax = 16 << 20;
 /** So much of each is not counted: one read of a connection brings as much. */
