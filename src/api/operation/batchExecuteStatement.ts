@@ -7,9 +7,9 @@ import type { Context, Operation } from '../context.ts';
 import { ApiError, reasonOf, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
-import { execute, oneItemIn, writeOf } from '../statements.ts';
-import { parametersIn, tellsFailedIn } from '../statementParameters.ts';
-import { beginning } from '../statementToken.ts';
+import { execute, oneItemIn, writeOf } from './statements.ts';
+import { parametersIn, tellsFailedIn } from './statementParameters.ts';
+import { beginning } from './statementToken.ts';
 import type { Table } from '../table.ts';
 
 interface Asked {

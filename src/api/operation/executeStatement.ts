@@ -1,9 +1,9 @@
 import { statementOf } from '../../item/partiql/statement.ts';
 import { wantedCapacity } from '../capacity.ts';
 import type { Operation } from '../context.ts';
-import { execute } from '../statements.ts';
-import { parametersIn, tellsFailedIn } from '../statementParameters.ts';
-import { beginning, positionIn } from '../statementToken.ts';
+import { execute } from './statements.ts';
+import { parametersIn, tellsFailedIn } from './statementParameters.ts';
+import { beginning, positionIn } from './statementToken.ts';
 
 export const executeStatement: Operation = async (given, context) => {
   const text = given.neededText('Statement');

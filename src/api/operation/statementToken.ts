@@ -1,8 +1,8 @@
 /** Where a SELECT goes on. What must hold: whoever makes a token up reads no more by it than without. */
-import { attributesOf } from '../item/json.ts';
-import { checkAttributeTypes } from '../item/jsonTypes.ts';
-import type { Attributes } from '../item/value.ts';
-import { validation } from './errors.ts';
+import { attributesOf } from '../../item/json.ts';
+import { checkAttributeTypes } from '../../item/jsonTypes.ts';
+import type { Attributes } from '../../item/value.ts';
+import { validation } from '../errors.ts';
 
 export interface Position {
   /** So many of the partition keys that the statement names were read by earlier pages. */

@@ -2,32 +2,32 @@
  * A PartiQL statement is done by what does the other operations. What must hold: a write is of one item,
  * which the statement names by its whole key.
  */
-import type { Change } from '../item/change.ts';
-import { keyTests } from '../item/expressions/keyCondition.ts';
-import type { KeyNames } from '../item/expressions/keyCondition.ts';
-import type { Condition, Path } from '../item/expressions/tree.ts';
-import { valueAt } from '../item/expressions/paths.ts';
-import { attributesJson, attributesOf, jsonOf } from '../item/json.ts';
-import { nameOf } from '../item/partiql/selectList.ts';
-import { itemIn, rangesIn, splitKeys, splitSeveral } from '../item/partiql/keysIn.ts';
-import type { OneItem } from '../item/partiql/keysIn.ts';
-import type { Statement } from '../item/partiql/statement.ts';
-import { noKey } from '../item/partiql/syntax.ts';
-import type { Attributes } from '../item/value.ts';
-import { consumed } from './capacity.ts';
-import type { Wanted } from './capacity.ts';
-import type { Context } from './context.ts';
-import { ApiError, duplicateItem, validation } from './errors.ts';
-import type { Json } from './errors.ts';
-import { keyAttributes, keyOf, keyOfItem } from './itemKeys.ts';
-import { checkItem, writeItem } from './itemWrite.ts';
-import { queryItems } from './operation/query.ts';
-import { scanItems } from './operation/scan.ts';
-import { refuseKeys, returnedOf } from './operation/updateItem.ts';
-import { Source } from './readSource.ts';
+import type { Change } from '../../item/change.ts';
+import { keyTests } from '../../item/expressions/keyCondition.ts';
+import type { KeyNames } from '../../item/expressions/keyCondition.ts';
+import type { Condition, Path } from '../../item/expressions/tree.ts';
+import { valueAt } from '../../item/expressions/paths.ts';
+import { attributesJson, attributesOf, jsonOf } from '../../item/json.ts';
+import { nameOf } from '../../item/partiql/selectList.ts';
+import { itemIn, rangesIn, splitKeys, splitSeveral } from '../../item/partiql/keysIn.ts';
+import type { OneItem } from '../../item/partiql/keysIn.ts';
+import type { Statement } from '../../item/partiql/statement.ts';
+import { noKey } from '../../item/partiql/syntax.ts';
+import type { Attributes } from '../../item/value.ts';
+import { consumed } from '../capacity.ts';
+import type { Wanted } from '../capacity.ts';
+import type { Context } from '../context.ts';
+import { ApiError, duplicateItem, validation } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { keyAttributes, keyOf, keyOfItem } from '../itemKeys.ts';
+import { checkItem, writeItem } from '../itemWrite.ts';
+import { queryItems } from './query.ts';
+import { scanItems } from './scan.ts';
+import { refuseKeys, returnedOf } from './updateItem.ts';
+import { Source } from '../readSource.ts';
 import { tokenOf } from './statementToken.ts';
 import type { Position } from './statementToken.ts';
-import type { Table } from './table.ts';
+import type { Table } from '../table.ts';
 
 /** What a request says beside its statement. */
 export interface StatementOptions extends Position {
