@@ -1,6 +1,6 @@
 /** Items whose time to live is over, in a region with two endpoints that both look for them. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { removalOf } from '../../src/api/expiry.ts';
+import { removalOf } from '../../src/api/maintenance/expiry.ts';
 import { outcomeOf } from '../../src/item/change.ts';
 import { wallMs } from '../../src/world/clock.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { inUse, notOfStrong, tableNotThere, validation } from '../errors.ts';
 import { isStrong } from '../global/replication.ts';
-import { removeItems } from '../removal.ts';
+import { removeItems } from '../maintenance/removal.ts';
 import { deletionDescription } from '../tableDescription.ts';
 import type { Table } from '../table.ts';
 

@@ -1,5 +1,5 @@
 import type { Operation } from '../context.ts';
-import { countIfDue } from '../counting.ts';
+import { countIfDue } from '../maintenance/counting.ts';
 import { tableNotThere } from '../errors.ts';
 import { tableDescription } from '../tableDescription.ts';
 

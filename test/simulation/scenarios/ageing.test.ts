@@ -1,6 +1,6 @@
 /** What leaves after a time, where the clock of an endpoint is ahead, or something else cannot leave. */
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/backup/ageing.ts';
+import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { addKept, listKept } from '../../../src/api/stream/keptStreams.ts';
 import { readerOf } from '../../../src/api/stream/streams.ts';
 import { arnOf } from '../../../src/api/tableArn.ts';

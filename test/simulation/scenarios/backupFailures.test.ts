@@ -1,6 +1,6 @@
 /** Backups of tables where objects are damaged, removals are interrupted, and tables are not whole yet. */
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/backup/ageing.ts';
+import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { bankTable as TableName } from '../bankCalls.ts';
 import { inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';

@@ -1,6 +1,6 @@
 /** Backups and restores of tables that are written to, split and deleted. With BISIM_LONG=1 to 200 seconds. */
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/backup/ageing.ts';
+import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { placeAfter } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking } from '../bankCalls.ts';
 import { inCalmRegion } from '../calmRegion.ts';

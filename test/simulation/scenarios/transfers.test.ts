@@ -1,7 +1,7 @@
 /** Exports, imports and bulk puts, while endpoints are killed, groups split and tables go. */
 import { gunzipSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/backup/ageing.ts';
+import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { arnOf } from '../../../src/api/tableArn.ts';
 import { BucketRefused } from '../../../src/services/backup/buckets.ts';
 import { plainTable } from '../../api/officialClient.ts';

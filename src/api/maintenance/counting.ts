@@ -3,13 +3,13 @@
  * asked for it, who is told what was found the last time. What must hold: counting takes a hundredth
  * of an endpoint's time at most.
  */
-import { entryOf, hasEntry } from '../item/indexes.ts';
-import { attributesBytes } from '../item/size.ts';
-import type { Attributes } from '../item/value.ts';
-import type { Context } from './context.ts';
-import { heldNames } from './indexing.ts';
-import { itemPages } from './itemPages.ts';
-import type { Counted, Index, Table } from './table.ts';
+import { entryOf, hasEntry } from '../../item/indexes.ts';
+import { attributesBytes } from '../../item/size.ts';
+import type { Attributes } from '../../item/value.ts';
+import type { Context } from '../context.ts';
+import { heldNames } from '../indexing.ts';
+import { itemPages } from '../itemPages.ts';
+import type { Counted, Index, Table } from '../table.ts';
 
 /** It is not counted again before. */
 const restMs = 10_000;

@@ -3,15 +3,15 @@
  * for it before they do; it can be begun again at any time, by any endpoint; the name is free once no
  * endpoint takes the table for what it was.
  */
-import { isSpare } from './backup/backupWork.ts';
-import type { Context } from './context.ts';
-import { deletePage, gone, raiseFence } from './fence.ts';
-import { itemPages } from './itemPages.ts';
-import { pause } from './pause.ts';
-import { knownMs } from './tables.ts';
-import type { Table } from './table.ts';
-import { forEachTable } from './tableRounds.ts';
-import { removeRecords } from './stream/streamWork.ts';
+import { isSpare } from '../backup/backupWork.ts';
+import type { Context } from '../context.ts';
+import { deletePage, gone, raiseFence } from '../fence.ts';
+import { itemPages } from '../itemPages.ts';
+import { pause } from '../pause.ts';
+import { knownMs } from '../tables.ts';
+import type { Table } from '../table.ts';
+import { forEachTable } from '../tableRounds.ts';
+import { removeRecords } from '../stream/streamWork.ts';
 
 const restMs = 1;
 /** Between two looks whether groups are gone. */

@@ -4,7 +4,7 @@ import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
 import { removeOldStreams } from '../stream/keptStreams.ts';
 import { JobRecords } from '../transfer/jobRecords.ts';
-import { archiveOf, isRestoring, readableBackup } from './backups.ts';
+import { archiveOf, isRestoring, readableBackup } from '../backup/backups.ts';
 
 /** A process that begins has other things to do. */
 const firstMs = 600_000;

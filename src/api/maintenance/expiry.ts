@@ -3,20 +3,20 @@
  * over still, so that one that was renewed stays; of several endpoints one looks through a table at a
  * time, unless it takes longer than a turn, and then they do no harm to one another.
  */
-import type { Change } from '../item/change.ts';
-import { holds } from '../item/expressions/evaluate.ts';
-import type { Condition, Operand } from '../item/expressions/tree.ts';
-import type { Attributes } from '../item/value.ts';
-import { agreedMs } from './agreedTime.ts';
-import type { Context } from './context.ts';
-import { ApiError } from './errors.ts';
+import type { Change } from '../../item/change.ts';
+import { holds } from '../../item/expressions/evaluate.ts';
+import type { Condition, Operand } from '../../item/expressions/tree.ts';
+import type { Attributes } from '../../item/value.ts';
+import { agreedMs } from '../agreedTime.ts';
+import type { Context } from '../context.ts';
+import { ApiError } from '../errors.ts';
 import { ExpiryTurns } from './expiryTurns.ts';
-import { itemPages, partitionsOf } from './itemPages.ts';
-import type { PagesAsked } from './itemPages.ts';
-import { writeItem } from './itemWrite.ts';
-import { pause } from './pause.ts';
-import type { Table } from './table.ts';
-import { forEachTable } from './tableRounds.ts';
+import { itemPages, partitionsOf } from '../itemPages.ts';
+import type { PagesAsked } from '../itemPages.ts';
+import { writeItem } from '../itemWrite.ts';
+import { pause } from '../pause.ts';
+import type { Table } from '../table.ts';
+import { forEachTable } from '../tableRounds.ts';
 
 /** The tables are looked at so often. */
 const tablesMs = 1_000;
