@@ -5,7 +5,7 @@ import type { Context } from '../../src/api/context.ts';
 import { deleteTable } from '../../src/api/operation/deleteTable.ts';
 import { describeTable } from '../../src/api/operation/describeTable.ts';
 import { Parameters } from '../../src/api/parameters.ts';
-import { Source } from '../../src/api/readSource.ts';
+import { Source } from '../../src/api/items/readSource.ts';
 import type { Table } from '../../src/api/table.ts';
 import { tableDescription } from '../../src/api/tableDescription.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';

@@ -13,7 +13,7 @@ import { ApiError } from '../errors.ts';
 import { ExpiryTurns } from './expiryTurns.ts';
 import { itemPages, partitionsOf } from '../itemPages.ts';
 import type { PagesAsked } from '../itemPages.ts';
-import { writeItem } from '../itemWrite.ts';
+import { writeItem } from '../items/itemWrite.ts';
 import { pause } from '../pause.ts';
 import type { Table } from '../table.ts';
 import { forEachTable } from '../tableRounds.ts';

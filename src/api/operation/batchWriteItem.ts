@@ -7,9 +7,9 @@ import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexing.ts';
-import { collectionsOf, wantsCollection } from '../itemCollection.ts';
+import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { keyAttributes, keyOf } from '../itemKeys.ts';
-import { checkItem, writeItem } from '../itemWrite.ts';
+import { checkItem, writeItem } from '../items/itemWrite.ts';
 import type { Table } from '../table.ts';
 import type { Attributes } from '../../item/value.ts';
 

@@ -7,7 +7,7 @@ import {
   writeAnswer,
   writeItem,
   writeParameters,
-} from '../itemWrite.ts';
+} from '../items/itemWrite.ts';
 
 export const deleteItem: Operation = async (given, context) => {
   const parameters = writeParameters(given, 'Key', ['ConditionExpression']);

@@ -8,7 +8,7 @@ import {
   writeAnswer,
   writeItem,
   writeParameters,
-} from '../itemWrite.ts';
+} from '../items/itemWrite.ts';
 
 export const putItem: Operation = async (given, context) => {
   const parameters = writeParameters(given, 'Item', ['ConditionExpression']);

@@ -8,11 +8,11 @@ import { invalidValues, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { expressionsOf } from '../expressionParameters.ts';
 import { checkKeyValue } from '../itemKeys.ts';
-import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../itemsRead.ts';
-import type { Part, ReadParameters, Shown, Sight } from '../itemsRead.ts';
+import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
+import type { Part, ReadParameters, Shown, Sight } from '../items/itemsRead.ts';
 import type { Parameters } from '../parameters.ts';
-import { Source } from '../readSource.ts';
-import type { Place, Texts } from '../readSource.ts';
+import { Source } from '../items/readSource.ts';
+import type { Place, Texts } from '../items/readSource.ts';
 import type { Table } from '../table.ts';
 
 /** The beginning and the end of a range of sort keys; undefined: the partition's own. */

@@ -3,10 +3,10 @@ import type { Context, Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { expressionsOf } from '../expressionParameters.ts';
-import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../itemsRead.ts';
-import type { Part, ReadParameters, Sight } from '../itemsRead.ts';
+import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
+import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
 import type { Parameters } from '../parameters.ts';
-import { Source, wrongStart } from '../readSource.ts';
+import { Source, wrongStart } from '../items/readSource.ts';
 
 interface Segment {
   readonly number: number;

@@ -5,7 +5,7 @@ import { validation } from '../errors.ts';
 import { conditionIn, expressionsOf } from '../expressionParameters.ts';
 import { indexed, indexingOf } from '../indexing.ts';
 import { keyOf, keyOfItem } from '../itemKeys.ts';
-import { checkItem, conditionNames, writeParameters } from '../itemWrite.ts';
+import { checkItem, conditionNames, writeParameters } from '../items/itemWrite.ts';
 import type { Parameters } from '../parameters.ts';
 import type { Table } from '../table.ts';
 import type { Asked } from '../transaction/members.ts';

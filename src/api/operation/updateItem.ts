@@ -13,8 +13,8 @@ import {
   writeAnswer,
   writeItem,
   writeParameters,
-} from '../itemWrite.ts';
-import type { Written } from '../itemWrite.ts';
+} from '../items/itemWrite.ts';
+import type { Written } from '../items/itemWrite.ts';
 import type { Table } from '../table.ts';
 
 const nothing: Update = { set: [], remove: [], add: [], delete: [] };

@@ -33,7 +33,7 @@ import {
 import type { Json } from '../errors.ts';
 import { chargeIndexes, chargesIndexes } from '../indexCharges.ts';
 import { unitsOfWrite } from '../indexUnits.ts';
-import { collectionsOf, wantsCollection } from '../itemCollection.ts';
+import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { Meter, unlessThrottled } from '../metering.ts';
 import type { Parameters } from '../parameters.ts';
 import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';

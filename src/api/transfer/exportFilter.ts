@@ -4,7 +4,7 @@ import { keyTests } from '../../item/expressions/keyCondition.ts';
 import { projected } from '../../item/expressions/project.ts';
 import type { Attributes } from '../../item/value.ts';
 import { checkExpressions, expressionsOf } from '../expressionParameters.ts';
-import { shownIn } from '../itemsRead.ts';
+import { shownIn } from '../items/itemsRead.ts';
 import { checkKeyCondition } from '../operation/query.ts';
 import { Parameters } from '../parameters.ts';
 import type { Table } from '../table.ts';

@@ -6,7 +6,7 @@ import { putFirst } from '../backup/filling.ts';
 import type { Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexing.ts';
 import { keyOfItem } from '../itemKeys.ts';
-import { checkItem } from '../itemWrite.ts';
+import { checkItem } from '../items/itemWrite.ts';
 import { Parameters } from '../parameters.ts';
 import type { InputFormat } from './inputRecords.ts';
 import type { Ending, JobRun } from './job.ts';

@@ -10,7 +10,7 @@ import { measures, unpack } from '../../item/vectors.ts';
 import { readUnits } from '../capacity.ts';
 import type { Context } from '../context.ts';
 import { RangeMeter } from '../metering.ts';
-import { Source } from '../readSource.ts';
+import { Source } from '../items/readSource.ts';
 import type { Table, VectorIndex } from '../table.ts';
 
 const entriesAtOnce = 1_000;

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { everything, listedUnder } from '../../../src/api/global/itemSteps.ts';
 import { othersOf } from '../../../src/api/global/replication.ts';
 import { keyOfItem } from '../../../src/api/itemKeys.ts';
-import { writeItem } from '../../../src/api/itemWrite.ts';
+import { writeItem } from '../../../src/api/items/itemWrite.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { Call } from '../../../src/api/global/calls.ts';
 import {

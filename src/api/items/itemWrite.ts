@@ -2,15 +2,15 @@
  * What PutItem, UpdateItem and DeleteItem have in common: a change goes to the leader, and what it did
  * is found again from the item that the leader saw.
  */
-import { changeText, outcomeOf } from '../item/change.ts';
-import type { Change } from '../item/change.ts';
-import { attributesJson, attributesOf } from '../item/json.ts';
-import { attributesBytes, itemBytesMax, textBytes } from '../item/size.ts';
-import { readStored } from '../item/storedText.ts';
-import type { Attributes } from '../item/value.ts';
-import { consumed, isTold, unitsOfTable, wantedCapacity, writeUnits } from './capacity.ts';
-import type { Units, Wanted } from './capacity.ts';
-import type { Context } from './context.ts';
+import { changeText, outcomeOf } from '../../item/change.ts';
+import type { Change } from '../../item/change.ts';
+import { attributesJson, attributesOf } from '../../item/json.ts';
+import { attributesBytes, itemBytesMax, textBytes } from '../../item/size.ts';
+import { readStored } from '../../item/storedText.ts';
+import type { Attributes } from '../../item/value.ts';
+import { consumed, isTold, unitsOfTable, wantedCapacity, writeUnits } from '../capacity.ts';
+import type { Units, Wanted } from '../capacity.ts';
+import type { Context } from '../context.ts';
 import {
   conditionFailed,
   internal,
@@ -18,19 +18,19 @@ import {
   itemTooLarge,
   transactionConflict,
   validation,
-} from './errors.ts';
-import type { Json } from './errors.ts';
-import { checkExpressions } from './expressionParameters.ts';
-import { isStrong } from './global/replication.ts';
-import { changeStrongly } from './global/strong.ts';
+} from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { checkExpressions } from '../expressionParameters.ts';
+import { isStrong } from '../global/replication.ts';
+import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
-import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from './indexCharges.ts';
-import { indexed, indexingOf } from './indexing.ts';
-import { unitsOfWrite } from './indexUnits.ts';
-import { Meter } from './metering.ts';
-import type { Parameters } from './parameters.ts';
-import type { Table } from './table.ts';
-import { holderIn } from '../services/transactions/guards.ts';
+import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../indexCharges.ts';
+import { indexed, indexingOf } from '../indexing.ts';
+import { unitsOfWrite } from '../indexUnits.ts';
+import { Meter } from '../metering.ts';
+import type { Parameters } from '../parameters.ts';
+import type { Table } from '../table.ts';
+import { holderIn } from '../../services/transactions/guards.ts';
 
 export interface Written {
   readonly table: Table;

@@ -2,8 +2,8 @@
  * What Query and Scan read: a table, or one of its indexes. What must hold: an item has one place
  * there, which follows from its keys alone, so that a reader can go on from any.
  */
-import { attributesIn } from '../item/expressions/attributesIn.ts';
-import { emptyKey } from '../item/indexChecks.ts';
+import { attributesIn } from '../../item/expressions/attributesIn.ts';
+import { emptyKey } from '../../item/indexChecks.ts';
 import {
   afterEnded,
   ended,
@@ -13,19 +13,19 @@ import {
   partitionKeysOf,
   partitionText,
   sortKeysOf,
-} from '../item/indexes.ts';
-import type { KeyNames } from '../item/expressions/keyCondition.ts';
-import { endOfBeginning } from '../item/keyText.ts';
-import type { KeyValue } from '../item/keyText.ts';
-import type { Attributes, Value } from '../item/value.ts';
-import { itemMark, partitionPrefix } from '../services/requests/itemClient.ts';
-import type { ItemClient } from '../services/requests/itemClient.ts';
-import type { Units } from './capacity.ts';
-import { invalidValues, validation } from './errors.ts';
-import { entryKey, heldNames } from './indexing.ts';
-import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from './itemKeys.ts';
+} from '../../item/indexes.ts';
+import type { KeyNames } from '../../item/expressions/keyCondition.ts';
+import { endOfBeginning } from '../../item/keyText.ts';
+import type { KeyValue } from '../../item/keyText.ts';
+import type { Attributes, Value } from '../../item/value.ts';
+import { itemMark, partitionPrefix } from '../../services/requests/itemClient.ts';
+import type { ItemClient } from '../../services/requests/itemClient.ts';
+import type { Units } from '../capacity.ts';
+import { invalidValues, validation } from '../errors.ts';
+import { entryKey, heldNames } from '../indexing.ts';
+import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../itemKeys.ts';
 import type { Part, ReadParameters, Sight } from './itemsRead.ts';
-import type { Index, KeyAttribute, Table } from './table.ts';
+import type { Index, KeyAttribute, Table } from '../table.ts';
 
 /** How texts of sort keys stand there. */
 export interface Texts {

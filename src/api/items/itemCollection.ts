@@ -2,11 +2,11 @@
  * What is told of an item collection: all items of one partition key, in a table that has local indexes.
  * What must hold: AWS tells only of such tables, and only where it is asked to.
  */
-import { attributesJson } from '../item/json.ts';
-import type { Attributes } from '../item/value.ts';
-import type { Json } from './errors.ts';
-import type { Parameters } from './parameters.ts';
-import type { Table } from './table.ts';
+import { attributesJson } from '../../item/json.ts';
+import type { Attributes } from '../../item/value.ts';
+import type { Json } from '../errors.ts';
+import type { Parameters } from '../parameters.ts';
+import type { Table } from '../table.ts';
 
 export const wantsCollection = (given: Parameters): boolean =>
   given.text('ReturnItemCollectionMetrics') === 'SIZE';

@@ -2,25 +2,25 @@
  * What Query and Scan have in common: items in the order of their keys, a page of 1 MB at most, of which
  * a filter leaves some. What must hold: who goes on from `LastEvaluatedKey` meets every item once.
  */
-import { holds } from '../item/expressions/evaluate.ts';
-import { projected } from '../item/expressions/project.ts';
-import type { Condition, Path } from '../item/expressions/tree.ts';
-import { attributesJson, attributesOf } from '../item/json.ts';
-import { Refused } from '../item/refused.ts';
-import { attributesBytes } from '../item/size.ts';
-import { readStored } from '../item/storedText.ts';
-import type { Attributes } from '../item/value.ts';
-import { consumed, readUnits, wantedCapacity } from './capacity.ts';
-import type { Wanted } from './capacity.ts';
-import type { Context } from './context.ts';
-import { validation } from './errors.ts';
-import type { Json } from './errors.ts';
-import { checkExpressions, conditionIn, pathsIn } from './expressionParameters.ts';
-import type { GivenExpressions } from './expressionParameters.ts';
-import { isStrong } from './global/replication.ts';
-import { learnRange } from './global/strong.ts';
-import { RangeMeter } from './metering.ts';
-import type { Parameters } from './parameters.ts';
+import { holds } from '../../item/expressions/evaluate.ts';
+import { projected } from '../../item/expressions/project.ts';
+import type { Condition, Path } from '../../item/expressions/tree.ts';
+import { attributesJson, attributesOf } from '../../item/json.ts';
+import { Refused } from '../../item/refused.ts';
+import { attributesBytes } from '../../item/size.ts';
+import { readStored } from '../../item/storedText.ts';
+import type { Attributes } from '../../item/value.ts';
+import { consumed, readUnits, wantedCapacity } from '../capacity.ts';
+import type { Wanted } from '../capacity.ts';
+import type { Context } from '../context.ts';
+import { validation } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { checkExpressions, conditionIn, pathsIn } from '../expressionParameters.ts';
+import type { GivenExpressions } from '../expressionParameters.ts';
+import { isStrong } from '../global/replication.ts';
+import { learnRange } from '../global/strong.ts';
+import { RangeMeter } from '../metering.ts';
+import type { Parameters } from '../parameters.ts';
 import type { Source } from './readSource.ts';
 
 const pageBytes = 1 << 20;
