@@ -13,7 +13,7 @@ import type { Clock } from '../world/clock.ts';
 import type { Rights } from './authorization.ts';
 import type { JobQueue } from './backup/jobQueue.ts';
 import type { Json } from './errors.ts';
-import type { Feed } from './feed.ts';
+import type { Feed } from './indexes/feed.ts';
 import type { Regions } from './global/regions.ts';
 import type { Contributors } from './insights/contributors.ts';
 import type { Parameters } from './parameters.ts';

@@ -5,7 +5,7 @@
 import { severalText } from '../item/change.ts';
 import { fenceOf, guardOf, inTable, tableOfKey } from '../services/requests/itemClient.ts';
 import type { ItemClient } from '../services/requests/itemClient.ts';
-import type { ItemPage } from './itemPages.ts';
+import type { ItemPage } from './indexes/itemPages.ts';
 
 type Items = Pick<ItemClient, 'groupsOf' | 'groupOf' | 'isPlaced' | 'look' | 'get' | 'change'>;
 

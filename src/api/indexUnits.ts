@@ -8,7 +8,7 @@ import { equalAttributes, equalValues } from '../item/value.ts';
 import type { Attributes } from '../item/value.ts';
 import { vectorBytes, writeUnits } from './capacity.ts';
 import type { Units } from './capacity.ts';
-import { heldNames, writtenIndexes } from './indexing.ts';
+import { heldNames, writtenIndexes } from './indexes/indexing.ts';
 import type { Index, Table } from './table.ts';
 
 type Item = Attributes | undefined;

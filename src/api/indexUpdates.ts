@@ -13,7 +13,7 @@ import {
   readUnits,
 } from './indexDefinitions.ts';
 import type { GivenIndex } from './indexDefinitions.ts';
-import { beginning } from './indexWork.ts';
+import { beginning } from './indexes/indexWork.ts';
 import type { Parameters } from './parameters.ts';
 import { changedThroughput } from './quotas.ts';
 import type { Index, KeyType, Table } from './table.ts';

@@ -22,7 +22,7 @@ import {
   tableIdLength,
   tableOfKey,
 } from '../services/requests/itemClient.ts';
-import { entryKey, heldNames, marksRange } from './indexing.ts';
+import { entryKey, heldNames, marksRange } from './indexes/indexing.ts';
 import { keyAttributes, keyOfItem } from './itemKeys.ts';
 import type { Index, Table } from './table.ts';
 import { isServed } from './tables.ts';

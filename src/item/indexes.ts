@@ -4,7 +4,7 @@
  * no entry there.
  *
  * An entry of a local index tells where its item stands. For global ones a mark is left, by which their
- * entries are brought up to date: see src/api/feed.ts.
+ * entries are brought up to date: see src/api/indexes/feed.ts.
  */
 import { isKeySize, isKeyValue, keyText } from './keyText.ts';
 import type { KeyValue } from './keyText.ts';

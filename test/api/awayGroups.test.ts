@@ -1,6 +1,6 @@
 /** What feeders know of groups that do not answer. */
 import { expect, it, vi } from 'vitest';
-import { AwayGroups } from '../../src/api/awayGroups.ts';
+import { AwayGroups } from '../../src/api/indexes/awayGroups.ts';
 import { Unavailable } from '../../src/services/requests/client.ts';
 
 it('asks no group again that is away, and ends the absence of the one that is back alone', async () => {

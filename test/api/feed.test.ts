@@ -4,8 +4,8 @@
  */
 import { fc, it } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { Feed } from '../../src/api/feed.ts';
-import { entryKey, indexingOf } from '../../src/api/indexing.ts';
+import { Feed } from '../../src/api/indexes/feed.ts';
+import { entryKey, indexingOf } from '../../src/api/indexes/indexing.ts';
 import { keyOfItem } from '../../src/api/itemKeys.ts';
 import type { Index, Table } from '../../src/api/table.ts';
 import { changeText, orderOf } from '../../src/item/change.ts';

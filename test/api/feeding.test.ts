@@ -1,7 +1,7 @@
 /** Which groups are fed from, whatever becomes of the region meanwhile. */
 import { expect, it, vi } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
-import { goOnFeeding } from '../../src/api/feeding.ts';
+import { goOnFeeding } from '../../src/api/indexes/feeding.ts';
 
 it('keeps its feeders where the tables could not be read, and leaves none behind', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };

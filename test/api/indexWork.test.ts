@@ -1,6 +1,6 @@
 /** Global indexes that come to a table, and go, while two endpoints write to it. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { beginning } from '../../src/api/indexWork.ts';
+import { beginning } from '../../src/api/indexes/indexWork.ts';
 import type { Context } from '../../src/api/context.ts';
 import { deleteTable } from '../../src/api/operation/deleteTable.ts';
 import { describeTable } from '../../src/api/operation/describeTable.ts';

@@ -8,7 +8,7 @@ import type { Attributes } from '../../item/value.ts';
 import { fenceOf } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../fence.ts';
-import { indexingOf, marksRange } from '../indexing.ts';
+import { indexingOf, marksRange } from '../indexes/indexing.ts';
 import { keyOfItem } from '../itemKeys.ts';
 import { pause } from '../pause.ts';
 import type { Table } from '../table.ts';

@@ -9,7 +9,7 @@ import { kmsKeyAsked } from '../encryption.ts';
 import { invalidValues, noSuch } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkUnits, readIndex } from '../indexDefinitions.ts';
-import { writtenIndexes } from '../indexing.ts';
+import { writtenIndexes } from '../indexes/indexing.ts';
 import { Parameters } from '../parameters.ts';
 import type { Index, Restored, Table, VectorIndex } from '../table.ts';
 import { tableDescription } from '../tableDescription.ts';

@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from '../context.ts';
-import { workOnIndexes } from '../indexWork.ts';
+import { workOnIndexes } from '../indexes/indexWork.ts';
 import type { Member } from '../table.ts';
 import type { MemberCalls, News } from './calls.ts';
 import type { Way } from './carrying.ts';

@@ -7,7 +7,7 @@ import { Unavailable } from '../../services/requests/client.ts';
 import { itemMark } from '../../services/requests/itemClient.ts';
 import type { Answers } from '../../services/transactions/steps.ts';
 import type { Context } from '../context.ts';
-import { indexingOf } from '../indexing.ts';
+import { indexingOf } from '../indexes/indexing.ts';
 import type { Sent, Stretch } from './calls.ts';
 import { current } from './record.ts';
 import { isGlobal, isStrong, othersOf } from './replication.ts';

@@ -4,8 +4,8 @@
  * tell what it has changed. Which change stands: see settingStamps.ts.
  */
 import type { Context } from '../context.ts';
-import { writtenIndexes } from '../indexing.ts';
-import { beginning } from '../indexWork.ts';
+import { writtenIndexes } from '../indexes/indexing.ts';
+import { beginning } from '../indexes/indexWork.ts';
 import type { Index, Settings, SettingValues, Table } from '../table.ts';
 import { isGlobal, selfOf, withReplication } from './replication.ts';
 import type { Replica } from './replication.ts';

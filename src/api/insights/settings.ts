@@ -1,7 +1,7 @@
 /** Whose keys are counted: a table's, and each of its global secondary indexes', by itself. */
 import { notThere } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { writtenIndexes } from '../indexing.ts';
+import { writtenIndexes } from '../indexes/indexing.ts';
 import type { Index, Table } from '../table.ts';
 
 export const watchable = (table: Table): readonly Index[] =>

@@ -25,7 +25,7 @@ import { isStrong } from '../global/replication.ts';
 import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
 import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../indexCharges.ts';
-import { indexed, indexingOf } from '../indexing.ts';
+import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { unitsOfWrite } from '../indexUnits.ts';
 import { Meter } from '../metering.ts';
 import type { Parameters } from '../parameters.ts';

@@ -22,7 +22,7 @@ import { itemMark, partitionPrefix } from '../../services/requests/itemClient.ts
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Units } from '../capacity.ts';
 import { invalidValues, validation } from '../errors.ts';
-import { entryKey, heldNames } from '../indexing.ts';
+import { entryKey, heldNames } from '../indexes/indexing.ts';
 import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../itemKeys.ts';
 import type { Part, ReadParameters, Sight } from './itemsRead.ts';
 import type { Index, KeyAttribute, Table } from '../table.ts';

@@ -7,8 +7,8 @@ import { entryOf, hasEntry } from '../../item/indexes.ts';
 import { attributesBytes } from '../../item/size.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Context } from '../context.ts';
-import { heldNames } from '../indexing.ts';
-import { itemPages } from '../itemPages.ts';
+import { heldNames } from '../indexes/indexing.ts';
+import { itemPages } from '../indexes/itemPages.ts';
 import type { Counted, Index, Table } from '../table.ts';
 
 /** It is not counted again before. */

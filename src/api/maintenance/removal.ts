@@ -6,7 +6,7 @@
 import { isSpare } from '../backup/backupWork.ts';
 import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../fence.ts';
-import { itemPages } from '../itemPages.ts';
+import { itemPages } from '../indexes/itemPages.ts';
 import { pause } from '../pause.ts';
 import { knownMs } from '../tables.ts';
 import type { Table } from '../table.ts';

@@ -6,7 +6,7 @@ import type { Units } from '../capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
-import { indexed, indexingOf } from '../indexing.ts';
+import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { keyAttributes, keyOf } from '../itemKeys.ts';
 import { checkItem, writeItem } from '../items/itemWrite.ts';

@@ -3,7 +3,7 @@ import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { conditionIn, expressionsOf } from '../expressionParameters.ts';
-import { indexed, indexingOf } from '../indexing.ts';
+import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { keyOf, keyOfItem } from '../itemKeys.ts';
 import { checkItem, conditionNames, writeParameters } from '../items/itemWrite.ts';
 import type { Parameters } from '../parameters.ts';

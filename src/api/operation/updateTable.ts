@@ -10,7 +10,7 @@ import { checkUnits } from '../indexDefinitions.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
 import { readIndexUpdates, withIndexUpdates } from '../indexUpdates.ts';
 import type { IndexUpdates } from '../indexUpdates.ts';
-import { workOnIndexes } from '../indexWork.ts';
+import { workOnIndexes } from '../indexes/indexWork.ts';
 import { changedThroughput, withChange } from '../quotas.ts';
 import { limitsIn, toOnDemand, toProvisioned, withLimits } from '../throughputLimits.ts';
 import { tableDescription } from '../tableDescription.ts';

@@ -12,7 +12,7 @@ import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
 import { gone } from '../fence.ts';
 import { isStrong } from '../global/replication.ts';
-import { indexingOf } from '../indexing.ts';
+import { indexingOf } from '../indexes/indexing.ts';
 import { pause } from '../pause.ts';
 import type { Table } from '../table.ts';
 import { isServed } from '../tables.ts';

@@ -4,7 +4,7 @@ import { checkAttributeTypes, isObject } from '../../item/jsonTypes.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { putFirst } from '../backup/filling.ts';
 import type { Json } from '../errors.ts';
-import { indexed, indexingOf } from '../indexing.ts';
+import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { keyOfItem } from '../itemKeys.ts';
 import { checkItem } from '../items/itemWrite.ts';
 import { Parameters } from '../parameters.ts';

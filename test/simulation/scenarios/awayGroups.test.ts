@@ -1,6 +1,6 @@
 /** What goes on for tables while one group has no leader, or the control plane does nothing. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { entryKey, marksRange } from '../../../src/api/indexing.ts';
+import { entryKey, marksRange } from '../../../src/api/indexes/indexing.ts';
 import { keyOfItem } from '../../../src/api/itemKeys.ts';
 import type { Table } from '../../../src/api/table.ts';
 import type { Attributes } from '../../../src/item/value.ts';

@@ -3,14 +3,14 @@
  * are the config's: for work that goes on beside requests. What must hold: it can be gone on with from any
  * page, whoever has which items by then.
  */
-import { readStored } from '../item/storedText.ts';
-import type { Attributes } from '../item/value.ts';
-import { itemMark } from '../services/requests/itemClient.ts';
-import type { Context } from './context.ts';
+import { readStored } from '../../item/storedText.ts';
+import type { Attributes } from '../../item/value.ts';
+import { itemMark } from '../../services/requests/itemClient.ts';
+import type { Context } from '../context.ts';
 import { entryKey } from './indexing.ts';
-import { keyOfItem } from './itemKeys.ts';
-import { pause } from './pause.ts';
-import type { Index, Table } from './table.ts';
+import { keyOfItem } from '../itemKeys.ts';
+import { pause } from '../pause.ts';
+import type { Index, Table } from '../table.ts';
 
 const itemsAtOnce = 100;
 

@@ -3,13 +3,13 @@
  * What must hold: nothing is filled in before all groups leave marks for the index; no entry is deleted
  * before all refuse new ones. Any endpoint can go on where another one has stopped.
  */
-import type { Context } from './context.ts';
-import { deletePage, gone, raiseFence } from './fence.ts';
+import type { Context } from '../context.ts';
+import { deletePage, gone, raiseFence } from '../fence.ts';
 import { foundMark } from './indexing.ts';
 import { itemPages } from './itemPages.ts';
 import type { ItemPage } from './itemPages.ts';
-import type { Index, IndexWork, Table } from './table.ts';
-import { forEachTable } from './tableRounds.ts';
+import type { Index, IndexWork, Table } from '../table.ts';
+import { forEachTable } from '../tableRounds.ts';
 
 const restMs = 2;
 /** An endpoint says so often how far it is. */

@@ -5,21 +5,21 @@
  * split from one another are one source: a mark may stand in one, and its item in another by now. Marks
  * that wait for a group that is away keep no others waiting.
  */
-import { severalText } from '../item/change.ts';
-import type { Several } from '../item/change.ts';
-import { entryOf, hasEntry } from '../item/indexes.ts';
-import type { Mark } from '../item/indexes.ts';
-import { readStored, storedText } from '../item/storedText.ts';
-import { isUnanswered } from '../services/requests/client.ts';
+import { severalText } from '../../item/change.ts';
+import type { Several } from '../../item/change.ts';
+import { entryOf, hasEntry } from '../../item/indexes.ts';
+import type { Mark } from '../../item/indexes.ts';
+import { readStored, storedText } from '../../item/storedText.ts';
+import { isUnanswered } from '../../services/requests/client.ts';
 import {
   keyInGroup,
   partitionPrefix,
   placedAfter,
   tableIdLength,
-} from '../services/requests/itemClient.ts';
-import type { ItemClient } from '../services/requests/itemClient.ts';
-import type { Clock } from '../world/clock.ts';
-import { randomName } from '../world/random.ts';
+} from '../../services/requests/itemClient.ts';
+import type { ItemClient } from '../../services/requests/itemClient.ts';
+import type { Clock } from '../../world/clock.ts';
+import { randomName } from '../../world/random.ts';
 import { AwayGroups } from './awayGroups.ts';
 import type { Absence } from './awayGroups.ts';
 import { entryKey, marksRange } from './indexing.ts';

@@ -3,8 +3,8 @@
  * the groups of every table that has global indexes are fed, as long as it is there, and also while the
  * tables cannot be listed.
  */
-import type { Context } from './context.ts';
-import { pause } from './pause.ts';
+import type { Context } from '../context.ts';
+import { pause } from '../pause.ts';
 
 /** A new table's indexes lack what is written in the meantime, and then get it. */
 const lookMs = 1_000;

@@ -1,6 +1,6 @@
 /** Where the entries of secondary indexes stand, and what the leader is told of those of an item. */
-import type { Change } from '../item/change.ts';
-import { bytesWithEntries, checkIndexedItem, checkIndexedUpdate } from '../item/indexChecks.ts';
+import type { Change } from '../../item/change.ts';
+import { bytesWithEntries, checkIndexedItem, checkIndexedUpdate } from '../../item/indexChecks.ts';
 import {
   definedOf,
   ended,
@@ -8,24 +8,24 @@ import {
   keysOf,
   partitionKeysOf,
   partitionText,
-} from '../item/indexes.ts';
-import type { GlobalIndex, Indexing, Mark } from '../item/indexes.ts';
-import { keyText } from '../item/keyText.ts';
-import { itemBytesMax } from '../item/size.ts';
-import { storedText } from '../item/storedText.ts';
-import type { Attributes } from '../item/value.ts';
+} from '../../item/indexes.ts';
+import type { GlobalIndex, Indexing, Mark } from '../../item/indexes.ts';
+import { keyText } from '../../item/keyText.ts';
+import { itemBytesMax } from '../../item/size.ts';
+import { storedText } from '../../item/storedText.ts';
+import type { Attributes } from '../../item/value.ts';
 import {
   inTable,
   itemMark,
   partitionOfKey,
   partitionPrefix,
   tableIdLength,
-} from '../services/requests/itemClient.ts';
-import { itemTooLarge } from './errors.ts';
-import { replicatingOf } from './global/replication.ts';
-import { destinationStreaming } from './kinesis/destinations.ts';
-import type { Index, Table } from './table.ts';
-import { streamingOf } from './stream/streams.ts';
+} from '../../services/requests/itemClient.ts';
+import { itemTooLarge } from '../errors.ts';
+import { replicatingOf } from '../global/replication.ts';
+import { destinationStreaming } from '../kinesis/destinations.ts';
+import type { Index, Table } from '../table.ts';
+import { streamingOf } from '../stream/streams.ts';
 
 /** No table has this id. */
 const marks = `${itemMark}${'marks'.padEnd(tableIdLength, '-')}`;
