@@ -8,8 +8,14 @@ import { attributesJson, attributesOf } from '../../item/json.ts';
 import { attributesBytes, itemBytesMax, textBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { consumed, isTold, unitsOfTable, wantedCapacity, writeUnits } from '../capacity.ts';
-import type { Units, Wanted } from '../capacity.ts';
+import {
+  consumed,
+  isTold,
+  unitsOfTable,
+  wantedCapacity,
+  writeUnits,
+} from '../capacity/capacity.ts';
+import type { Units, Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import {
   conditionFailed,
@@ -24,10 +30,10 @@ import { checkExpressions } from '../expressionParameters.ts';
 import { isStrong } from '../global/replication.ts';
 import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
-import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../indexCharges.ts';
+import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../capacity/indexCharges.ts';
 import { indexed, indexingOf } from '../indexes/indexing.ts';
-import { unitsOfWrite } from '../indexUnits.ts';
-import { Meter } from '../metering.ts';
+import { unitsOfWrite } from '../capacity/indexUnits.ts';
+import { Meter } from '../capacity/metering.ts';
 import type { Parameters } from '../parameters.ts';
 import type { Table } from '../table.ts';
 import { holderIn } from '../../services/transactions/guards.ts';

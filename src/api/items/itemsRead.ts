@@ -10,8 +10,8 @@ import { Refused } from '../../item/refused.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { consumed, readUnits, wantedCapacity } from '../capacity.ts';
-import type { Wanted } from '../capacity.ts';
+import { consumed, readUnits, wantedCapacity } from '../capacity/capacity.ts';
+import type { Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
@@ -19,7 +19,7 @@ import { checkExpressions, conditionIn, pathsIn } from '../expressionParameters.
 import type { GivenExpressions } from '../expressionParameters.ts';
 import { isStrong } from '../global/replication.ts';
 import { learnRange } from '../global/strong.ts';
-import { RangeMeter } from '../metering.ts';
+import { RangeMeter } from '../capacity/metering.ts';
 import type { Parameters } from '../parameters.ts';
 import type { Source } from './readSource.ts';
 

@@ -20,7 +20,7 @@ import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { itemMark, partitionPrefix } from '../../services/requests/itemClient.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
-import type { Units } from '../capacity.ts';
+import type { Units } from '../capacity/capacity.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { entryKey, heldNames } from '../indexes/indexing.ts';
 import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../itemKeys.ts';

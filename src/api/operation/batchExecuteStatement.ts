@@ -1,8 +1,8 @@
 import { statementOf } from '../../item/partiql/statement.ts';
 import type { Statement } from '../../item/partiql/statement.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
-import { wantedCapacity } from '../capacity.ts';
-import type { Wanted } from '../capacity.ts';
+import { wantedCapacity } from '../capacity/capacity.ts';
+import type { Wanted } from '../capacity/capacity.ts';
 import type { Context, Operation } from '../context.ts';
 import { ApiError, reasonOf, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';

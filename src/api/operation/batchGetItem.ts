@@ -5,7 +5,7 @@ import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 import { equalAttributes } from '../../item/value.ts';
 import type { Attributes } from '../../item/value.ts';
-import { consumedByAll, readUnits, wantedCapacity } from '../capacity.ts';
+import { consumedByAll, readUnits, wantedCapacity } from '../capacity/capacity.ts';
 import type { Context, Operation } from '../context.ts';
 import { ApiError, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
@@ -13,7 +13,7 @@ import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameter
 import { isStrong } from '../global/replication.ts';
 import { learnItem } from '../global/strong.ts';
 import { keyOf } from '../itemKeys.ts';
-import { Meter, unlessThrottled } from '../metering.ts';
+import { Meter, unlessThrottled } from '../capacity/metering.ts';
 import { refuseBoth } from '../olderParameters.ts';
 import type { Parameters } from '../parameters.ts';
 

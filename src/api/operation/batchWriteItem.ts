@@ -1,8 +1,8 @@
 import type { Change } from '../../item/change.ts';
 import { attributesOf } from '../../item/json.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
-import { added, consumedByAll, wantedCapacity } from '../capacity.ts';
-import type { Units } from '../capacity.ts';
+import { added, consumedByAll, wantedCapacity } from '../capacity/capacity.ts';
+import type { Units } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';

@@ -1,5 +1,5 @@
 import { statementOf } from '../../item/partiql/statement.ts';
-import { wantedCapacity } from '../capacity.ts';
+import { wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { execute } from './statements.ts';
 import { parametersIn, tellsFailedIn } from './statementParameters.ts';

@@ -3,7 +3,7 @@ import { attributesJson } from '../../item/json.ts';
 import { statementOf } from '../../item/partiql/statement.ts';
 import type { Statement } from '../../item/partiql/statement.ts';
 import { Refused } from '../../item/refused.ts';
-import { wantedCapacity } from '../capacity.ts';
+import { wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { keyOf } from '../itemKeys.ts';

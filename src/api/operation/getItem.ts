@@ -2,13 +2,13 @@ import { projected } from '../../item/expressions/project.ts';
 import { attributesJson, attributesOf } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
-import { consumed, readUnits, wantedCapacity } from '../capacity.ts';
+import { consumed, readUnits, wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
 import { isStrong } from '../global/replication.ts';
 import { learnItem } from '../global/strong.ts';
 import { keyOf } from '../itemKeys.ts';
-import { Meter } from '../metering.ts';
+import { Meter } from '../capacity/metering.ts';
 
 export const getItem: Operation = async (given, context) => {
   const name = given.neededText('TableName');

@@ -4,7 +4,7 @@ import { attributesJson, valueOf } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import type { Attributes } from '../../item/value.ts';
 import { elementOf, listOf, unpack } from '../../item/vectors.ts';
-import { isTold, vectorBytes, wantedCapacity } from '../capacity.ts';
+import { isTold, vectorBytes, wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';

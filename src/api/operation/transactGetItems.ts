@@ -1,6 +1,6 @@
 import { projected } from '../../item/expressions/project.ts';
 import { attributesJson, attributesOf } from '../../item/json.ts';
-import { wantedCapacity } from '../capacity.ts';
+import { wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
 import { keyOf } from '../itemKeys.ts';

@@ -16,8 +16,8 @@ import {
   unitsOfTable,
   wantedCapacity,
   writeUnits,
-} from '../capacity.ts';
-import type { Units, Wanted } from '../capacity.ts';
+} from '../capacity/capacity.ts';
+import type { Units, Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import {
   ApiError,
@@ -31,10 +31,10 @@ import {
   validation,
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { chargeIndexes, chargesIndexes } from '../indexCharges.ts';
-import { unitsOfWrite } from '../indexUnits.ts';
+import { chargeIndexes, chargesIndexes } from '../capacity/indexCharges.ts';
+import { unitsOfWrite } from '../capacity/indexUnits.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
-import { Meter, unlessThrottled } from '../metering.ts';
+import { Meter, unlessThrottled } from '../capacity/metering.ts';
 import type { Parameters } from '../parameters.ts';
 import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';

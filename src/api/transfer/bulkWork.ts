@@ -5,7 +5,7 @@
 import { attributesJson, attributesOf } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { archiveOf } from '../backup/backups.ts';
-import { writeUnits } from '../capacity.ts';
+import { writeUnits } from '../capacity/capacity.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';

@@ -7,9 +7,9 @@ import { readStored } from '../../item/storedText.ts';
 import { equalValues } from '../../item/value.ts';
 import type { Attributes } from '../../item/value.ts';
 import { measures, unpack } from '../../item/vectors.ts';
-import { readUnits } from '../capacity.ts';
+import { readUnits } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
-import { RangeMeter } from '../metering.ts';
+import { RangeMeter } from '../capacity/metering.ts';
 import { Source } from '../items/readSource.ts';
 import type { Table, VectorIndex } from '../table.ts';
 

@@ -2,18 +2,18 @@
  * What an operation pays for its requests, as AWS counts it. What must hold: a request is admitted for the
  * least that it may cost, and what it turns out to cost beyond that is charged too.
  */
-import { unitTokens } from '../services/admission/limits.ts';
-import { onDemandUnits } from '../services/admission/tableLimits.ts';
-import { Throttled } from '../services/admission/tolls.ts';
-import type { Payer, Sent, Tolls } from '../services/admission/tolls.ts';
-import type { Toll } from '../services/admission/toll.ts';
-import type { ItemsPage } from '../services/requests/itemRequests.ts';
-import type { ItemsAsk } from '../services/requests/itemClient.ts';
-import type { Context } from './context.ts';
-import { ApiError, throttled, throughputExceeded } from './errors.ts';
-import type { Contributors, Touched } from './insights/contributors.ts';
-import { arnOf } from './tableArn.ts';
-import type { Index, Table } from './table.ts';
+import { unitTokens } from '../../services/admission/limits.ts';
+import { onDemandUnits } from '../../services/admission/tableLimits.ts';
+import { Throttled } from '../../services/admission/tolls.ts';
+import type { Payer, Sent, Tolls } from '../../services/admission/tolls.ts';
+import type { Toll } from '../../services/admission/toll.ts';
+import type { ItemsPage } from '../../services/requests/itemRequests.ts';
+import type { ItemsAsk } from '../../services/requests/itemClient.ts';
+import type { Context } from '../context.ts';
+import { ApiError, throttled, throughputExceeded } from '../errors.ts';
+import type { Contributors, Touched } from '../insights/contributors.ts';
+import { arnOf } from '../tableArn.ts';
+import type { Index, Table } from '../table.ts';
 
 type Kind = Payer['kind'];
 

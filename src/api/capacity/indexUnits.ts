@@ -2,14 +2,14 @@
  * What a write consumes, its table's secondary indexes included: an entry that moves is deleted and
  * written, one whose attributes change is written, any other costs nothing.
  */
-import { entryOf, hasEntry, indexedValues } from '../item/indexes.ts';
-import { attributesBytes } from '../item/size.ts';
-import { equalAttributes, equalValues } from '../item/value.ts';
-import type { Attributes } from '../item/value.ts';
+import { entryOf, hasEntry, indexedValues } from '../../item/indexes.ts';
+import { attributesBytes } from '../../item/size.ts';
+import { equalAttributes, equalValues } from '../../item/value.ts';
+import type { Attributes } from '../../item/value.ts';
 import { vectorBytes, writeUnits } from './capacity.ts';
 import type { Units } from './capacity.ts';
-import { heldNames, writtenIndexes } from './indexes/indexing.ts';
-import type { Index, Table } from './table.ts';
+import { heldNames, writtenIndexes } from '../indexes/indexing.ts';
+import type { Index, Table } from '../table.ts';
 
 type Item = Attributes | undefined;
 

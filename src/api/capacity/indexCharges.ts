@@ -2,12 +2,12 @@
  * What a write costs the global indexes of its table. What must hold: each pays from its own capacity, and
  * one that has none left holds back the writes of its table, as at AWS.
  */
-import { hasEntry } from '../item/indexes.ts';
-import type { Attributes } from '../item/value.ts';
+import { hasEntry } from '../../item/indexes.ts';
+import type { Attributes } from '../../item/value.ts';
 import type { Units } from './capacity.ts';
-import type { Context } from './context.ts';
+import type { Context } from '../context.ts';
 import { Meter } from './metering.ts';
-import type { Index, Table } from './table.ts';
+import type { Index, Table } from '../table.ts';
 
 const paying = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ vector, work }) => vector === undefined && work === undefined);
