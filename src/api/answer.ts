@@ -6,7 +6,7 @@ import { isObject } from '../item/jsonTypes.ts';
 import type { Caller, Context } from './context.ts';
 import { ApiError, serialization } from './errors.ts';
 import type { Json } from './errors.ts';
-import { refuseForeignArns } from './foreignArns.ts';
+import { refuseForeignArns } from './policy/foreignArns.ts';
 import { checkInput } from './input/checkInput.ts';
 import { operations, streamOperations } from './operations.ts';
 import { Parameters } from './parameters.ts';

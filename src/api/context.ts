@@ -10,7 +10,7 @@ import type { StepClient } from '../services/transactions/stepClient.ts';
 import type { Sweep } from '../services/transactions/sweep.ts';
 import type { Buckets } from '../services/backup/buckets.ts';
 import type { Clock } from '../world/clock.ts';
-import type { Rights } from './authorization.ts';
+import type { Rights } from './policy/authorization.ts';
 import type { JobQueue } from './backup/jobQueue.ts';
 import type { Json } from './errors.ts';
 import type { Feed } from './indexes/feed.ts';

@@ -1,6 +1,6 @@
 /** Names of tables as rights have them, and names as anybody may send them. */
 import { expect, it } from 'vitest';
-import { authorize } from '../../src/api/authorization.ts';
+import { authorize } from '../../src/api/policy/authorization.ts';
 import { iteratorText } from '../../src/api/stream/shardIterator.ts';
 import { arnOf } from '../../src/api/tableArn.ts';
 

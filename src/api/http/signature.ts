@@ -3,7 +3,7 @@
  * its body included; how long a comparison takes tells nothing of the right signature.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
-import type { Rights } from '../authorization.ts';
+import type { Rights } from '../policy/authorization.ts';
 import type { Caller } from '../context.ts';
 import {
   incompleteSignature,

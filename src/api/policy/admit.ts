@@ -2,8 +2,8 @@
  * Whether a request is served: by the policies of what it names, and the rights of its key. What must hold:
  * a policy is known as long ago as its table is; a request for tables that are known waits for nothing.
  */
-import { askedIn, authorize } from '../authorization.ts';
-import type { Asked } from '../authorization.ts';
+import { askedIn, authorize } from './authorization.ts';
+import type { Asked } from './authorization.ts';
 import type { Caller, Context } from '../context.ts';
 import { deniedByPolicy } from '../errors.ts';
 import type { Json } from '../errors.ts';

@@ -2,13 +2,13 @@
  * Whether a client's key is for the tables that a request names. What must hold: a request whose tables are not
  * known is refused to a key that is not for all.
  */
-import { parse } from '../item/partiql/syntax.ts';
-import { accessDenied } from './errors.ts';
-import type { Json } from './errors.ts';
-import { nameOfTable, partInArn } from './tableArn.ts';
-import { inputs } from './input/inputs.ts';
-import { readIterator } from './stream/shardIterator.ts';
-import { transferRights } from './transfer/transferRights.ts';
+import { parse } from '../../item/partiql/syntax.ts';
+import { accessDenied } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { nameOfTable, partInArn } from '../tableArn.ts';
+import { inputs } from '../input/inputs.ts';
+import { readIterator } from '../stream/shardIterator.ts';
+import { transferRights } from '../transfer/transferRights.ts';
 
 /** See services/region/clientKeys.ts. */
 export interface Rights {

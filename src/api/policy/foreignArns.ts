@@ -2,16 +2,16 @@
  * ARNs of other accounts and regions. What must hold: none of them is taken for the table of that name here,
  * since a program that copies or deletes by ARNs would meet the wrong one.
  */
-import { parse } from '../item/partiql/syntax.ts';
-import { Refused } from '../item/refused.ts';
-import type { Caller, Context } from './context.ts';
-import { ofOtherAccount, ofOtherRegion } from './errors.ts';
-import type { Json } from './errors.ts';
-import { inputs } from './input/inputs.ts';
-import type { Structure } from './input/shape.ts';
-import type { Request } from './policy/admit.ts';
-import { callerArn } from './policy/conditions.ts';
-import { account, describedRegion } from './tableArn.ts';
+import { parse } from '../../item/partiql/syntax.ts';
+import { Refused } from '../../item/refused.ts';
+import type { Caller, Context } from '../context.ts';
+import { ofOtherAccount, ofOtherRegion } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { inputs } from '../input/inputs.ts';
+import type { Structure } from '../input/shape.ts';
+import type { Request } from './admit.ts';
+import { callerArn } from './conditions.ts';
+import { account, describedRegion } from '../tableArn.ts';
 
 const ofDynamo = /^arn:aws[a-z-]*:dynamodb:([a-z0-9-]+):(\d{12}):table\//;
 /** Of parameters that name a table, or what belongs to one. */
