@@ -11,7 +11,7 @@ import type { Sweep } from '../services/transactions/sweep.ts';
 import type { Buckets } from '../services/backup/buckets.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Rights } from './policy/authorization.ts';
-import type { JobQueue } from './backup/jobQueue.ts';
+import type { JobQueue } from './jobs/jobQueue.ts';
 import type { Json } from './errors.ts';
 import type { Feed } from './indexes/feed.ts';
 import type { Regions } from './global/regions.ts';

@@ -22,7 +22,7 @@ import { randomBytes, randomName } from '../world/random.ts';
 import { answer } from './answer.ts';
 import { goOnAgeing } from './maintenance/ageing.ts';
 import { goOnBackingUp } from './backup/backupWork.ts';
-import { JobQueue } from './backup/jobQueue.ts';
+import { JobQueue } from './jobs/jobQueue.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
 import { goOnExpiring } from './maintenance/expiry.ts';

@@ -1,7 +1,7 @@
 /** The turns of backups at one endpoint, where some never come to an end. */
 import { expect, it } from 'vitest';
 import { goOnBackingUp } from '../../src/api/backup/backupWork.ts';
-import { JobQueue } from '../../src/api/backup/jobQueue.ts';
+import { JobQueue } from '../../src/api/jobs/jobQueue.ts';
 import type { Context } from '../../src/api/context.ts';
 import { pause } from '../../src/api/pause.ts';
 import { Events } from '../simulation/events.ts';

@@ -1,7 +1,7 @@
 /** What an endpoint does for each table, round after round. */
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
-import { forEachTable } from '../../src/api/tableRounds.ts';
+import { forEachTable } from '../../src/api/jobs/tableRounds.ts';
 import { Events } from '../simulation/events.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';

@@ -8,12 +8,12 @@ import type { Point } from '../../services/backup/tableHistory.ts';
 import type { Context } from '../context.ts';
 import { liveDestination } from '../kinesis/destinations.ts';
 import type { Backup, Table } from '../table.ts';
-import { forEachTable } from '../tableRounds.ts';
+import { forEachTable } from '../jobs/tableRounds.ts';
 import { doJob } from '../transfer/jobWork.ts';
 import { archiveOf, untilArchived } from './backups.ts';
-import { claimed } from './claimed.ts';
+import { claimed } from '../jobs/claimed.ts';
 import { endFilling, putFirst } from './filling.ts';
-import type { JobQueue } from './jobQueue.ts';
+import type { JobQueue } from '../jobs/jobQueue.ts';
 import { hasRemains, keepRemains } from './remains.ts';
 
 const tablesMs = 1_000;

@@ -7,7 +7,7 @@ import type { Change } from '../../item/change.ts';
 import type { Attributes } from '../../item/value.ts';
 import { fenceOf } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
-import { raiseFence } from '../fence.ts';
+import { raiseFence } from '../jobs/fence.ts';
 import { indexingOf, marksRange } from '../indexes/indexing.ts';
 import { keyOfItem } from '../itemKeys.ts';
 import { pause } from '../pause.ts';

@@ -5,7 +5,7 @@
 import { keepStream } from '../../services/backup/keptStream.ts';
 import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
-import { gone, raiseFence } from '../fence.ts';
+import { gone, raiseFence } from '../jobs/fence.ts';
 import { addKept } from '../stream/keptStreams.ts';
 import { readerOf } from '../stream/streams.ts';
 import type { Backup, Table } from '../table.ts';

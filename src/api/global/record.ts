@@ -1,7 +1,7 @@
 /** A replica's record, as it is read and changed by all that goes on for it. */
 import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
-import { raiseFence } from '../fence.ts';
+import { raiseFence } from '../jobs/fence.ts';
 import type { Table } from '../table.ts';
 import { hasRecord, isFenced, isStrong, selfOf, withReplication } from './replication.ts';
 import type { Replica } from './replication.ts';

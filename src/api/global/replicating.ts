@@ -3,7 +3,7 @@
  * is greeted, filled, sent changes and compared with by work of its own, so that none waits for a region that is
  * away.
  */
-import { claimed } from '../backup/claimed.ts';
+import { claimed } from '../jobs/claimed.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
 import type { Table } from '../table.ts';

@@ -4,12 +4,12 @@
  * before all refuse new ones. Any endpoint can go on where another one has stopped.
  */
 import type { Context } from '../context.ts';
-import { deletePage, gone, raiseFence } from '../fence.ts';
+import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
 import { foundMark } from './indexing.ts';
 import { itemPages } from './itemPages.ts';
 import type { ItemPage } from './itemPages.ts';
 import type { Index, IndexWork, Table } from '../table.ts';
-import { forEachTable } from '../tableRounds.ts';
+import { forEachTable } from '../jobs/tableRounds.ts';
 
 const restMs = 2;
 /** An endpoint says so often how far it is. */

@@ -10,7 +10,7 @@ import { recordsPrefix } from '../../services/requests/shardReader.ts';
 import type { Context } from '../context.ts';
 import { tableNotThere, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { raiseFence } from '../fence.ts';
+import { raiseFence } from '../jobs/fence.ts';
 import { keyAttributes } from '../itemKeys.ts';
 import type { Parameters } from '../parameters.ts';
 import type { Destination, Table } from '../table.ts';

@@ -1,5 +1,5 @@
 /** What is kept for a time leaves after it. What must hold: no client is told of it any more by then, whenever it goes. */
-import { hasPassed } from '../agreedTime.ts';
+import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
 import { removeOldStreams } from '../stream/keptStreams.ts';

@@ -7,7 +7,7 @@ import type { Change } from '../../item/change.ts';
 import { holds } from '../../item/expressions/evaluate.ts';
 import type { Condition, Operand } from '../../item/expressions/tree.ts';
 import type { Attributes } from '../../item/value.ts';
-import { agreedMs } from '../agreedTime.ts';
+import { agreedMs } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import { ApiError } from '../errors.ts';
 import { ExpiryTurns } from './expiryTurns.ts';
@@ -16,7 +16,7 @@ import type { PagesAsked } from '../indexes/itemPages.ts';
 import { writeItem } from '../items/itemWrite.ts';
 import { pause } from '../pause.ts';
 import type { Table } from '../table.ts';
-import { forEachTable } from '../tableRounds.ts';
+import { forEachTable } from '../jobs/tableRounds.ts';
 
 /** The tables are looked at so often. */
 const tablesMs = 1_000;

@@ -5,12 +5,12 @@
  */
 import { isSpare } from '../backup/backupWork.ts';
 import type { Context } from '../context.ts';
-import { deletePage, gone, raiseFence } from '../fence.ts';
+import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
 import { itemPages } from '../indexes/itemPages.ts';
 import { pause } from '../pause.ts';
 import { knownMs } from '../tables.ts';
 import type { Table } from '../table.ts';
-import { forEachTable } from '../tableRounds.ts';
+import { forEachTable } from '../jobs/tableRounds.ts';
 import { removeRecords } from '../stream/streamWork.ts';
 
 const restMs = 1;

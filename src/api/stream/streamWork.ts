@@ -3,12 +3,12 @@
  * or ended, once all groups know; any endpoint can go on where another one has stopped.
  */
 import { forEachGroup } from '../../services/requests/lineage.ts';
-import { hasPassed } from '../agreedTime.ts';
+import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
-import { raiseFence } from '../fence.ts';
+import { raiseFence } from '../jobs/fence.ts';
 import { forward } from '../kinesis/forwarding.ts';
 import type { Stream, Table } from '../table.ts';
-import { forEachTable } from '../tableRounds.ts';
+import { forEachTable } from '../jobs/tableRounds.ts';
 import { keptMs } from './keptStreams.ts';
 import { liveStream, readerOf } from './streams.ts';
 import { trimAll, trimOld } from './trimming.ts';

@@ -1,7 +1,7 @@
 /** Records of streams and of destinations leave their groups, the oldest first. */
 import type { ShardReader } from '../../services/requests/shardReader.ts';
-import { agreedMs } from '../agreedTime.ts';
-import type { WallClocks } from '../agreedTime.ts';
+import { agreedMs } from '../jobs/agreedTime.ts';
+import type { WallClocks } from '../jobs/agreedTime.ts';
 
 export async function trimAll(reader: ShardReader, group: number): Promise<void> {
   while (await reader.trim(group, Infinity));

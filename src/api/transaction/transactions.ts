@@ -10,7 +10,7 @@ import { Sweep } from '../../services/transactions/sweep.ts';
 import { hasRemains, lastVersion } from '../backup/remains.ts';
 import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
-import { gone } from '../fence.ts';
+import { gone } from '../jobs/fence.ts';
 import { isStrong } from '../global/replication.ts';
 import { indexingOf } from '../indexes/indexing.ts';
 import { pause } from '../pause.ts';

@@ -2,7 +2,7 @@
  * The time by which an endpoint deletes. What must hold: it is no later than the region's, since what a wrong clock
  * has deleted does not come back. Both functions throw where the region does not tell its time.
  */
-import type { Context } from './context.ts';
+import type { Context } from '../context.ts';
 
 export type WallClocks = Pick<Context, 'nowMs' | 'regionMs'>;
 

@@ -2,9 +2,9 @@
  * What an endpoint does for each table again and again, beside requests. What must hold: every table
  * gets its turn, however many others have groups that are away, or work that never ends.
  */
-import type { Context } from './context.ts';
-import { pause } from './pause.ts';
-import type { Table } from './table.ts';
+import type { Context } from '../context.ts';
+import { pause } from '../pause.ts';
+import type { Table } from '../table.ts';
 
 interface Rounds {
   /** Between two of them. */

@@ -2,10 +2,10 @@
  * A table changes while writes of its items are under way that were made for what it was. What must
  * hold: once its fence is raised, no group takes those any more.
  */
-import { severalText } from '../item/change.ts';
-import { fenceOf, guardOf, inTable, tableOfKey } from '../services/requests/itemClient.ts';
-import type { ItemClient } from '../services/requests/itemClient.ts';
-import type { ItemPage } from './indexes/itemPages.ts';
+import { severalText } from '../../item/change.ts';
+import { fenceOf, guardOf, inTable, tableOfKey } from '../../services/requests/itemClient.ts';
+import type { ItemClient } from '../../services/requests/itemClient.ts';
+import type { ItemPage } from '../indexes/itemPages.ts';
 
 type Items = Pick<ItemClient, 'groupsOf' | 'groupOf' | 'isPlaced' | 'look' | 'get' | 'change'>;
 
