@@ -1,6 +1,6 @@
 /** What a router reads in a region of many tables: their records, and items; and how long it waits for that. */
-import type { Table } from '../../src/api/table.ts';
-import { Tables } from '../../src/api/tables.ts';
+import type { Table } from '../../src/api/table/table.ts';
+import { Tables } from '../../src/api/table/tables.ts';
 import { storedText } from '../../src/item/storedText.ts';
 import { homePrefix, tablesId } from '../../src/services/metadata/metadata.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';

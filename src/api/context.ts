@@ -17,8 +17,8 @@ import type { Feed } from './indexes/feed.ts';
 import type { Regions } from './global/regions.ts';
 import type { Contributors } from './insights/contributors.ts';
 import type { Parameters } from './parameters.ts';
-import type { Backup } from './table.ts';
-import type { Tables } from './tables.ts';
+import type { Backup } from './table/table.ts';
+import type { Tables } from './table/tables.ts';
 
 export interface Context {
   readonly items: ItemClient;

@@ -11,14 +11,14 @@ import {
   indexOf,
   readIndex,
   readUnits,
-} from './indexDefinitions.ts';
-import type { GivenIndex } from './indexDefinitions.ts';
+} from './table/indexDefinitions.ts';
+import type { GivenIndex } from './table/indexDefinitions.ts';
 import { beginning } from './indexes/indexWork.ts';
 import type { Parameters } from './parameters.ts';
-import { changedThroughput } from './quotas.ts';
-import type { Index, KeyType, Table } from './table.ts';
-import { limitsIn, toProvisioned, withLimits } from './throughputLimits.ts';
-import type { LimitsAsked } from './throughputLimits.ts';
+import { changedThroughput } from './table/quotas.ts';
+import type { Index, KeyType, Table } from './table/table.ts';
+import { limitsIn, toProvisioned, withLimits } from './table/throughputLimits.ts';
+import type { LimitsAsked } from './table/throughputLimits.ts';
 import {
   checkVectorIndex,
   checkVectorIndexes,

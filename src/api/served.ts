@@ -15,8 +15,8 @@ import { mayRead } from './policy/authorization.ts';
 import type { Rights } from './policy/authorization.ts';
 import { ApiError, unavailable, validation } from './errors.ts';
 import type { Json } from './errors.ts';
-import type { Table } from './table.ts';
-import type { Tables } from './tables.ts';
+import type { Table } from './table/table.ts';
+import type { Tables } from './table/tables.ts';
 
 const reportMs = 5_000;
 const tablesMs = 2_000;

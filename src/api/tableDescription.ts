@@ -4,13 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { definedOf, partitionKeysOf, sortKeysOf } from '../item/indexes.ts';
-import { encryptionDescription } from './encryption.ts';
+import { encryptionDescription } from './table/encryption.ts';
 import type { Json } from './errors.ts';
 import { replicasDescription } from './global/description.ts';
-import { decreasesOn } from './quotas.ts';
-import { warmOf } from './throughputLimits.ts';
-import { arnOf } from './tableArn.ts';
-import type { Index, KeyAttribute, Table } from './table.ts';
+import { decreasesOn } from './table/quotas.ts';
+import { warmOf } from './table/throughputLimits.ts';
+import { arnOf } from './table/tableArn.ts';
+import type { Index, KeyAttribute, Table } from './table/table.ts';
 import { isVectorIndex, vectorSettings } from './vector/vectorDefinitions.ts';
 import { latestDescription, liveStream } from './stream/streams.ts';
 

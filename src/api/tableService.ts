@@ -37,7 +37,7 @@ import { goOnFeeding } from './indexes/feeding.ts';
 import { goOnRemoving } from './maintenance/removal.ts';
 import { Served } from './served.ts';
 import type { ServedOptions } from './served.ts';
-import { Tables } from './tables.ts';
+import { Tables } from './table/tables.ts';
 import { goOnSweeping, transactionsOf } from './transaction/transactions.ts';
 import { goOnTelling, goOnTrimming } from './stream/streamWork.ts';
 

@@ -23,9 +23,9 @@ import {
   tableOfKey,
 } from '../services/requests/itemClient.ts';
 import { entryKey, heldNames, marksRange } from './indexes/indexing.ts';
-import { keyAttributes, keyOfItem } from './itemKeys.ts';
-import type { Index, Table } from './table.ts';
-import { isServed } from './tables.ts';
+import { keyAttributes, keyOfItem } from './table/itemKeys.ts';
+import type { Index, Table } from './table/table.ts';
+import { isServed } from './table/tables.ts';
 
 /** Whose records have an id. */
 interface Holder {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { authorize } from '../../src/api/policy/authorization.ts';
 import { iteratorText } from '../../src/api/stream/shardIterator.ts';
-import { arnOf } from '../../src/api/tableArn.ts';
+import { arnOf } from '../../src/api/table/tableArn.ts';
 
 const isLetIn = (TableName: string, ...read: string[]): boolean => {
   try {

@@ -6,7 +6,7 @@ import { deleteTable } from '../../src/api/operation/deleteTable.ts';
 import { describeTable } from '../../src/api/operation/describeTable.ts';
 import { Parameters } from '../../src/api/parameters.ts';
 import { Source } from '../../src/api/items/readSource.ts';
-import type { Table } from '../../src/api/table.ts';
+import type { Table } from '../../src/api/table/table.ts';
 import { tableDescription } from '../../src/api/tableDescription.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';

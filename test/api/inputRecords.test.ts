@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import type { Table } from '../../src/api/table.ts';
+import type { Table } from '../../src/api/table/table.ts';
 import { inputRecords } from '../../src/api/transfer/inputRecords.ts';
 import type { InputFormat } from '../../src/api/transfer/inputRecords.ts';
 

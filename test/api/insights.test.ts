@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Contributors, windowMs } from '../../src/api/insights/contributors.ts';
 import { readRankings } from '../../src/api/insights/reports.ts';
 import { highest, TopKeys } from '../../src/api/insights/topKeys.ts';
-import type { Table } from '../../src/api/table.ts';
+import type { Table } from '../../src/api/table/table.ts';
 import { officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';

@@ -4,7 +4,7 @@ import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { fits } from '../../src/api/policy/wildcards.ts';
-import { arnOf } from '../../src/api/tableArn.ts';
+import { arnOf } from '../../src/api/table/tableArn.ts';
 import { clientConfig, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';

@@ -1,10 +1,10 @@
 /** How often settings may change, by a clock that the test turns; and what an endpoint does not promise. */
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
-import { kmsKeyAsked } from '../../src/api/encryption.ts';
+import { kmsKeyAsked } from '../../src/api/table/encryption.ts';
 import { Parameters } from '../../src/api/parameters.ts';
-import { changedThroughput, decreasesOn, withChange } from '../../src/api/quotas.ts';
-import type { Table, Throughput } from '../../src/api/table.ts';
+import { changedThroughput, decreasesOn, withChange } from '../../src/api/table/quotas.ts';
+import type { Table, Throughput } from '../../src/api/table/table.ts';
 
 const minuteMs = 60_000;
 const dayMinutes = 24 * 60;

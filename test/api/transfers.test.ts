@@ -9,7 +9,7 @@ import type {
   ImportTableInput,
 } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { arnOf } from '../../src/api/tableArn.ts';
+import { arnOf } from '../../src/api/table/tableArn.ts';
 import { officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';

@@ -1,6 +1,6 @@
 /** A table with groups for itself in a region of processes, whose items a workload writes and reads. */
 import { severalText } from '../../src/item/change.ts';
-import { Tables } from '../../src/api/tables.ts';
+import { Tables } from '../../src/api/table/tables.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
 import { Splitter } from '../../src/services/control/splitter.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';

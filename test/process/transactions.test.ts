@@ -4,7 +4,7 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Tables } from '../../src/api/tables.ts';
+import { Tables } from '../../src/api/table/tables.ts';
 import { transactionsOf } from '../../src/api/transaction/transactions.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';

@@ -7,7 +7,7 @@ import { isLost } from '../../services/backup/tableHistory.ts';
 import type { Point } from '../../services/backup/tableHistory.ts';
 import type { Context } from '../context.ts';
 import { liveDestination } from '../kinesis/destinations.ts';
-import type { Backup, Table } from '../table.ts';
+import type { Backup, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 import { doJob } from '../transfer/jobWork.ts';
 import { archiveOf, untilArchived } from './backups.ts';

@@ -10,10 +10,10 @@ import type { Context } from '../context.ts';
 import { backupsNotThere, noSuch, validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { pause } from '../pause.ts';
-import type { Backup, Table } from '../table.ts';
-import { arnOf, partInArn } from '../tableArn.ts';
+import type { Backup, Table } from '../table/table.ts';
+import { arnOf, partInArn } from '../table/tableArn.ts';
 import { tableDescription } from '../tableDescription.ts';
-import { isServed } from '../tables.ts';
+import { isServed } from '../table/tables.ts';
 
 /** Without its content while it is being made. */
 export type FoundBackup = Backup & Partial<Content>;

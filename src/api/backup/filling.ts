@@ -9,9 +9,9 @@ import { fenceOf } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { indexingOf, marksRange } from '../indexes/indexing.ts';
-import { keyOfItem } from '../itemKeys.ts';
+import { keyOfItem } from '../table/itemKeys.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 const waitMs = 500;
 

@@ -6,7 +6,7 @@ import { lineageOf } from '../../services/requests/lineage.ts';
 import type { Context } from '../context.ts';
 import { noSuch } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import { archiveOf } from './backups.ts';
 
 const dayMs = 86_400_000;

@@ -8,7 +8,7 @@ import type { Context } from '../context.ts';
 import { gone, raiseFence } from '../jobs/fence.ts';
 import { addKept } from '../stream/keptStreams.ts';
 import { readerOf } from '../stream/streams.ts';
-import type { Backup, Table } from '../table.ts';
+import type { Backup, Table } from '../table/table.ts';
 import { archiveOf, backupNow } from './backups.ts';
 
 const systemBackupMs = 35 * 86_400_000;

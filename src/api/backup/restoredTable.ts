@@ -3,17 +3,17 @@
  * the request says nothing else, and nothing more of it: no stream, tags, or time to live.
  */
 import { keysOf } from '../../item/indexes.ts';
-import { billingAsked, throughputOf } from '../billing.ts';
+import { billingAsked, throughputOf } from '../table/billing.ts';
 import type { Context } from '../context.ts';
-import { kmsKeyAsked } from '../encryption.ts';
+import { kmsKeyAsked } from '../table/encryption.ts';
 import { invalidValues, noSuch } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkUnits, readIndex } from '../indexDefinitions.ts';
+import { checkUnits, readIndex } from '../table/indexDefinitions.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
 import { Parameters } from '../parameters.ts';
-import type { Index, Restored, Table, VectorIndex } from '../table.ts';
+import type { Index, Restored, Table, VectorIndex } from '../table/table.ts';
 import { tableDescription } from '../tableDescription.ts';
-import { limitsIn, withLimits } from '../throughputLimits.ts';
+import { limitsIn, withLimits } from '../table/throughputLimits.ts';
 import { isSameVectorIndex, isVectorIndex, readVectorIndex } from '../vector/vectorDefinitions.ts';
 import { backupArn, checkSource, findBackup } from './backups.ts';
 

@@ -7,7 +7,7 @@ import type { Attributes } from '../../item/value.ts';
 import type { Units } from './capacity.ts';
 import type { Context } from '../context.ts';
 import { Meter } from './metering.ts';
-import type { Index, Table } from '../table.ts';
+import type { Index, Table } from '../table/table.ts';
 
 const paying = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ vector, work }) => vector === undefined && work === undefined);

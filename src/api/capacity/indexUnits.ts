@@ -9,7 +9,7 @@ import type { Attributes } from '../../item/value.ts';
 import { vectorBytes, writeUnits } from './capacity.ts';
 import type { Units } from './capacity.ts';
 import { heldNames, writtenIndexes } from '../indexes/indexing.ts';
-import type { Index, Table } from '../table.ts';
+import type { Index, Table } from '../table/table.ts';
 
 type Item = Attributes | undefined;
 

@@ -12,8 +12,8 @@ import type { ItemsAsk } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
 import { ApiError, throttled, throughputExceeded } from '../errors.ts';
 import type { Contributors, Touched } from '../insights/contributors.ts';
-import { arnOf } from '../tableArn.ts';
-import type { Index, Table } from '../table.ts';
+import { arnOf } from '../table/tableArn.ts';
+import type { Index, Table } from '../table/table.ts';
 
 type Kind = Payer['kind'];
 

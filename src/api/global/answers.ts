@@ -8,7 +8,7 @@ import { Unavailable } from '../../services/requests/client.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
 import type { Way } from './carrying.ts';
 import { answerCompare, answerMend } from './comparing.ts';
@@ -18,8 +18,8 @@ import { answerCreate, answerWithdraw } from './joining.ts';
 import { answerLeave } from './leaving.ts';
 import { answerJoin, answerUpdate } from './legacy.ts';
 import { current, fence } from './record.ts';
-import { hasRecord, isFenced, othersOf, selfOf } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { hasRecord, isFenced, othersOf, selfOf } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { answerOpen, learnStretch, vote } from './strong.ts';
 
 type Answers<Calls extends Record<keyof Calls, readonly [object, unknown]>, About> = {

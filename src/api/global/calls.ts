@@ -3,7 +3,7 @@ import type { Copy, Voted } from '../../services/global/copies.ts';
 import type { VoteAsked } from '../../services/global/proposer.ts';
 import type { StreamView } from '../../item/streamRecord.ts';
 import type { Json } from '../errors.ts';
-import type { Member, Replication, Table } from '../table.ts';
+import type { Member, Replication, Table } from '../table/table.ts';
 
 /** `end`: of the item's key, what is the same in all regions. */
 export interface Sent {

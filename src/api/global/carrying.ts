@@ -9,14 +9,14 @@ import type { Listed } from '../../services/global/copies.ts';
 import { Unavailable } from '../../services/requests/client.ts';
 import { tableOfKey } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
-import { keyOfItem } from '../itemKeys.ts';
-import type { Member } from '../table.ts';
+import { keyOfItem } from '../table/itemKeys.ts';
+import type { Member } from '../table/table.ts';
 import type { Sent, Stretch } from './calls.ts';
 import { everything, keyIn, listedUnder, pageUnder, takeStep } from './itemSteps.ts';
 import type { Page } from './itemSteps.ts';
 import { current, fence, revise } from './record.ts';
-import { selfOf, withReplication } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { selfOf, withReplication } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 /** From this region's replica to another. */
 export interface Way {

@@ -9,14 +9,14 @@ import { readStored } from '../../item/storedText.ts';
 import { endOf } from '../../services/global/copies.ts';
 import type { Copy } from '../../services/global/copies.ts';
 import type { Context } from '../context.ts';
-import { keyAttributes, keyOfItem } from '../itemKeys.ts';
+import { keyAttributes, keyOfItem } from '../table/itemKeys.ts';
 import type { MemberCalls, Sent, Stretch } from './calls.ts';
 import { isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { checkedCopy, everything, mergeCopy, pageUnder, takeStep } from './itemSteps.ts';
 import type { Page } from './itemSteps.ts';
 import type { Link } from './link.ts';
-import type { Replica } from './replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 const digestLength = 16;
 /** More are found by the next comparisons. */

@@ -6,8 +6,8 @@ import { severalText } from '../../item/change.ts';
 import type { Context } from '../context.ts';
 import { everything, keyIn, listedUnder } from './itemSteps.ts';
 import { current, fence, revise } from './record.ts';
-import { othersOf, withReplication } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { othersOf, withReplication } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 /** The ids of those for which there may be some. */
 export function unswept(table: Replica): readonly string[] {

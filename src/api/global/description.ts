@@ -1,10 +1,10 @@
 /** What AWS says of the replicas of a table, in its description. */
 import type { Json } from '../errors.ts';
-import type { Member, SettingValues, Table } from '../table.ts';
-import { arnOf } from '../tableArn.ts';
+import type { Member, SettingValues, Table } from '../table/table.ts';
+import { arnOf } from '../table/tableArn.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
-import { isGlobal, isStrong, othersOf, passingStatus, selfOf } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { isGlobal, isStrong, othersOf, passingStatus, selfOf } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { ofIndex } from './settings.ts';
 
 const statuses = {

@@ -6,13 +6,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from '../context.ts';
 import { workOnIndexes } from '../indexes/indexWork.ts';
-import type { Member } from '../table.ts';
+import type { Member } from '../table/table.ts';
 import type { MemberCalls, News } from './calls.ts';
 import type { Way } from './carrying.ts';
 import { revise } from './record.ts';
 import { MemberAbsent } from './regions.ts';
-import { selfOf, withMembers, withState } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { selfOf, withMembers, withState } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { withToldSettings } from './settings.ts';
 
 /** A member that was only planned may take so long to be made. */

@@ -10,8 +10,8 @@ import type { Context } from '../context.ts';
 import { indexingOf } from '../indexes/indexing.ts';
 import type { Sent, Stretch } from './calls.ts';
 import { current } from './record.ts';
-import { isGlobal, isStrong, othersOf } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { isGlobal, isStrong, othersOf } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 /** Places are ASCII. */
 export const everything: Stretch = { from: '', until: '\u007f' };

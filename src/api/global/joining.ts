@@ -7,12 +7,12 @@ import { changeText } from '../../item/change.ts';
 import type { Context } from '../context.ts';
 import { inUse, limitExceeded, unknownRegion, validation } from '../errors.ts';
 import { firstStream } from '../stream/streams.ts';
-import type { Member, Replication, Table } from '../table.ts';
-import { refuseDeleted } from '../tables.ts';
+import type { Member, Replication, Table } from '../table/table.ts';
+import { refuseDeleted } from '../table/tables.ts';
 import type { TableCalls } from './calls.ts';
 import { keyIn } from './itemSteps.ts';
-import { hasRecord, isGlobal, nameAt, withState } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { hasRecord, isGlobal, nameAt, withState } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { settled, valuesOf } from './settings.ts';
 
 /** Those that are gone stay listed, so that no late greeting brings one back. */

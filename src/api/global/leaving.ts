@@ -4,7 +4,7 @@
  */
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
-import type { Member } from '../table.ts';
+import type { Member } from '../table/table.ts';
 import type { News } from './calls.ts';
 import { carry, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
@@ -17,8 +17,8 @@ import {
   withMembers,
   withReplication,
   withState,
-} from './replication.ts';
-import type { Replica } from './replication.ts';
+} from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 export const protectedReplica = (): Error =>
   validation(

@@ -11,7 +11,7 @@ import type { Json } from '../errors.ts';
 import { updateTable } from '../operation/updateTable.ts';
 import { Parameters } from '../parameters.ts';
 import { liveStream } from '../stream/streams.ts';
-import type { Member, Replication, Table } from '../table.ts';
+import type { Member, Replication, Table } from '../table/table.ts';
 import type { TableCalls } from './calls.ts';
 import { statusOf } from './description.ts';
 import { greet } from './greeting.ts';
@@ -25,8 +25,8 @@ import {
   planned,
 } from './joining.ts';
 import { fence, revise } from './record.ts';
-import { hasRecord, isGlobal, othersOf, selfOf, withMembers } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { hasRecord, isGlobal, othersOf, selfOf, withMembers } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 const listedMax = 100;
 

@@ -2,7 +2,7 @@
 import type { Clock } from '../../world/clock.ts';
 import type { Json } from '../errors.ts';
 import { pause } from '../pause.ts';
-import type { Member } from '../table.ts';
+import type { Member } from '../table/table.ts';
 
 export interface Compared {
   /** Of all items, here and there; of a table that is written to they differ by what is on its way. */

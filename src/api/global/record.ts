@@ -2,9 +2,9 @@
 import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
-import type { Table } from '../table.ts';
-import { hasRecord, isFenced, isStrong, selfOf, withReplication } from './replication.ts';
-import type { Replica } from './replication.ts';
+import type { Table } from '../table/table.ts';
+import { hasRecord, isFenced, isStrong, selfOf, withReplication } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 /** Whether a table of that name is still the same member of the same global table. */
 const isSame = (now: Table | undefined, before: Replica): now is Replica =>

@@ -7,11 +7,11 @@ import type { RegionWire } from '../../services/global/regionWire.ts';
 import { Unavailable } from '../../services/requests/client.ts';
 import type { Clock } from '../../world/clock.ts';
 import { ApiError } from '../errors.ts';
-import type { Member, Table } from '../table.ts';
+import type { Member, Table } from '../table/table.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
 import type { Link } from './link.ts';
-import { globalName, nameAt } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { globalName, nameAt } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 const callsMax = 1_024;
 

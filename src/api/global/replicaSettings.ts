@@ -7,11 +7,11 @@ import { invalidValues, noSuch, notThere, notYet, tableNotThere } from '../error
 import type { Json } from '../errors.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Member, Table, UnitsASecond } from '../table.ts';
+import type { Member, Table, UnitsASecond } from '../table/table.ts';
 import { statusOf } from './description.ts';
 import { findLegacy, membersOf } from './legacy.ts';
-import { isGlobal } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { isGlobal } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 const off = { AutoScalingDisabled: true, ScalingPolicies: [] };
 

@@ -14,8 +14,8 @@ import {
 } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
 import { liveStream } from '../stream/streams.ts';
-import type { Member, Replication, SettingValues, Table } from '../table.ts';
-import { refuseDeleted } from '../tables.ts';
+import type { Member, Replication, SettingValues, Table } from '../table/table.ts';
+import { refuseDeleted } from '../table/tables.ts';
 import type { Keys } from './calls.ts';
 import { hear } from './greeting.ts';
 import {
@@ -39,8 +39,8 @@ import {
   withMembers,
   withReplication,
   withState,
-} from './replication.ts';
-import type { Replica } from './replication.ts';
+} from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import {
   given as givenValues,
   ofIndex,

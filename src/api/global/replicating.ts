@@ -6,7 +6,7 @@
 import { claimed } from '../jobs/claimed.ts';
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import { carry, fill, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
 import { compare } from './comparing.ts';
@@ -17,8 +17,8 @@ import { everything } from './itemSteps.ts';
 import { leaveIfDue } from './leaving.ts';
 import { Link } from './link.ts';
 import { current, fence } from './record.ts';
-import { hasRecord, isFenced, isStrong, othersOf, selfOf } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { hasRecord, isFenced, isStrong, othersOf, selfOf } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { learnStretch } from './strong.ts';
 
 const tablesMs = 500;

@@ -3,7 +3,7 @@
  * all others alone; values that make sense only together are one setting.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Settings, SettingStamp, SettingValues } from '../table.ts';
+import type { Settings, SettingStamp, SettingValues } from '../table/table.ts';
 
 /** The units and limits of a table, or of an index, tell its billing mode. */
 const settingOf = (name: string): string =>

@@ -6,9 +6,9 @@
 import type { Context } from '../context.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
 import { beginning } from '../indexes/indexWork.ts';
-import type { Index, Settings, SettingValues, Table } from '../table.ts';
-import { isGlobal, selfOf, withReplication } from './replication.ts';
-import type { Replica } from './replication.ts';
+import type { Index, Settings, SettingValues, Table } from '../table/table.ts';
+import { isGlobal, selfOf, withReplication } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 import { merged, stamped } from './settingStamps.ts';
 import type { Changed } from './settingStamps.ts';
 

@@ -20,8 +20,8 @@ import type { MemberCalls, Stretch } from './calls.ts';
 import type { Way } from './carrying.ts';
 import { listedUnder, mergeCopy, takeStep } from './itemSteps.ts';
 import { current, fence } from './record.ts';
-import { othersOf, passingStatus, selfOf } from './replication.ts';
-import type { Replica } from './replication.ts';
+import { othersOf, passingStatus, selfOf } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
 
 /** Of one item at one endpoint, so many writes may wait for their turn. */
 const turnsMax = 256;

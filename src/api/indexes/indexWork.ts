@@ -8,7 +8,7 @@ import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
 import { foundMark } from './indexing.ts';
 import { itemPages } from './itemPages.ts';
 import type { ItemPage } from './itemPages.ts';
-import type { Index, IndexWork, Table } from '../table.ts';
+import type { Index, IndexWork, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
 const restMs = 2;

@@ -22,9 +22,9 @@ import {
   tableIdLength,
 } from '../../services/requests/itemClient.ts';
 import { itemTooLarge } from '../errors.ts';
-import { replicatingOf } from '../global/replication.ts';
+import { replicatingOf } from '../table/replication.ts';
 import { destinationStreaming } from '../kinesis/destinations.ts';
-import type { Index, Table } from '../table.ts';
+import type { Index, Table } from '../table/table.ts';
 import { streamingOf } from '../stream/streams.ts';
 
 /** No table has this id. */

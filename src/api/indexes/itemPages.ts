@@ -8,9 +8,9 @@ import type { Attributes } from '../../item/value.ts';
 import { itemMark } from '../../services/requests/itemClient.ts';
 import type { Context } from '../context.ts';
 import { entryKey } from './indexing.ts';
-import { keyOfItem } from '../itemKeys.ts';
+import { keyOfItem } from '../table/itemKeys.ts';
 import { pause } from '../pause.ts';
-import type { Index, Table } from '../table.ts';
+import type { Index, Table } from '../table/table.ts';
 
 const itemsAtOnce = 100;
 

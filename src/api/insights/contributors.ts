@@ -5,7 +5,7 @@
 import { partitionKeysOf, sortKeysOf } from '../../item/indexes.ts';
 import { jsonOf } from '../../item/json.ts';
 import type { Attributes } from '../../item/value.ts';
-import type { Index, KeyAttribute, Table } from '../table.ts';
+import type { Index, KeyAttribute, Table } from '../table/table.ts';
 import { highest, TopKeys } from './topKeys.ts';
 import type { Contributor } from './topKeys.ts';
 

@@ -2,7 +2,7 @@
 import { notThere } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
-import type { Index, Table } from '../table.ts';
+import type { Index, Table } from '../table/table.ts';
 
 export const watchable = (table: Table): readonly Index[] =>
   writtenIndexes(table).filter(({ vector }) => vector === undefined);

@@ -6,7 +6,7 @@ import { attributesJson } from '../../item/json.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Json } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 export const wantsCollection = (given: Parameters): boolean =>
   given.text('ReturnItemCollectionMetrics') === 'SIZE';

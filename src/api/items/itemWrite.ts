@@ -27,7 +27,7 @@ import {
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkExpressions } from '../expressionParameters.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
 import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../capacity/indexCharges.ts';
@@ -35,7 +35,7 @@ import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { unitsOfWrite } from '../capacity/indexUnits.ts';
 import { Meter } from '../capacity/metering.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import { holderIn } from '../../services/transactions/guards.ts';
 
 export interface Written {

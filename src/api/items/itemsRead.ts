@@ -17,7 +17,7 @@ import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkExpressions, conditionIn, pathsIn } from '../expressionParameters.ts';
 import type { GivenExpressions } from '../expressionParameters.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { learnRange } from '../global/strong.ts';
 import { RangeMeter } from '../capacity/metering.ts';
 import type { Parameters } from '../parameters.ts';

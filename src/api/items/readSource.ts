@@ -23,9 +23,9 @@ import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Units } from '../capacity/capacity.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { entryKey, heldNames } from '../indexes/indexing.ts';
-import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../itemKeys.ts';
+import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../table/itemKeys.ts';
 import type { Part, ReadParameters, Sight } from './itemsRead.ts';
-import type { Index, KeyAttribute, Table } from '../table.ts';
+import type { Index, KeyAttribute, Table } from '../table/table.ts';
 
 /** How texts of sort keys stand there. */
 export interface Texts {

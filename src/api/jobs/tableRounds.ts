@@ -4,7 +4,7 @@
  */
 import type { Context } from '../context.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 interface Rounds {
   /** Between two of them. */

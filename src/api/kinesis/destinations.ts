@@ -11,10 +11,10 @@ import type { Context } from '../context.ts';
 import { tableNotThere, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { raiseFence } from '../jobs/fence.ts';
-import { keyAttributes } from '../itemKeys.ts';
+import { keyAttributes } from '../table/itemKeys.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Destination, Table } from '../table.ts';
-import { refuseDeleted } from '../tables.ts';
+import type { Destination, Table } from '../table/table.ts';
+import { refuseDeleted } from '../table/tables.ts';
 
 /** The name in the ARN of a data stream, whatever region and account that names. */
 export const dataStreamIn = (arn: string): string | undefined =>

@@ -15,7 +15,7 @@ import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { pause } from '../pause.ts';
 import { trimAll, trimOld } from '../stream/trimming.ts';
-import type { Destination, Table } from '../table.ts';
+import type { Destination, Table } from '../table/table.ts';
 import {
   activate,
   changeDestination,

@@ -7,7 +7,7 @@ import { recordBytes } from '../../item/streamRecord.ts';
 import type { StreamRecord } from '../../item/streamRecord.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import type { KinesisRecord } from '../../services/kinesis/kinesis.ts';
-import type { Destination } from '../table.ts';
+import type { Destination } from '../table/table.ts';
 
 /** What every data stream takes, with room for the partition key. */
 const dataBytesMax = (1 << 20) - 64;

@@ -9,7 +9,7 @@ import type { Attributes } from '../../item/value.ts';
 import type { Context } from '../context.ts';
 import { heldNames } from '../indexes/indexing.ts';
 import { itemPages } from '../indexes/itemPages.ts';
-import type { Counted, Index, Table } from '../table.ts';
+import type { Counted, Index, Table } from '../table/table.ts';
 
 /** It is not counted again before. */
 const restMs = 10_000;

@@ -15,7 +15,7 @@ import { itemPages, partitionsOf } from '../indexes/itemPages.ts';
 import type { PagesAsked } from '../indexes/itemPages.ts';
 import { writeItem } from '../items/itemWrite.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
 /** The tables are looked at so often. */

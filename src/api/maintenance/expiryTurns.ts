@@ -2,7 +2,7 @@
  * When a table is due to be looked through for items whose time is over. What must hold: once an endpoint has
  * seen a table, it compares its clock with no other one's: `lookedMs` only tells that somebody has begun.
  */
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 /** A table is looked through so often. */
 const everyMs = 60_000;

@@ -8,8 +8,8 @@ import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
 import { itemPages } from '../indexes/itemPages.ts';
 import { pause } from '../pause.ts';
-import { knownMs } from '../tables.ts';
-import type { Table } from '../table.ts';
+import { knownMs } from '../table/tables.ts';
+import type { Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 import { removeRecords } from '../stream/streamWork.ts';
 

@@ -10,7 +10,7 @@ import type { Parameters } from '../parameters.ts';
 import { execute, oneItemIn, writeOf } from './statements.ts';
 import { parametersIn, tellsFailedIn } from './statementParameters.ts';
 import { beginning } from './statementToken.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 interface Asked {
   readonly text: string;

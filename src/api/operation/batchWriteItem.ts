@@ -8,9 +8,9 @@ import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
-import { keyAttributes, keyOf } from '../itemKeys.ts';
+import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import { checkItem, writeItem } from '../items/itemWrite.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 import type { Attributes } from '../../item/value.ts';
 
 const writesMax = 25;

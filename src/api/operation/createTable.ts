@@ -1,6 +1,6 @@
-import { billingAsked, throughputOf } from '../billing.ts';
+import { billingAsked, throughputOf } from '../table/billing.ts';
 import type { Context, Operation } from '../context.ts';
-import { kmsKeyAsked } from '../encryption.ts';
+import { kmsKeyAsked } from '../table/encryption.ts';
 import { inUse, invalidValues, notYet, validation } from '../errors.ts';
 import {
   checkIndexes,
@@ -9,14 +9,14 @@ import {
   indexOf,
   readIndexes,
   readSchema,
-} from '../indexDefinitions.ts';
+} from '../table/indexDefinitions.ts';
 import type { Parameters } from '../parameters.ts';
 import { checkedPolicy, revised } from '../policy/policies.ts';
 import { tableDescription } from '../tableDescription.ts';
-import { isTableName, nameOfTable } from '../tableArn.ts';
-import { limitsIn, withLimits } from '../throughputLimits.ts';
-import { tagsIn, withTags } from '../tags.ts';
-import type { KeyType, Table } from '../table.ts';
+import { isTableName, nameOfTable } from '../table/tableArn.ts';
+import { limitsIn, withLimits } from '../table/throughputLimits.ts';
+import { tagsIn, withTags } from '../table/tags.ts';
+import type { KeyType, Table } from '../table/table.ts';
 import { firstStream, viewAsked } from '../stream/streams.ts';
 import {
   checkVectorIndex,

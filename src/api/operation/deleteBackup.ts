@@ -10,7 +10,7 @@ import {
 import type { Context, Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { partInArn } from '../tableArn.ts';
+import { partInArn } from '../table/tableArn.ts';
 
 async function removeUnlessUsed(context: Context, arn: string): Promise<void> {
   const id = partInArn(arn, 'backup')!.label;

@@ -1,6 +1,6 @@
 import type { Operation } from '../context.ts';
 import { conditionIn, expressionsOf } from '../expressionParameters.ts';
-import { keyOf } from '../itemKeys.ts';
+import { keyOf } from '../table/itemKeys.ts';
 import {
   conditionNames,
   refuseNew,

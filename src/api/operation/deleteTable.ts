@@ -1,9 +1,9 @@
 import type { Operation } from '../context.ts';
 import { inUse, notOfStrong, tableNotThere, validation } from '../errors.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { removeItems } from '../maintenance/removal.ts';
 import { deletionDescription } from '../tableDescription.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 /** An index that nobody has worked on for so long keeps its table no more. */
 const silentMs = 60_000;

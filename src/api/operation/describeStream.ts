@@ -7,7 +7,7 @@ import type { Parameters } from '../parameters.ts';
 import { shardId } from '../stream/shardIterator.ts';
 import { labelOf, readStream, streamArn } from '../stream/streams.ts';
 import type { FoundStream } from '../stream/streams.ts';
-import type { Stream } from '../table.ts';
+import type { Stream } from '../table/table.ts';
 import { schemaOf } from '../tableDescription.ts';
 
 const pageMax = 100;

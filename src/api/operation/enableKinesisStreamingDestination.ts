@@ -2,8 +2,8 @@ import { KinesisFailed } from '../../services/kinesis/kinesis.ts';
 import type { Context, Operation } from '../context.ts';
 import { tableNotThere, validation } from '../errors.ts';
 import { activate, checkNodes, dataStreamIn, liveDestination } from '../kinesis/destinations.ts';
-import type { Destination, Table } from '../table.ts';
-import { refuseDeleted } from '../tables.ts';
+import type { Destination, Table } from '../table/table.ts';
+import { refuseDeleted } from '../table/tables.ts';
 
 /** Of those that have ended; they stand in the record of their table. */
 const endedMax = 10;

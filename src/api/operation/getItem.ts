@@ -5,9 +5,9 @@ import { readStored } from '../../item/storedText.ts';
 import { consumed, readUnits, wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { learnItem } from '../global/strong.ts';
-import { keyOf } from '../itemKeys.ts';
+import { keyOf } from '../table/itemKeys.ts';
 import { Meter } from '../capacity/metering.ts';
 
 export const getItem: Operation = async (given, context) => {

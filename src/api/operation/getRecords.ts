@@ -13,7 +13,7 @@ import {
   trimmed,
 } from '../stream/shardIterator.ts';
 import { readStream } from '../stream/streams.ts';
-import type { Stream } from '../table.ts';
+import type { Stream } from '../table/table.ts';
 
 const pageMax = 1_000;
 const idDigits = 32;

@@ -9,7 +9,7 @@ import {
 import type { FoundBackup } from '../backup/backups.ts';
 import type { Context, Operation } from '../context.ts';
 import type { Parameters } from '../parameters.ts';
-import { nameOfTable, partInArn } from '../tableArn.ts';
+import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
 const pageMax = 100;
 

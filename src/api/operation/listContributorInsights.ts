@@ -1,7 +1,7 @@
 import type { Context, Operation } from '../context.ts';
 import { tableNotThere, validation } from '../errors.ts';
 import { insightsSummary, watchable } from '../insights/settings.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 const summariesMax = 100;
 

@@ -3,7 +3,7 @@ import { tableNotThere } from '../errors.ts';
 import { listKept } from '../stream/keptStreams.ts';
 import type { KeptStream } from '../stream/keptStreams.ts';
 import { labelOf, readableStreams, streamArn } from '../stream/streams.ts';
-import { nameOfTable } from '../tableArn.ts';
+import { nameOfTable } from '../table/tableArn.ts';
 
 const pageMax = 100;
 

@@ -1,5 +1,5 @@
 import type { Operation } from '../context.ts';
-import { afterWitnesses } from '../global/replication.ts';
+import { afterWitnesses } from '../table/replication.ts';
 
 const namesMax = 100;
 

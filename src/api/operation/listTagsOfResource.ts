@@ -1,6 +1,6 @@
 import type { Operation } from '../context.ts';
 import { arnNotThere } from '../errors.ts';
-import { nameOfResource } from '../tags.ts';
+import { nameOfResource } from '../table/tags.ts';
 
 /** All in one page: there are no more than 50. */
 export const listTagsOfResource: Operation = async (given, { tables }) => {

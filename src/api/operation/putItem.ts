@@ -1,6 +1,6 @@
 import type { Operation } from '../context.ts';
 import { conditionIn, expressionsOf } from '../expressionParameters.ts';
-import { keyOfItem } from '../itemKeys.ts';
+import { keyOfItem } from '../table/itemKeys.ts';
 import {
   checkItem,
   conditionNames,

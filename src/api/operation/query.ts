@@ -7,13 +7,13 @@ import type { Context, Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { expressionsOf } from '../expressionParameters.ts';
-import { checkKeyValue } from '../itemKeys.ts';
+import { checkKeyValue } from '../table/itemKeys.ts';
 import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
 import type { Part, ReadParameters, Shown, Sight } from '../items/itemsRead.ts';
 import type { Parameters } from '../parameters.ts';
 import { Source } from '../items/readSource.ts';
 import type { Place, Texts } from '../items/readSource.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 /** The beginning and the end of a range of sort keys; undefined: the partition's own. */
 function bounds(

@@ -4,7 +4,7 @@ import { beginRestore } from '../backup/restoredTable.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
-import { nameOfResource } from '../tags.ts';
+import { nameOfResource } from '../table/tags.ts';
 
 function sourceIn(given: Parameters): string {
   const [name, arn] = [given.text('SourceTableName'), given.text('SourceTableArn')];

@@ -9,7 +9,7 @@ import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Table, VectorIndex } from '../table.ts';
+import type { Table, VectorIndex } from '../table/table.ts';
 import { nearest } from '../vector/nearest.ts';
 import { hashIn, soughtBy } from '../vector/searchCondition.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { tableNotThere, tokenMismatch } from '../errors.ts';
-import { nameOfTable } from '../tableArn.ts';
-import { refuseDeleted } from '../tables.ts';
+import { nameOfTable } from '../table/tableArn.ts';
+import { refuseDeleted } from '../table/tables.ts';
 import { beginJob, checkBuckets, checkFormats, checkPlace } from '../transfer/beginJob.ts';
 import { bulkDescription } from '../transfer/jobDescriptions.ts';
 import { withJob } from '../transfer/tableJobs.ts';

@@ -19,7 +19,7 @@ import type { Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { ApiError, duplicateItem, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { keyAttributes, keyOf, keyOfItem } from '../itemKeys.ts';
+import { keyAttributes, keyOf, keyOfItem } from '../table/itemKeys.ts';
 import { checkItem, writeItem } from '../items/itemWrite.ts';
 import { queryItems } from './query.ts';
 import { scanItems } from './scan.ts';
@@ -27,7 +27,7 @@ import { refuseKeys, returnedOf } from './updateItem.ts';
 import { Source } from '../items/readSource.ts';
 import { tokenOf } from './statementToken.ts';
 import type { Position } from './statementToken.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 /** What a request says beside its statement. */
 export interface StatementOptions extends Position {

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { nothing } from '../http/response.ts';
-import { changeTags, tagsIn, withTags } from '../tags.ts';
+import { changeTags, tagsIn, withTags } from '../table/tags.ts';
 
 export const tagResource: Operation = async (given, { tables }) => {
   const arn = given.neededText('ResourceArn');

@@ -3,7 +3,7 @@ import { attributesJson, attributesOf } from '../../item/json.ts';
 import { wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
-import { keyOf } from '../itemKeys.ts';
+import { keyOf } from '../table/itemKeys.ts';
 import type { Parameters } from '../parameters.ts';
 import type { Asked } from '../transaction/members.ts';
 import { readAll } from '../transaction/readAll.ts';

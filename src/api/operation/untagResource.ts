@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { nothing } from '../http/response.ts';
-import { changeTags } from '../tags.ts';
+import { changeTags } from '../table/tags.ts';
 
 export const untagResource: Operation = async (given, { tables }) => {
   const arn = given.neededText('ResourceArn');

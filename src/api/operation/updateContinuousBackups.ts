@@ -2,7 +2,7 @@ import { archiveOf } from '../backup/backups.ts';
 import { earliestMs, recoveryDescription } from '../backup/recovery.ts';
 import type { Operation } from '../context.ts';
 import { backupsNotThere, noSuch } from '../errors.ts';
-import { isServed } from '../tables.ts';
+import { isServed } from '../table/tables.ts';
 
 const usualDays = 35;
 

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { tableNotThere } from '../errors.ts';
 import { indexNamed, insightsSummary } from '../insights/settings.ts';
-import type { Insights } from '../table.ts';
+import type { Insights } from '../table/table.ts';
 
 export const updateContributorInsights: Operation = async (given, { tables, nowMs }) => {
   const name = given.neededText('TableName');

@@ -6,7 +6,7 @@ import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { conditionIn, expressionsOf } from '../expressionParameters.ts';
-import { keyAttributes, keyOf } from '../itemKeys.ts';
+import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import {
   checkName,
   conditionNames,
@@ -15,7 +15,7 @@ import {
   writeParameters,
 } from '../items/itemWrite.ts';
 import type { Written } from '../items/itemWrite.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 const nothing: Update = { set: [], remove: [], add: [], delete: [] };
 

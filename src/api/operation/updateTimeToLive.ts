@@ -1,10 +1,10 @@
 import type { Operation } from '../context.ts';
 import { notOfStrong, tableNotThere, validation } from '../errors.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { withChangesStamped } from '../global/settings.ts';
-import { withChange } from '../quotas.ts';
-import { refuseDeleted } from '../tables.ts';
-import type { Table } from '../table.ts';
+import { withChange } from '../table/quotas.ts';
+import { refuseDeleted } from '../table/tables.ts';
+import type { Table } from '../table/table.ts';
 
 function withTimeToLive({ timeToLive, ...table }: Table, attribute: string, is: boolean): Table {
   if (is && timeToLive !== undefined) throw validation('TimeToLive is already enabled');

@@ -5,7 +5,7 @@
 import { parse } from '../../item/partiql/syntax.ts';
 import { accessDenied } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { nameOfTable, partInArn } from '../tableArn.ts';
+import { nameOfTable, partInArn } from '../table/tableArn.ts';
 import { inputs } from '../input/inputs.ts';
 import { readIterator } from '../stream/shardIterator.ts';
 import { transferRights } from '../transfer/transferRights.ts';

@@ -3,7 +3,7 @@
  * cannot decide is never taken for true or for false.
  */
 import type { Caller } from '../context.ts';
-import { account } from '../tableArn.ts';
+import { account } from '../table/tableArn.ts';
 import { fits } from './wildcards.ts';
 
 export const callerArn = ({ keyId }: Pick<Caller, 'keyId'>): string | undefined =>

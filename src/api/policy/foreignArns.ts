@@ -11,7 +11,7 @@ import { inputs } from '../input/inputs.ts';
 import type { Structure } from '../input/shape.ts';
 import type { Request } from './admit.ts';
 import { callerArn } from './conditions.ts';
-import { account, describedRegion } from '../tableArn.ts';
+import { account, describedRegion } from '../table/tableArn.ts';
 
 const ofDynamo = /^arn:aws[a-z-]*:dynamodb:([a-z0-9-]+):(\d{12}):table\//;
 /** Of parameters that name a table, or what belongs to one. */

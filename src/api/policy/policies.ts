@@ -14,10 +14,10 @@ import {
 } from '../errors.ts';
 import type { ApiError } from '../errors.ts';
 import { labelOf } from '../stream/streams.ts';
-import type { Policy, Stream, Table } from '../table.ts';
-import { partInArn } from '../tableArn.ts';
-import { refuseDeleted } from '../tables.ts';
-import { nameOfResource } from '../tags.ts';
+import type { Policy, Stream, Table } from '../table/table.ts';
+import { partInArn } from '../table/tableArn.ts';
+import { refuseDeleted } from '../table/tables.ts';
+import { nameOfResource } from '../table/tags.ts';
 import { serviceActions, streamActions, tableActions } from './actions.ts';
 import { fitsAnybody, keyIdIn } from './conditions.ts';
 import { invalidPolicy, statementsIn } from './document.ts';

@@ -8,7 +8,7 @@ import { ownId } from '../../services/metadata/placements.ts';
 import { partitionPrefix } from '../../services/requests/itemClient.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
-import type { Stream, Table } from '../table.ts';
+import type { Stream, Table } from '../table/table.ts';
 
 /** So long records are kept, and a stream that has ended. */
 export const keptMs = 86_400_000;

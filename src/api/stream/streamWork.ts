@@ -7,7 +7,7 @@ import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { forward } from '../kinesis/forwarding.ts';
-import type { Stream, Table } from '../table.ts';
+import type { Stream, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 import { keptMs } from './keptStreams.ts';
 import { liveStream, readerOf } from './streams.ts';

@@ -11,12 +11,12 @@ import { added } from '../capacity/capacity.ts';
 import type { Units } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { ApiError, notOfStrong, transactionCancelled, validation } from '../errors.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { chargesIndexes, checkIndexesCanPay } from '../capacity/indexCharges.ts';
 import { Meter, unlessThrottled } from '../capacity/metering.ts';
 import type { Paying } from '../capacity/metering.ts';
-import type { Table } from '../table.ts';
-import { isServed } from '../tables.ts';
+import type { Table } from '../table/table.ts';
+import { isServed } from '../table/tables.ts';
 
 export const transactionBytesMax = 4 << 20;
 

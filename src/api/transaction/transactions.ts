@@ -11,11 +11,11 @@ import { hasRemains, lastVersion } from '../backup/remains.ts';
 import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
 import { gone } from '../jobs/fence.ts';
-import { isStrong } from '../global/replication.ts';
+import { isStrong } from '../table/replication.ts';
 import { indexingOf } from '../indexes/indexing.ts';
 import { pause } from '../pause.ts';
-import type { Table } from '../table.ts';
-import { isServed } from '../tables.ts';
+import type { Table } from '../table/table.ts';
+import { isServed } from '../table/tables.ts';
 
 const sweepMs = 1_000;
 

@@ -7,7 +7,7 @@ import { checkExpressions, expressionsOf } from '../expressionParameters.ts';
 import { shownIn } from '../items/itemsRead.ts';
 import { checkKeyCondition } from '../operation/query.ts';
 import { Parameters } from '../parameters.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 const expressionNames = ['KeyConditionExpression', 'FilterExpression', 'ProjectionExpression'];
 const placeholders = ['ExpressionAttributeNames', 'ExpressionAttributeValues'];

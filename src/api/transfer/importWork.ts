@@ -5,7 +5,7 @@ import { attributesBytes } from '../../item/size.ts';
 import { putFirst } from '../backup/filling.ts';
 import type { Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexes/indexing.ts';
-import { keyOfItem } from '../itemKeys.ts';
+import { keyOfItem } from '../table/itemKeys.ts';
 import { checkItem } from '../items/itemWrite.ts';
 import { Parameters } from '../parameters.ts';
 import type { InputFormat } from './inputRecords.ts';

@@ -9,7 +9,7 @@ import { keysOf } from '../../item/indexes.ts';
 import { read } from '../answer.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../table/table.ts';
 
 /** `json`: as a line of DynamoDB JSON has it. `length`: about what it takes of memory. */
 export type InputRecord = { readonly line: number; readonly length: number } & (

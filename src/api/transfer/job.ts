@@ -5,8 +5,8 @@
 import type { Point } from '../../services/backup/tableHistory.ts';
 import type { Context } from '../context.ts';
 import type { Json } from '../errors.ts';
-import type { JobName, Table } from '../table.ts';
-import { arnOf } from '../tableArn.ts';
+import type { JobName, Table } from '../table/table.ts';
+import { arnOf } from '../table/tableArn.ts';
 
 export type JobKind = JobName['kind'];
 

@@ -1,7 +1,7 @@
 /** Exports, imports and bulk operations as clients are told of them. */
 import type { Json } from '../errors.ts';
 import { Parameters } from '../parameters.ts';
-import { arnOf } from '../tableArn.ts';
+import { arnOf } from '../table/tableArn.ts';
 import { idOf } from '../tableDescription.ts';
 import { isOver, jobArn } from './job.ts';
 import type { Job } from './job.ts';

@@ -9,8 +9,8 @@ import { partitionPrefix } from '../../services/requests/itemClient.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { WallClocks } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
-import type { JobName } from '../table.ts';
-import { partInArn } from '../tableArn.ts';
+import type { JobName } from '../table/table.ts';
+import { partInArn } from '../table/tableArn.ts';
 import type { Job, JobKind } from './job.ts';
 
 /** So long AWS lists them. */

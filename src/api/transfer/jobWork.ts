@@ -6,7 +6,7 @@ import { isLost } from '../../services/backup/tableHistory.ts';
 import { BucketRefused } from '../../services/backup/buckets.ts';
 import { endFilling } from '../backup/filling.ts';
 import type { Context } from '../context.ts';
-import type { JobName } from '../table.ts';
+import type { JobName } from '../table/table.ts';
 import { begun } from './beginJob.ts';
 import { bulkWork } from './bulkWork.ts';
 import { exportWork } from './exportWork.ts';

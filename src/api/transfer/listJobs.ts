@@ -2,7 +2,7 @@
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Parameters } from '../parameters.ts';
-import { nameOfResource } from '../tags.ts';
+import { nameOfResource } from '../table/tags.ts';
 import type { Job, JobKind } from './job.ts';
 import { JobRecords, placeOf } from './jobRecords.ts';
 

@@ -1,6 +1,6 @@
 /** The jobs that the record of a table names. What must hold: a table is served only when its import is over. */
 import { limitExceeded } from '../errors.ts';
-import type { JobName, Table } from '../table.ts';
+import type { JobName, Table } from '../table/table.ts';
 import type { Job } from './job.ts';
 
 const jobsMax = 50;

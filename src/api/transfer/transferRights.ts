@@ -5,7 +5,7 @@
 import { isObject } from '../../item/jsonTypes.ts';
 import type { Json } from '../errors.ts';
 import { dataStreamIn } from '../kinesis/destinations.ts';
-import { nameOfTable, partInArn } from '../tableArn.ts';
+import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
 interface Needed {
   /** Or a bucket, as `s3://NAME`, or a data stream, as `kinesis://NAME`; `*`: all tables. */

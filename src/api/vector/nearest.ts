@@ -11,7 +11,7 @@ import { readUnits } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { RangeMeter } from '../capacity/metering.ts';
 import { Source } from '../items/readSource.ts';
-import type { Table, VectorIndex } from '../table.ts';
+import type { Table, VectorIndex } from '../table/table.ts';
 
 const entriesAtOnce = 1_000;
 

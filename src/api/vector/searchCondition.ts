@@ -8,8 +8,8 @@ import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { invalidValues, validation } from '../errors.ts';
 import type { ApiError } from '../errors.ts';
-import { checkKeyValue } from '../itemKeys.ts';
-import type { VectorIndex } from '../table.ts';
+import { checkKeyValue } from '../table/itemKeys.ts';
+import type { VectorIndex } from '../table/table.ts';
 
 const invalid = (why: string): ApiError => validation(`Invalid SearchConditionExpression: ${why}`);
 

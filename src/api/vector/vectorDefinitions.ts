@@ -7,10 +7,10 @@ import { definedOf, filtersOf } from '../../item/indexes.ts';
 import type { DistanceFunction } from '../../item/vectors.ts';
 import { invalidValues } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkProjection, checkTogether, projectionIn } from '../indexDefinitions.ts';
-import type { GivenProjection, KeyElement } from '../indexDefinitions.ts';
+import { checkProjection, checkTogether, projectionIn } from '../table/indexDefinitions.ts';
+import type { GivenProjection, KeyElement } from '../table/indexDefinitions.ts';
 import type { Parameters } from '../parameters.ts';
-import type { Index, KeyType, Table, VectorIndex } from '../table.ts';
+import type { Index, KeyType, Table, VectorIndex } from '../table/table.ts';
 
 const indexesMax = 5;
 const dimensionsMax = 4_096;

@@ -1,5 +1,5 @@
 /**
- * The records of tables, as far as they tell where a table stands: see src/api/tables.ts. What must hold: what
+ * The records of tables, as far as they tell where a table stands: see src/api/table/tables.ts. What must hold: what
  * others change of a record meanwhile stays.
  */
 import { severalText } from '../../item/change.ts';

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { addKept, listKept } from '../../../src/api/stream/keptStreams.ts';
 import { readerOf } from '../../../src/api/stream/streams.ts';
-import { arnOf } from '../../../src/api/tableArn.ts';
+import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { bankTable as TableName, streamIn } from '../bankCalls.ts';
 import { inCalmRegion } from '../calmRegion.ts';

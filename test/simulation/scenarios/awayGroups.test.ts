@@ -1,8 +1,8 @@
 /** What goes on for tables while one group has no leader, or the control plane does nothing. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { entryKey, marksRange } from '../../../src/api/indexes/indexing.ts';
-import { keyOfItem } from '../../../src/api/itemKeys.ts';
-import type { Table } from '../../../src/api/table.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
+import type { Table } from '../../../src/api/table/table.ts';
 import type { Attributes } from '../../../src/item/value.ts';
 import { TableGroups } from '../../../src/services/metadata/tableGroups.ts';
 import { Client, Unavailable } from '../../../src/services/requests/client.ts';

@@ -1,8 +1,8 @@
 /** Global tables where an endpoint is held up, a clock jumps, or one group is away. */
 import { expect, it, vi } from 'vitest';
 import { everything, listedUnder } from '../../../src/api/global/itemSteps.ts';
-import { othersOf } from '../../../src/api/global/replication.ts';
-import { keyOfItem } from '../../../src/api/itemKeys.ts';
+import { othersOf } from '../../../src/api/table/replication.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { writeItem } from '../../../src/api/items/itemWrite.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { Call } from '../../../src/api/global/calls.ts';

@@ -1,6 +1,6 @@
 /** Destinations while groups split, endpoints are killed, and Kinesis fails. */
 import { expect, it, vi } from 'vitest';
-import { keyOfItem } from '../../../src/api/itemKeys.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { KinesisFailed } from '../../../src/services/kinesis/kinesis.ts';
 import type { Kinesis } from '../../../src/services/kinesis/kinesis.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';

@@ -1,6 +1,6 @@
 /** Transactions on their bad days: a coordinator is held up at a step of the test's choice. */
 import { describe, expect, it, vi } from 'vitest';
-import { keyOfItem } from '../../../src/api/itemKeys.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { changeText } from '../../../src/item/change.ts';
 import { stamp } from '../../../src/protocol/transaction.ts';
 import { readSteps } from '../../../src/services/transactions/readSteps.ts';

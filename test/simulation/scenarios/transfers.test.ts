@@ -2,7 +2,7 @@
 import { gunzipSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
-import { arnOf } from '../../../src/api/tableArn.ts';
+import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { BucketRefused } from '../../../src/services/backup/buckets.ts';
 import { plainTable } from '../../api/officialClient.ts';
 import { bankTable as TableName, booking, itemAt } from '../bankCalls.ts';

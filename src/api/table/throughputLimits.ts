@@ -2,9 +2,9 @@
  * `OnDemandThroughput` and `WarmThroughput`, of tables and of their indexes. What must hold: what a request
  * does not name stays as it is; what a table is kept ready for never shrinks.
  */
-import { onDemandUnits } from '../services/admission/tableLimits.ts';
-import { invalidValues } from './errors.ts';
-import type { Parameters } from './parameters.ts';
+import { onDemandUnits } from '../../services/admission/tableLimits.ts';
+import { invalidValues } from '../errors.ts';
+import type { Parameters } from '../parameters.ts';
 import type { Table, Throughput, UnitsASecond } from './table.ts';
 
 type Kind = keyof UnitsASecond;

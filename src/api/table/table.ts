@@ -1,9 +1,9 @@
 /** What is kept of a table, as JSON. What must hold: every later version reads what an earlier one wrote. */
-import type { KeyAttribute, Vectors } from '../item/indexes.ts';
-import type { StreamView } from '../item/streamRecord.ts';
-import type { Point } from '../services/backup/tableHistory.ts';
-import type { Part } from '../services/requests/itemClient.ts';
-import type { Owners } from '../services/requests/placedTables.ts';
+import type { KeyAttribute, Vectors } from '../../item/indexes.ts';
+import type { StreamView } from '../../item/streamRecord.ts';
+import type { Point } from '../../services/backup/tableHistory.ts';
+import type { Part } from '../../services/requests/itemClient.ts';
+import type { Owners } from '../../services/requests/placedTables.ts';
 
 export type { KeyAttribute };
 export type KeyType = KeyAttribute['type'];

@@ -2,8 +2,8 @@
  * Secondary indexes as requests define them. What must hold: a local index has the partition key of its
  * table; no two indexes of a table have one name.
  */
-import { invalidValues, validation } from './errors.ts';
-import type { Parameters } from './parameters.ts';
+import { invalidValues, validation } from '../errors.ts';
+import type { Parameters } from '../parameters.ts';
 import type { Index, KeyAttribute, Table } from './table.ts';
 import { limitsIn, withLimits } from './throughputLimits.ts';
 import type { LimitsAsked } from './throughputLimits.ts';

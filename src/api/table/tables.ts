@@ -4,19 +4,19 @@
  * groups of the config. What must hold: a name stands for one table at a time; a table that was made anew is another
  * one, with an id of its own, and meets nothing of the one before.
  */
-import { changeText } from '../item/change.ts';
-import type { Change } from '../item/change.ts';
-import { Expressions } from '../item/expressions/expressions.ts';
-import type { Attributes } from '../item/value.ts';
-import { Unavailable } from '../services/requests/client.ts';
-import { partitionPrefix, tableIdLength } from '../services/requests/itemClient.ts';
-import type { ItemClient } from '../services/requests/itemClient.ts';
-import { tablesId } from '../services/metadata/metadata.ts';
-import { tableIn } from '../services/metadata/tableRecords.ts';
-import type { TableGroups } from '../services/metadata/tableGroups.ts';
-import type { Clock } from '../world/clock.ts';
-import { internal, inUse, notThere, unavailable } from './errors.ts';
-import { isOfWitness, passingStatus, replicationIds } from './global/replication.ts';
+import { changeText } from '../../item/change.ts';
+import type { Change } from '../../item/change.ts';
+import { Expressions } from '../../item/expressions/expressions.ts';
+import type { Attributes } from '../../item/value.ts';
+import { Unavailable } from '../../services/requests/client.ts';
+import { partitionPrefix, tableIdLength } from '../../services/requests/itemClient.ts';
+import type { ItemClient } from '../../services/requests/itemClient.ts';
+import { tablesId } from '../../services/metadata/metadata.ts';
+import { tableIn } from '../../services/metadata/tableRecords.ts';
+import type { TableGroups } from '../../services/metadata/tableGroups.ts';
+import type { Clock } from '../../world/clock.ts';
+import { internal, inUse, notThere, unavailable } from '../errors.ts';
+import { isOfWitness, passingStatus, replicationIds } from './replication.ts';
 import type { Table } from './table.ts';
 import { nameOfTable } from './tableArn.ts';
 

@@ -2,7 +2,7 @@
  * How often the settings of a table may change, as AWS has it: a program that is tested here meets what it
  * would meet there. What must hold: only what was done counts.
  */
-import { limitExceeded, validation } from './errors.ts';
+import { limitExceeded, validation } from '../errors.ts';
 import type { Table, Throughput } from './table.ts';
 
 const hourMs = 3_600_000;

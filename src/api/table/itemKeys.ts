@@ -2,11 +2,11 @@
  * Where the items of tables stand. What must hold: an item is found under its primary key alone, and
  * what is no key of its table is refused.
  */
-import { checkKeySize, isKeyValue, keyText } from '../item/keyText.ts';
-import type { KeyValue } from '../item/keyText.ts';
-import type { Attributes } from '../item/value.ts';
-import { partitionPrefix } from '../services/requests/itemClient.ts';
-import { invalidValues, validation } from './errors.ts';
+import { checkKeySize, isKeyValue, keyText } from '../../item/keyText.ts';
+import type { KeyValue } from '../../item/keyText.ts';
+import type { Attributes } from '../../item/value.ts';
+import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { invalidValues, validation } from '../errors.ts';
 import type { KeyAttribute, Table } from './table.ts';
 
 export const keyAttributes = ({ partition, sort }: Table): readonly KeyAttribute[] =>

@@ -2,10 +2,10 @@
  * `SSESpecification`. A region encrypts nothing at rest, and knows no KMS. What must hold: a table is said to be
  * encrypted only by an endpoint that was told to take such requests.
  */
-import type { Context } from './context.ts';
-import { invalidValues, validation } from './errors.ts';
-import type { Json } from './errors.ts';
-import type { Parameters } from './parameters.ts';
+import type { Context } from '../context.ts';
+import { invalidValues, validation } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import type { Parameters } from '../parameters.ts';
 import type { Table } from './table.ts';
 import { account } from './tableArn.ts';
 

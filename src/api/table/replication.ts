@@ -5,7 +5,7 @@
  */
 import type { Replicating } from '../../item/indexes.ts';
 import { idsBeside } from '../../services/global/copies.ts';
-import type { Member, Replication, Table } from '../table.ts';
+import type { Member, Replication, Table } from './table.ts';
 
 /** A witness is a table that no client can name, and that stands before all that are listed. */
 const witnessMark = '!';
