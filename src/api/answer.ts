@@ -9,7 +9,7 @@ import type { Json } from './errors.ts';
 import { refuseForeignArns } from './policy/foreignArns.ts';
 import { checkInput } from './input/checkInput.ts';
 import { operations, streamOperations } from './operations.ts';
-import { Parameters } from './parameters.ts';
+import { Parameters } from './input/parameters.ts';
 import { admit } from './policy/admit.ts';
 
 const target = /^DynamoDB(Streams)?_20120810\.([A-Za-z]+)$/;

@@ -16,7 +16,7 @@ import type { Json } from './errors.ts';
 import type { Feed } from './indexes/feed.ts';
 import type { Regions } from './global/regions.ts';
 import type { Contributors } from './insights/contributors.ts';
-import type { Parameters } from './parameters.ts';
+import type { Parameters } from './input/parameters.ts';
 import type { Backup } from './table/table.ts';
 import type { Tables } from './table/tables.ts';
 

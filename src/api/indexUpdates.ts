@@ -14,7 +14,7 @@ import {
 } from './table/indexDefinitions.ts';
 import type { GivenIndex } from './table/indexDefinitions.ts';
 import { beginning } from './indexes/indexWork.ts';
-import type { Parameters } from './parameters.ts';
+import type { Parameters } from './input/parameters.ts';
 import { changedThroughput } from './table/quotas.ts';
 import type { Index, KeyType, Table } from './table/table.ts';
 import { limitsIn, toProvisioned, withLimits } from './table/throughputLimits.ts';

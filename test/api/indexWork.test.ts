@@ -4,7 +4,7 @@ import { beginning } from '../../src/api/indexes/indexWork.ts';
 import type { Context } from '../../src/api/context.ts';
 import { deleteTable } from '../../src/api/operation/deleteTable.ts';
 import { describeTable } from '../../src/api/operation/describeTable.ts';
-import { Parameters } from '../../src/api/parameters.ts';
+import { Parameters } from '../../src/api/input/parameters.ts';
 import { Source } from '../../src/api/items/readSource.ts';
 import type { Table } from '../../src/api/table/table.ts';
 import { tableDescription } from '../../src/api/tableDescription.ts';

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
 import { kmsKeyAsked } from '../../src/api/table/encryption.ts';
-import { Parameters } from '../../src/api/parameters.ts';
+import { Parameters } from '../../src/api/input/parameters.ts';
 import { changedThroughput, decreasesOn, withChange } from '../../src/api/table/quotas.ts';
 import type { Table, Throughput } from '../../src/api/table/table.ts';
 

@@ -10,7 +10,7 @@ import { invalidValues, noSuch } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkUnits, readIndex } from '../table/indexDefinitions.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import type { Index, Restored, Table, VectorIndex } from '../table/table.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { limitsIn, withLimits } from '../table/throughputLimits.ts';

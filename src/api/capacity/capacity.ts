@@ -1,6 +1,6 @@
 /** What operations consume, as AWS counts it: so many bytes a unit, rounded up. */
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 
 const readBytes = 4096;
 const writeBytes = 1024;

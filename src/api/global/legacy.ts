@@ -9,7 +9,7 @@ import type { Context, Operation } from '../context.ts';
 import { backupsNotThere, invalidValues, noSuch, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { updateTable } from '../operation/updateTable.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import { liveStream } from '../stream/streams.ts';
 import type { Member, Replication, Table } from '../table/table.ts';
 import type { TableCalls } from './calls.ts';

@@ -6,7 +6,7 @@ import type { Context, Operation } from '../context.ts';
 import { invalidValues, noSuch, notThere, notYet, tableNotThere } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Member, Table, UnitsASecond } from '../table/table.ts';
 import { statusOf } from './description.ts';
 import { findLegacy, membersOf } from './legacy.ts';

@@ -12,7 +12,7 @@ import {
   tableNotThere,
   validation,
 } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { liveStream } from '../stream/streams.ts';
 import type { Member, Replication, SettingValues, Table } from '../table/table.ts';
 import { refuseDeleted } from '../table/tables.ts';

@@ -5,7 +5,7 @@
 import { attributesJson } from '../../item/json.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 
 export const wantsCollection = (given: Parameters): boolean =>

@@ -26,7 +26,7 @@ import {
   validation,
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkExpressions } from '../expressionParameters.ts';
+import { checkExpressions } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
 import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
@@ -34,7 +34,7 @@ import { chargeIndexes, chargesIndexes, checkIndexesCanPay } from '../capacity/i
 import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { unitsOfWrite } from '../capacity/indexUnits.ts';
 import { Meter } from '../capacity/metering.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 import { holderIn } from '../../services/transactions/guards.ts';
 

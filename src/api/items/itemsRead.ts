@@ -15,12 +15,12 @@ import type { Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkExpressions, conditionIn, pathsIn } from '../expressionParameters.ts';
-import type { GivenExpressions } from '../expressionParameters.ts';
+import { checkExpressions, conditionIn, pathsIn } from '../input/expressionParameters.ts';
+import type { GivenExpressions } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
 import { learnRange } from '../global/strong.ts';
 import { RangeMeter } from '../capacity/metering.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Source } from './readSource.ts';
 
 const pageBytes = 1 << 20;

@@ -12,7 +12,7 @@ import { tableNotThere, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Destination, Table } from '../table/table.ts';
 import { refuseDeleted } from '../table/tables.ts';
 

@@ -6,7 +6,7 @@ import type { Wanted } from '../capacity/capacity.ts';
 import type { Context, Operation } from '../context.ts';
 import { ApiError, reasonOf, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { execute, oneItemIn, writeOf } from './statements.ts';
 import { parametersIn, tellsFailedIn } from './statementParameters.ts';
 import { beginning } from './statementToken.ts';

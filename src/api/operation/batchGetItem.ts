@@ -9,13 +9,13 @@ import { consumedByAll, readUnits, wantedCapacity } from '../capacity/capacity.t
 import type { Context, Operation } from '../context.ts';
 import { ApiError, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
+import { checkExpressions, expressionsOf, pathsIn } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
 import { learnItem } from '../global/strong.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import { Meter, unlessThrottled } from '../capacity/metering.ts';
-import { refuseBoth } from '../olderParameters.ts';
-import type { Parameters } from '../parameters.ts';
+import { refuseBoth } from '../input/olderParameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 
 const keysMax = 100;
 /** AWS's 16 MB have room for 52 items of 300 KB, so they are decimal ones. */

@@ -10,7 +10,7 @@ import {
   readIndexes,
   readSchema,
 } from '../table/indexDefinitions.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { checkedPolicy, revised } from '../policy/policies.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { isTableName, nameOfTable } from '../table/tableArn.ts';

@@ -1,5 +1,5 @@
 import type { Operation } from '../context.ts';
-import { conditionIn, expressionsOf } from '../expressionParameters.ts';
+import { conditionIn, expressionsOf } from '../input/expressionParameters.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import {
   conditionNames,

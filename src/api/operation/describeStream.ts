@@ -3,7 +3,7 @@ import { endOfSlot } from '../../services/requests/shardReader.ts';
 import type { SeenShard } from '../../services/requests/shardReader.ts';
 import type { Operation } from '../context.ts';
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { shardId } from '../stream/shardIterator.ts';
 import { labelOf, readStream, streamArn } from '../stream/streams.ts';
 import type { FoundStream } from '../stream/streams.ts';

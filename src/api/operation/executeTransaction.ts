@@ -7,7 +7,7 @@ import { wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import { keyOf } from '../table/itemKeys.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { parametersIn, tellsFailedIn } from './statementParameters.ts';
 import { oneItemIn, picked, writeOf } from './statements.ts';
 import type { Table } from '../table/table.ts';

@@ -2,7 +2,7 @@ import { pointNow } from '../backup/backups.ts';
 import { checkTime, earliestMs, notRecoverable } from '../backup/recovery.ts';
 import type { Context, Operation } from '../context.ts';
 import { backupsNotThere, invalidValues, noSuch, notYet } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 import { nameOfResource } from '../table/tags.ts';

@@ -4,7 +4,7 @@ import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 import { consumed, readUnits, wantedCapacity } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
-import { checkExpressions, expressionsOf, pathsIn } from '../expressionParameters.ts';
+import { checkExpressions, expressionsOf, pathsIn } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
 import { learnItem } from '../global/strong.ts';
 import { keyOf } from '../table/itemKeys.ts';

@@ -5,7 +5,7 @@ import type { SeenShard, Shards } from '../../services/requests/shardReader.ts';
 import type { Operation } from '../context.ts';
 import { notThere, validation } from '../errors.ts';
 import type { ApiError } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { iteratorText, shardId, trimmed } from '../stream/shardIterator.ts';
 import { readStream, streamArn } from '../stream/streams.ts';
 

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { inUse, invalidValues, noSuch } from '../errors.ts';
 import { creationParameters } from '../input/transferInputs.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { beginJob, checkBuckets, checkFormats, checkPlace } from '../transfer/beginJob.ts';
 import { importDescription } from '../transfer/jobDescriptions.ts';
 import { withJob } from '../transfer/tableJobs.ts';

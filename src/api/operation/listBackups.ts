@@ -8,7 +8,7 @@ import {
 } from '../backup/backups.ts';
 import type { FoundBackup } from '../backup/backups.ts';
 import type { Context, Operation } from '../context.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
 const pageMax = 100;

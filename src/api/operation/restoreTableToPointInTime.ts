@@ -3,7 +3,7 @@ import { checkTime, earliestMs, notRecoverable } from '../backup/recovery.ts';
 import { beginRestore } from '../backup/restoredTable.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { nameOfResource } from '../table/tags.ts';
 
 function sourceIn(given: Parameters): string {

@@ -2,10 +2,10 @@ import { placeAfter } from '../../services/requests/itemClient.ts';
 import type { Context, Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { expressionsOf } from '../expressionParameters.ts';
+import { expressionsOf } from '../input/expressionParameters.ts';
 import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
 import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { Source, wrongStart } from '../items/readSource.ts';
 
 interface Segment {

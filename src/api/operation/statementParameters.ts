@@ -1,5 +1,5 @@
 /** What requests with PartiQL statements have in common. */
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 
 /** Values for the question marks of a statement, as AWS writes them in JSON. */
 export const parametersIn = (given: Parameters): readonly unknown[] =>

@@ -5,7 +5,7 @@ import { Refused } from '../../item/refused.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
-import { conditionIn, expressionsOf } from '../expressionParameters.ts';
+import { conditionIn, expressionsOf } from '../input/expressionParameters.ts';
 import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import {
   checkName,

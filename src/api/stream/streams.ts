@@ -11,7 +11,7 @@ import type { Context } from '../context.ts';
 import { inUse, invalidValues, notThere, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Stream, Table } from '../table/table.ts';
 import { arnOf, partInArn } from '../table/tableArn.ts';
 import { findKept } from './keptStreams.ts';

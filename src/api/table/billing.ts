@@ -1,6 +1,6 @@
 /** How a table is paid for: by the units a second that it is given, or by what it consumes. */
 import { invalidValues, validation } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table } from './table.ts';
 
 const unitsMax = 1e12;

@@ -5,7 +5,7 @@
 import type { Context } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table } from './table.ts';
 import { account } from './tableArn.ts';
 

@@ -3,7 +3,7 @@
  * table; no two indexes of a table have one name.
  */
 import { invalidValues, validation } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Index, KeyAttribute, Table } from './table.ts';
 import { limitsIn, withLimits } from './throughputLimits.ts';
 import type { LimitsAsked } from './throughputLimits.ts';

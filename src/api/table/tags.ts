@@ -1,6 +1,6 @@
 /** The tags of tables. What must hold: a table has one value for a key, and no more tags than AWS allows. */
 import { arnNotThere, invalidValues, validation } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { nameInArn } from './tableArn.ts';
 import { refuseDeleted } from './tables.ts';
 import type { Table, Tag } from './table.ts';

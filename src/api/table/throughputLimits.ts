@@ -4,7 +4,7 @@
  */
 import { onDemandUnits } from '../../services/admission/tableLimits.ts';
 import { invalidValues } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Table, Throughput, UnitsASecond } from './table.ts';
 
 type Kind = keyof UnitsASecond;

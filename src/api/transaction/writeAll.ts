@@ -35,7 +35,7 @@ import { chargeIndexes, chargesIndexes } from '../capacity/indexCharges.ts';
 import { unitsOfWrite } from '../capacity/indexUnits.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { Meter, unlessThrottled } from '../capacity/metering.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';
 import { unitsOfRead } from './readAll.ts';

@@ -9,7 +9,7 @@ import type { Context } from '../context.ts';
 import { ApiError, invalidValues, notYet, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { inputs } from '../input/inputs.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Job, JobKind } from './job.ts';
 import { JobRecords } from './jobRecords.ts';
 

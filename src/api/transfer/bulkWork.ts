@@ -10,7 +10,7 @@ import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';
 import { putItem } from '../operation/putItem.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import { pause } from '../pause.ts';
 import type { InputRecord } from './inputRecords.ts';
 import type { Ending, JobRun, Progress } from './job.ts';

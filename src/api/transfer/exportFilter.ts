@@ -3,10 +3,10 @@ import { holds } from '../../item/expressions/evaluate.ts';
 import { keyTests } from '../../item/expressions/keyCondition.ts';
 import { projected } from '../../item/expressions/project.ts';
 import type { Attributes } from '../../item/value.ts';
-import { checkExpressions, expressionsOf } from '../expressionParameters.ts';
+import { checkExpressions, expressionsOf } from '../input/expressionParameters.ts';
 import { shownIn } from '../items/itemsRead.ts';
 import { checkKeyCondition } from '../operation/query.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 
 const expressionNames = ['KeyConditionExpression', 'FilterExpression', 'ProjectionExpression'];

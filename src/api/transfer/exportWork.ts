@@ -13,7 +13,7 @@ import { archiveOf, untilArchived } from '../backup/backups.ts';
 import type { Context } from '../context.ts';
 import type { Json } from '../errors.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 import { arnOf } from '../table/tableArn.ts';
 import { idOf } from '../tableDescription.ts';

@@ -7,7 +7,7 @@ import type { Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexes/indexing.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import { checkItem } from '../items/itemWrite.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import type { InputFormat } from './inputRecords.ts';
 import type { Ending, JobRun } from './job.ts';
 import { load, outcomeOf } from './loading.ts';

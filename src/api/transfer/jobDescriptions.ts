@@ -1,6 +1,6 @@
 /** Exports, imports and bulk operations as clients are told of them. */
 import type { Json } from '../errors.ts';
-import { Parameters } from '../parameters.ts';
+import { Parameters } from '../input/parameters.ts';
 import { arnOf } from '../table/tableArn.ts';
 import { idOf } from '../tableDescription.ts';
 import { isOver, jobArn } from './job.ts';

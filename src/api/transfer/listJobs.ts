@@ -1,7 +1,7 @@
 /** A page of exports, imports or bulk operations. */
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { nameOfResource } from '../table/tags.ts';
 import type { Job, JobKind } from './job.ts';
 import { JobRecords, placeOf } from './jobRecords.ts';

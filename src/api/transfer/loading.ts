@@ -8,7 +8,7 @@ import type { BucketFile } from '../../services/backup/buckets.ts';
 import { archiveOf } from '../backup/backups.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { inputRecords } from './inputRecords.ts';
 import type { InputFormat, InputRecord } from './inputRecords.ts';
 import { JobFailed } from './job.ts';

@@ -9,7 +9,7 @@ import { invalidValues } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkProjection, checkTogether, projectionIn } from '../table/indexDefinitions.ts';
 import type { GivenProjection, KeyElement } from '../table/indexDefinitions.ts';
-import type { Parameters } from '../parameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import type { Index, KeyType, Table, VectorIndex } from '../table/table.ts';
 
 const indexesMax = 5;

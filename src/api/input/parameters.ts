@@ -1,6 +1,6 @@
 /** The parameters of a request. What must hold: `checkInput` found nothing wrong with each for itself. */
-import { isObject } from '../item/jsonTypes.ts';
-import type { Json } from './errors.ts';
+import { isObject } from '../../item/jsonTypes.ts';
+import type { Json } from '../errors.ts';
 
 const isGiven = (json: unknown): boolean => json !== undefined && json !== null;
 

@@ -2,12 +2,12 @@
  * The parameters that say which items, and what of them: expressions, or the older ones in their place.
  * What must hold: placeholders without an expression are refused; what is read of both kinds is the same.
  */
-import { Expressions } from '../item/expressions/expressions.ts';
-import type { Condition, Path } from '../item/expressions/tree.ts';
-import { valueOf } from '../item/json.ts';
-import { attributesBytes, textBytes } from '../item/size.ts';
-import type { Attributes, Value } from '../item/value.ts';
-import { validation } from './errors.ts';
+import { Expressions } from '../../item/expressions/expressions.ts';
+import type { Condition, Path } from '../../item/expressions/tree.ts';
+import { valueOf } from '../../item/json.ts';
+import { attributesBytes, textBytes } from '../../item/size.ts';
+import type { Attributes, Value } from '../../item/value.ts';
+import { validation } from '../errors.ts';
 import { OlderParameters, refuseBoth } from './olderParameters.ts';
 import type { Parameters } from './parameters.ts';
 

@@ -2,13 +2,13 @@
  * The parameters that clients sent before there were expressions, and some still send. What must hold:
  * they become what an expression becomes, and no request has both.
  */
-import { updateOf } from '../item/older/attributeChange.ts';
-import { checkComparison, conditionOf } from '../item/older/comparison.ts';
-import type { Comparison, Keep } from '../item/older/comparison.ts';
-import type { Condition, Path, Update } from '../item/expressions/tree.ts';
-import { valueOf } from '../item/json.ts';
-import type { Value } from '../item/value.ts';
-import { invalidValues, validation } from './errors.ts';
+import { updateOf } from '../../item/older/attributeChange.ts';
+import { checkComparison, conditionOf } from '../../item/older/comparison.ts';
+import type { Comparison, Keep } from '../../item/older/comparison.ts';
+import type { Condition, Path, Update } from '../../item/expressions/tree.ts';
+import { valueOf } from '../../item/json.ts';
+import type { Value } from '../../item/value.ts';
+import { invalidValues, validation } from '../errors.ts';
 import type { Parameters } from './parameters.ts';
 
 /** By the parameters that took their place; in the order in which AWS names them. */
