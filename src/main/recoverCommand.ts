@@ -9,7 +9,7 @@ import { noCopy } from '../services/control/recovery.ts';
 import type { Recovery, Stuck } from '../services/control/recovery.ts';
 import { toRecover } from '../services/control/toRecover.ts';
 import type { ToRecover } from '../services/control/toRecover.ts';
-import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import type { KeyRing } from '../world/keys.ts';

@@ -2,7 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
-import { nodeStatuses, withPlaced } from '../services/node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { scrub } from '../services/scrub/scrub.ts';

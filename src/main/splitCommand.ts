@@ -4,7 +4,7 @@ import type { CommandContext } from '@stricli/core';
 import { NodeAsks } from '../services/control/nodeAsks.ts';
 import { Splitter, SplitRefused } from '../services/control/splitter.ts';
 import type { SplitDone } from '../services/control/splitter.ts';
-import { nodeStatuses, withoutLeft } from '../services/node/nodeStatus.ts';
+import { nodeStatuses, withoutLeft } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import { connect, isUnanswered } from '../services/requests/client.ts';
 import { isPlace, ItemClient } from '../services/requests/itemClient.ts';

@@ -12,7 +12,7 @@ import { freePorts } from '../../src/services/local/freePorts.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import type { Placement, Placements } from '../../src/services/metadata/placements.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
-import { nodeStatuses, withPlaced } from '../../src/services/node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { scrub } from '../../src/services/scrub/scrub.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';

@@ -1,8 +1,8 @@
 /** What the nodes of a region have, as they tell, and whether its archive has that too. */
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { nodeStatuses } from '../../src/services/node/nodeStatus.ts';
-import type { GroupStatus } from '../../src/services/node/nodeStatus.ts';
+import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
+import type { GroupStatus } from '../../src/services/node/status/nodeStatus.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import { directoryStore } from '../../src/storage/archive/directoryStore.ts';

@@ -11,7 +11,7 @@ import { Splitting } from '../../src/services/control/splitting.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
-import { nodeStatuses } from '../../src/services/node/nodeStatus.ts';
+import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';

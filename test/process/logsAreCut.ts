@@ -1,6 +1,6 @@
 /** Writes to a recorded region until its members have dropped slots of their logs. */
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import type { NodeStatus } from '../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import type { RecordedRegion } from './recordedRegion.ts';
 
 /** More in all than a log keeps in memory of what is needed no more. */

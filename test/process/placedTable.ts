@@ -4,7 +4,7 @@ import { Tables } from '../../src/api/table/tables.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
 import { Splitter } from '../../src/services/control/splitter.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
-import { nodeStatuses } from '../../src/services/node/nodeStatus.ts';
+import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { ItemClient, partitionPrefix } from '../../src/services/requests/itemClient.ts';
 import { realClock, wallMs } from '../../src/world/clock.ts';

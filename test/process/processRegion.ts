@@ -12,7 +12,7 @@ import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { startDevRegion } from '../../src/services/local/devRegion.ts';
 import type { DevRegion, DevRegionOptions } from '../../src/services/local/devRegion.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
-import type { NodeStatus } from '../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 
 const repository = join(import.meta.dirname, '../..');
 const main = join(repository, 'dist/src/main.js');

@@ -13,7 +13,7 @@ import { writeHello } from '../../src/services/requests/hello.ts';
 import type { Hello } from '../../src/services/requests/hello.ts';
 import { writeMessage } from '../../src/services/replica/messageCodec.ts';
 import type { NodeEntry } from '../../src/services/region/regionConfig.ts';
-import type { NodeStatus } from '../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import { writeRequest } from '../../src/services/requests/requestCodec.ts';
 import { ByteWriter } from '../../src/world/bytes.ts';
 import { frame } from '../../src/world/frames.ts';

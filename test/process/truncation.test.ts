@@ -7,7 +7,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import type { GroupStatus, NodeStatus } from '../../src/services/node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import { Filling, valueBytes } from './filling.ts';
 import { allStorage, allUp, membersAre, on } from './members.ts';
 import { processRegion } from './processRegion.ts';

@@ -1,6 +1,6 @@
 /** One machine of a simulated region: its clocks, its disk, and the process that runs on it. */
-import { nodeHealth } from '../../src/services/node/nodeHealth.ts';
-import type { Around } from '../../src/services/node/nodeHealth.ts';
+import { nodeHealth } from '../../src/services/node/status/nodeHealth.ts';
+import type { Around } from '../../src/services/node/status/nodeHealth.ts';
 import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Log } from '../../src/storage/log/log.ts';

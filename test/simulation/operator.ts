@@ -4,7 +4,7 @@
  */
 import { deedsOf, lostMembers } from '../../src/services/control/lostMembers.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
-import { nodeStatus, withPlaced } from '../../src/services/node/nodeStatus.ts';
+import { nodeStatus, withPlaced } from '../../src/services/node/status/nodeStatus.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const healthy = { ready: true, reasons: [], notes: [] };

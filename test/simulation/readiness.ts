@@ -1,5 +1,5 @@
 /** Once nothing is wrong any more all nodes say that they are ready, and mend by themselves what they have found damaged. */
-import { nodeHealth } from '../../src/services/node/nodeHealth.ts';
+import { nodeHealth } from '../../src/services/node/status/nodeHealth.ts';
 import type { Until } from './events.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';

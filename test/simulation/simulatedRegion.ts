@@ -2,9 +2,9 @@
  * A region in a simulated world: the nodes, the host of log replicas and the control plane of
  * `triad`, unchanged, each a process on a machine of its own, which others end, stop and start again.
  */
-import { statePages } from '../../src/services/node/nodePages.ts';
-import { nodeStatuses, placedIn } from '../../src/services/node/nodeStatus.ts';
-import { Rejoining } from '../../src/services/node/rejoining.ts';
+import { statePages } from '../../src/services/node/status/nodePages.ts';
+import { nodeStatuses, placedIn } from '../../src/services/node/status/nodeStatus.ts';
+import { Rejoining } from '../../src/services/node/status/rejoining.ts';
 import { StorageNode } from '../../src/services/node/storageNode.ts';
 import { regionSchema } from '../../src/services/region/regionConfig.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';

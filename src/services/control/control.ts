@@ -28,7 +28,7 @@ import type { PageMaker } from '../region/httpDoor.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { zonesOf } from '../region/regionFaults.ts';
-import { nodeStatuses, withoutLeft } from '../node/nodeStatus.ts';
+import { nodeStatuses, withoutLeft } from '../node/status/nodeStatus.ts';
 import { operatorsPage } from './page/operatorsPage.ts';
 import { overviewPage, Overviews } from './page/overview.ts';
 import { Placing } from './placing.ts';

@@ -2,7 +2,7 @@
  * Whether the copies that a recovery waits for still grow. What must hold: one that takes long is waited
  * for, and so is one that waits for its turn behind others; one that begins again and again is not.
  */
-import type { NodeStatus } from '../node/nodeStatus.ts';
+import type { NodeStatus } from '../node/status/nodeStatus.ts';
 
 export class CopyGrowth {
   /** The most that each has had, of slots and of pieces. */

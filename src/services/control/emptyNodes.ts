@@ -2,7 +2,7 @@
  * Which nodes need not answer for a group to end. Pure. One that was taken away is stopped once it is empty, and
  * stays listed for good. What must hold: none is taken for empty that the group still names as a member.
  */
-import type { GroupStatus } from '../node/nodeStatus.ts';
+import type { GroupStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 

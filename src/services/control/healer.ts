@@ -12,7 +12,7 @@ import { NodeAsks } from './nodeAsks.ts';
 import { suspectShare } from '../node/electionTimes.ts';
 import { misjudged } from '../region/terms.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
-import type { NodeStatus } from '../node/nodeStatus.ts';
+import type { NodeStatus } from '../node/status/nodeStatus.ts';
 
 export interface HealerOptions {
   readonly region: RegionConfig;

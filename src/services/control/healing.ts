@@ -9,7 +9,7 @@
 import { giveUp } from '../../protocol/repair.ts';
 import type { State as Copies } from '../../protocol/repair.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
-import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import type { Change } from '../requests/requestCodec.ts';
 import { moves } from './moves.ts';

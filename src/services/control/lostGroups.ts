@@ -3,7 +3,7 @@ import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
 import { Metadata } from '../metadata/metadata.ts';
 import type { Placement } from '../metadata/placements.ts';
-import { nodeStatuses, withPlaced } from '../node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../node/status/nodeStatus.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { placedGroup } from '../region/replicaNames.ts';
 import { connect, Unavailable } from '../requests/client.ts';

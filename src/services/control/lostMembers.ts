@@ -5,7 +5,7 @@
  */
 import { mayGiveUp } from '../../protocol/doubt.ts';
 import { isQuorum } from '../../protocol/replication/operators.ts';
-import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { canBegin, nodeOf } from '../region/replicaNames.ts';
 import type { Deed } from './healing.ts';

@@ -2,7 +2,7 @@
  * On which disks the members of new groups begin. Pure. What must hold: no two on one node; as many zones
  * as there are; where most could not begin, none is asked to.
  */
-import type { NodeStatus } from '../node/nodeStatus.ts';
+import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import { noDisk, replicaOn } from '../region/replicaNames.ts';
 

@@ -7,8 +7,8 @@
 import { realClock } from '../../world/clock.ts';
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
-import { nodeStatuses } from '../node/nodeStatus.ts';
-import type { NodeStatus } from '../node/nodeStatus.ts';
+import { nodeStatuses } from '../node/status/nodeStatus.ts';
+import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { Change } from '../requests/requestCodec.ts';

@@ -4,7 +4,7 @@
  * one of the lost members is replaced, and the healer replaces the others once there is a leader.
  */
 import { compareBallots } from '../../protocol/replication/ballot.ts';
-import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 

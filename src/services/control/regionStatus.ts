@@ -3,7 +3,7 @@ import type { LogMode } from '../../storage/log/log.ts';
 import type { AvailabilityStatus } from '../availability/availability.ts';
 import { alarmLines, availabilityLines } from '../availability/availabilityText.ts';
 import type { GroupConfig, Member, RegionConfig } from '../region/regionConfig.ts';
-import type { GroupStatus, NodeStatus } from '../node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { certificateEnds } from '../region/certificates.ts';
 import { misjudged } from '../region/terms.ts';
 import { nodeOf } from '../region/replicaNames.ts';

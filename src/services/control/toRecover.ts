@@ -1,6 +1,6 @@
 /** What `triad recover` finds to do. Pure. */
-import { withPlaced } from '../node/nodeStatus.ts';
-import type { NodeStatus } from '../node/nodeStatus.ts';
+import { withPlaced } from '../node/status/nodeStatus.ts';
+import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { lostMembers } from './lostMembers.ts';
 import type { LostMembers } from './lostMembers.ts';

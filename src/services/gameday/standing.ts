@@ -2,7 +2,7 @@
 import type { KeyRing } from '../../world/keys.ts';
 import { regionStatus } from '../control/regionStatus.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
-import { nodeStatuses, withPlaced } from '../node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../node/status/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 

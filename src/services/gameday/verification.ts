@@ -4,7 +4,7 @@
  */
 import { securedWire } from '../../world/wire.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
-import { nodeStatuses, withPlaced } from '../node/nodeStatus.ts';
+import { nodeStatuses, withPlaced } from '../node/status/nodeStatus.ts';
 import { connect } from '../requests/client.ts';
 import { ItemClient } from '../requests/itemClient.ts';
 import { scrub } from '../scrub/scrub.ts';

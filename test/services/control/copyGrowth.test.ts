@@ -1,7 +1,7 @@
 /** What `triad recover` takes for a copy that is coming on. */
 import { expect, it } from 'vitest';
 import { CopyGrowth } from '../../../src/services/control/copyGrowth.ts';
-import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
 type Look = Pick<GroupStatus, 'group' | 'copied' | 'pieces'>;
 const items = (group: number, pieces: number): Look => ({ group, copied: 0, pieces });

@@ -3,7 +3,7 @@ import pino from 'pino';
 import { describe, expect, it } from 'vitest';
 import { failedAfterMs, Healer } from '../../../src/services/control/healer.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import type { GroupStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { Clock } from '../../../src/world/clock.ts';
 import type { Address, Wire } from '../../../src/world/wire.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Healing, lagMax } from '../../../src/services/control/healing.ts';
 import type { SeenNode } from '../../../src/services/control/healing.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import type { GroupStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { LogMode } from '../../../src/storage/log/log.ts';
 import { newReplica, nodeOf } from '../../../src/services/region/replicaNames.ts';
 

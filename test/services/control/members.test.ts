@@ -1,7 +1,7 @@
 /** Where the members of new groups begin. */
 import { describe, expect, it } from 'vitest';
 import { newMembers } from '../../../src/services/control/members.ts';
-import type { NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
 import { nodeOf } from '../../../src/services/region/replicaNames.ts';
 import { canBegin } from '../../../src/services/region/replicaNames.ts';

@@ -1,7 +1,7 @@
 /** How a region is shown to a person whose nodes are not all well. */
 import { describe, expect, it } from 'vitest';
 import { regionSchema } from '../../../src/services/region/regionConfig.ts';
-import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { tableStatuses } from '../../../src/services/control/tableStatus.ts';
 import { regionStatus, statusText } from '../../../src/services/control/regionStatus.ts';
 

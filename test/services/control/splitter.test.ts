@@ -1,7 +1,7 @@
 /** When groups may split: see test/api/splits.test.ts for what becomes of them. */
 import { expect, it } from 'vitest';
 import { whyNone } from '../../../src/services/control/splitter.ts';
-import type { NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
 const terms = { splits: true } as NonNullable<NodeStatus['terms']>;
 const up = { node: 'n1', mode: 'up', terms } as const;

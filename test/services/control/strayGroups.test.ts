@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import type { Range } from '../../../src/protocol/split.ts';
 import { StrayGroups } from '../../../src/services/control/strayGroups.ts';
 import type { Placement } from '../../../src/services/metadata/placements.ts';
-import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { placedAfter } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
 

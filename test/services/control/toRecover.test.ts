@@ -1,7 +1,7 @@
 /** Which groups an operator is to recover, and how, by what the nodes say. */
 import { expect, it } from 'vitest';
 import { toRecover } from '../../../src/services/control/toRecover.ts';
-import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { placedAfter } from '../../../src/storage/placement.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 

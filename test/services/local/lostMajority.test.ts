@@ -11,7 +11,7 @@ import pino from 'pino';
 import { expect, it, vi } from 'vitest';
 import { startControl } from '../../../src/services/control/control.ts';
 import { recover } from '../../../src/services/control/recover.ts';
-import { nodeStatuses } from '../../../src/services/node/nodeStatus.ts';
+import { nodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
 import { recoveries } from '../../../src/services/control/recovery.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startNode } from '../../../src/services/node/nodeProcess.ts';

@@ -1,6 +1,6 @@
 /** Groups whose members' logs lack their ends: none of them knows whether what is missing was durable. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
 import { SteppedRegion } from '../replica/steppedRegion.ts';
 import { tear } from './tear.ts';

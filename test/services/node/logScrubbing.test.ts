@@ -1,7 +1,7 @@
 /** When a node reads its log again, and what its operators are told of that. */
 import { expect, it, vi } from 'vitest';
 import { LogScrubbing } from '../../../src/services/node/logScrubbing.ts';
-import { Notices } from '../../../src/services/node/notices.ts';
+import { Notices } from '../../../src/services/node/status/notices.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';
 import { realClock } from '../../../src/world/clock.ts';

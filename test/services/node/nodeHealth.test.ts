@@ -1,7 +1,7 @@
 /** What a node says of itself where not all is well. */
 import { describe, expect, it } from 'vitest';
-import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
-import type { Around, Looked } from '../../../src/services/node/nodeHealth.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
+import type { Around, Looked } from '../../../src/services/node/status/nodeHealth.ts';
 
 const well: Looked = {
   mode: 'up',

@@ -5,8 +5,8 @@ import type { FetchOptions } from '../../../src/services/region/fetchPage.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { openHttpDoor } from '../../../src/services/region/httpDoor.ts';
 import type { HttpDoor, Page } from '../../../src/services/region/httpDoor.ts';
-import { statusPage } from '../../../src/services/node/nodeStatus.ts';
-import type { GroupStatus, NodeStatus } from '../../../src/services/node/nodeStatus.ts';
+import { statusPage } from '../../../src/services/node/status/nodeStatus.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
 const group: GroupStatus = {
   group: 1,

@@ -1,8 +1,8 @@
 /** When a node that was started is back, by what it holds and what the others say of it. */
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
-import { lackOf, Rejoining } from '../../../src/services/node/rejoining.ts';
-import type { Own } from '../../../src/services/node/rejoining.ts';
+import { lackOf, Rejoining } from '../../../src/services/node/status/rejoining.ts';
+import type { Own } from '../../../src/services/node/status/rejoining.ts';
 import type { Where } from '../../../src/services/node/scrubAnswers.ts';
 import { Replicas } from '../../../src/services/node/replicas.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';

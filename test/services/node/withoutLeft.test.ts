@@ -1,6 +1,6 @@
 /** Which silent nodes count as down, for readiness and for splits. */
 import { expect, it } from 'vitest';
-import { withoutLeft } from '../../../src/services/node/nodeStatus.ts';
+import { withoutLeft } from '../../../src/services/node/status/nodeStatus.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
 it('leaves out a node that is leaving once it is silent, and no other', () => {

@@ -1,5 +1,5 @@
 /** What docs/triad/operating/deploy.md lets an operator do, and what it says that he may count on when things break. */
-import { nodeHealth } from '../../../src/services/node/nodeHealth.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { stalledMs } from '../../../src/storage/archive/watchedStore.ts';
 import { segmentEnding } from '../../../src/storage/log/segment.ts';
 import { damage, flipped } from '../diskFaults.ts';

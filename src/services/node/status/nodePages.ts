@@ -4,18 +4,18 @@
  */
 import { Counter, Gauge } from 'prom-client';
 import type { Registry } from 'prom-client';
-import { program } from '../region/formats.ts';
-import { consumptionPage } from '../admission/consumption.ts';
-import { jsonPage } from '../region/httpDoor.ts';
-import type { PageMaker } from '../region/httpDoor.ts';
+import { program } from '../../region/formats.ts';
+import { consumptionPage } from '../../admission/consumption.ts';
+import { jsonPage } from '../../region/httpDoor.ts';
+import type { PageMaker } from '../../region/httpDoor.ts';
 import { nodeHealth } from './nodeHealth.ts';
 import type { Around } from './nodeHealth.ts';
 import { nodeStatus, statusPage } from './nodeStatus.ts';
 import type { Notices } from './notices.ts';
-import { processRegistry } from '../region/processMetrics.ts';
-import type { StorageNode } from './storageNode.ts';
-import type { Space } from '../../world/freeSpace.ts';
-import { randomName } from '../../world/random.ts';
+import { processRegistry } from '../../region/processMetrics.ts';
+import type { StorageNode } from '../storageNode.ts';
+import type { Space } from '../../../world/freeSpace.ts';
+import { randomName } from '../../../world/random.ts';
 
 /** Of the replicas, the links and the disk. */
 function nodeMetrics(node: StorageNode, registry: Registry): void {

@@ -3,9 +3,9 @@
  * groups it leads. What must hold: each change is told once, and of thousands of groups few are named.
  */
 import type { Logger } from 'pino';
-import type { LogMode } from '../../storage/log/log.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { LogFindings } from './logScrubbing.ts';
+import type { LogMode } from '../../../storage/log/log.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import type { LogFindings } from '../logScrubbing.ts';
 
 /** What of a node is looked at. */
 export interface Noticed {

@@ -2,9 +2,9 @@
  * The groups that go on without this node, as where it is cut off from their leaders alone. What must
  * hold: nobody is asked, and neither a failover nor a hand-over counts, also while a node is gone for good.
  */
-import type { RegionConfig } from '../region/regionConfig.ts';
-import { nodeOf } from '../region/replicaNames.ts';
-import type { Replica } from '../replica/replica.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import { nodeOf } from '../../region/replicaNames.ts';
+import type { Replica } from '../../replica/replica.ts';
 
 /** A failover takes one. */
 const leasesMax = 2;

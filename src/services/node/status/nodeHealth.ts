@@ -2,9 +2,9 @@
  * Whether all is well with a node, and if not why, in an operator's words. What must hold: a node
  * that serves is alive, whatever is said here: who starts it anew for a full disk mends nothing.
  */
-import type { LogMode } from '../../storage/log/log.ts';
-import { certificateEnds } from '../region/certificates.ts';
-import type { LogFindings } from './logScrubbing.ts';
+import type { LogMode } from '../../../storage/log/log.ts';
+import { certificateEnds } from '../../region/certificates.ts';
+import type { LogFindings } from '../logScrubbing.ts';
 import { lacks } from './rejoining.ts';
 import type { Lack } from './rejoining.ts';
 

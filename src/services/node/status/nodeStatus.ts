@@ -1,19 +1,19 @@
 /** What a storage node says of itself, for `triad status` and the control plane. */
-import type { Ballot } from '../../protocol/replication/ballot.ts';
-import { jsonPage } from '../region/httpDoor.ts';
-import type { KnownPage, Page } from '../region/httpDoor.ts';
-import type { LogMode } from '../../storage/log/log.ts';
+import type { Ballot } from '../../../protocol/replication/ballot.ts';
+import { jsonPage } from '../../region/httpDoor.ts';
+import type { KnownPage, Page } from '../../region/httpDoor.ts';
+import type { LogMode } from '../../../storage/log/log.ts';
 import type { NodeHealth } from './nodeHealth.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import type { RegionConfig } from '../region/regionConfig.ts';
-import { fetchPage } from '../region/fetchPage.ts';
-import { placedGroup } from '../region/replicaNames.ts';
-import type { Lasting } from '../replica/leaseShares.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { Terms } from '../region/terms.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import type { Address } from '../../world/wire.ts';
-import type { StorageNode } from './storageNode.ts';
+import { placedAfter } from '../../../storage/placement.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import { fetchPage } from '../../region/fetchPage.ts';
+import { placedGroup } from '../../region/replicaNames.ts';
+import type { Lasting } from '../../replica/leaseShares.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Terms } from '../../region/terms.ts';
+import type { KeyRing } from '../../../world/keys.ts';
+import type { Address } from '../../../world/wire.ts';
+import type { StorageNode } from '../storageNode.ts';
 
 export interface GroupStatus {
   readonly group: number;

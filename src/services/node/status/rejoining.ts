@@ -4,15 +4,15 @@
  * never taken for one that has nothing to do, nor one that was cut off for one that was there all the
  * while; where all is well nobody is asked.
  */
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Wire } from '../../world/wire.ts';
-import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
-import { nodeOf } from '../region/replicaNames.ts';
-import type { Replica } from '../replica/replica.ts';
-import { grantedToAnybodyMs } from '../replica/startLease.ts';
-import { NodeLink } from '../requests/nodeLink.ts';
-import type { Replicas } from './replicas.ts';
-import type { Where } from './scrubAnswers.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import type { Wire } from '../../../world/wire.ts';
+import type { GroupConfig, RegionConfig } from '../../region/regionConfig.ts';
+import { nodeOf } from '../../region/replicaNames.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { grantedToAnybodyMs } from '../../replica/startLease.ts';
+import { NodeLink } from '../../requests/nodeLink.ts';
+import type { Replicas } from '../replicas.ts';
+import type { Where } from '../scrubAnswers.ts';
 import { UnheardLeaders } from './unheardLeaders.ts';
 
 /** What a node still lacks of a group, as an operator is told. */
