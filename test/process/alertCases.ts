@@ -1,7 +1,7 @@
 /** For each rule of docs/triad/operating/alerts.yml a trouble that raises it, and the nearest thing that does not. */
 import type { Rule } from '../../src/services/availability/alarms.ts';
-import { RequestTimes } from '../../src/services/node/requestTimes.ts';
-import type { CallKind } from '../../src/services/node/requestTimes.ts';
+import { RequestTimes } from '../../src/services/node/serving/requestTimes.ts';
+import type { CallKind } from '../../src/services/node/serving/requestTimes.ts';
 import type { Response } from '../../src/services/requests/requestCodec.ts';
 
 /** By their names and labels; a value for each minute, in promtool's notation. */

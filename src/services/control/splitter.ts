@@ -12,10 +12,10 @@ import { childIsBorn, childIsRefused, openChildren, reserveChild } from '../meta
 import { Metadata } from '../metadata/metadata.ts';
 import { TableRecords } from '../metadata/tableRecords.ts';
 import type { PlacedRecord } from '../metadata/tableRecords.ts';
-import type { GroupLoad } from '../node/groupLoad.ts';
+import type { GroupLoad } from '../node/serving/groupLoad.ts';
 import { numbersOn } from '../node/status/nodeStatus.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
-import { copyMissing } from '../node/splitting.ts';
+import { copyMissing } from '../node/serving/splitting.ts';
 import { formatOf, toldIn } from '../region/formats.ts';
 import { outcomeOf } from '../requests/attempts.ts';
 import type { ItemClient } from '../requests/itemClient.ts';

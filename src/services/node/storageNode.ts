@@ -28,10 +28,10 @@ import { LeaseRounds } from '../replica/leaseShares.ts';
 import { usualLimits } from '../replica/limits.ts';
 import type { Replica } from '../replica/replica.ts';
 import { nodesText } from '../requests/knownNodes.ts';
-import { admissionGroup, NodeAdmission } from './nodeAdmission.ts';
+import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
 import { Replicas } from './replicas.ts';
-import { Requests } from './requests.ts';
-import type { RequestTimes } from './requestTimes.ts';
+import { Requests } from './serving/requests.ts';
+import type { RequestTimes } from './serving/requestTimes.ts';
 import { entryOf } from './storageNodeOptions.ts';
 import type { StorageNodeOptions } from './storageNodeOptions.ts';
 

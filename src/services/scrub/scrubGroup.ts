@@ -12,7 +12,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { Reading } from '../replica/copyMark.ts';
 import type { NodeLink } from '../requests/nodeLink.ts';
 import type { ScrubAsk } from '../requests/requestCodec.ts';
-import type { Archived, Where } from '../node/scrubAnswers.ts';
+import type { Archived, Where } from '../node/serving/scrubAnswers.ts';
 
 export interface CopyResult {
   readonly node: string;

@@ -6,7 +6,7 @@ import { ownerOf, owns, split as splitRange } from '../../../src/protocol/split.
 import type { Owner, Owners, Range } from '../../../src/protocol/split.ts';
 import { redirect } from '../../../src/protocol/routing.ts';
 import type { Call, State } from '../../../src/protocol/routing.ts';
-import { hasKeys } from '../../../src/services/node/owned.ts';
+import { hasKeys } from '../../../src/services/node/serving/owned.ts';
 import { itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
 /** A range read under way goes on from there; null: it is at its end. `group`: as of a call. */

@@ -6,7 +6,7 @@ import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import { init } from '../../../src/protocol/transaction.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
-import { hasKey } from '../../../src/services/node/owned.ts';
+import { hasKey } from '../../../src/services/node/serving/owned.ts';
 import { guarded, guardWrites } from '../../../src/services/transactions/guards.ts';
 import { hasPlace, isFence, itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 

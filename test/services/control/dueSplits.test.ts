@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { Consumption, heatMs } from '../../../src/services/admission/consumption.ts';
 import { DueSplits } from '../../../src/services/control/dueSplits.ts';
 import type { Loaded } from '../../../src/services/control/splitter.ts';
-import { loadOf } from '../../../src/services/node/groupLoad.ts';
+import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
 import { partitionPrefix } from '../../../src/services/requests/itemClient.ts';
 import { table, whole } from '../metadata/metadataWorld.ts';
 

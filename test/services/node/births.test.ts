@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
-import { isForked, splitGroup } from '../../../src/services/node/splitting.ts';
+import { isForked, splitGroup } from '../../../src/services/node/serving/splitting.ts';
 import type { CallResult } from '../../../src/services/replica/calls.ts';
 import { usualLimits } from '../../../src/services/replica/limits.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';

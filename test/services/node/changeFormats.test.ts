@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { changeText } from '../../../src/item/change.ts';
 import type { Indexing } from '../../../src/item/indexes.ts';
-import { formatOfChange } from '../../../src/services/node/changeFormats.ts';
+import { formatOfChange } from '../../../src/services/node/serving/changeFormats.ts';
 import { stepsText } from '../../../src/services/transactions/steps.ts';
 
 const plain: Indexing = { key: 'k', end: '', local: [], global: [], marks: '', atMs: 0 };

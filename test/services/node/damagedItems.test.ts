@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
-import { Ranges } from '../../../src/services/node/ranges.ts';
+import { Ranges } from '../../../src/services/node/serving/ranges.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';

@@ -1,8 +1,8 @@
 /** Which groups are to split for what is asked of them. */
 import { expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
-import { loadOf } from '../../../src/services/node/groupLoad.ts';
-import { NodeAdmission } from '../../../src/services/node/nodeAdmission.ts';
+import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
+import { NodeAdmission } from '../../../src/services/node/serving/nodeAdmission.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { placeOfKey, partitionPrefix } from '../../../src/storage/placement.ts';
 

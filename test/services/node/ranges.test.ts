@@ -1,7 +1,7 @@
 /** Pages of a group's items: what they hold, and what is looked at to make them. */
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { placeRead, Ranges } from '../../../src/services/node/ranges.ts';
+import { placeRead, Ranges } from '../../../src/services/node/serving/ranges.ts';
 import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { ItemsPage, RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';

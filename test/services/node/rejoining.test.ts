@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { lackOf, Rejoining } from '../../../src/services/node/status/rejoining.ts';
 import type { Own } from '../../../src/services/node/status/rejoining.ts';
-import type { Where } from '../../../src/services/node/scrubAnswers.ts';
+import type { Where } from '../../../src/services/node/serving/scrubAnswers.ts';
 import { Replicas } from '../../../src/services/node/replicas.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import type { Clock } from '../../../src/world/clock.ts';

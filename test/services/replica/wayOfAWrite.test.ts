@@ -28,7 +28,7 @@ it('a write crosses ten files at most, and those that hand it on are all named',
   vi.restoreAllMocks();
   const written = stacks.find((stack) => stack.includes('replica/calls.ts')) ?? '';
   const crossed = [...written.matchAll(/\/(src\/[\w/]+\.ts)/g)].map(([, path = '']) => path);
-  expect(crossed).toContain('src/services/node/requests.ts');
+  expect(crossed).toContain('src/services/node/serving/requests.ts');
   expect(crossed.filter((path) => !listed.includes(path))).toEqual([]);
   expect(listed.length).toBeLessThanOrEqual(10);
 });

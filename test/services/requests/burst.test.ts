@@ -1,6 +1,6 @@
 /** Thousands of writes at once: all are acknowledged, or told that they were not taken. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { callsMax } from '../../../src/services/node/requests.ts';
+import { callsMax } from '../../../src/services/node/serving/requests.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { SteppedRegion } from '../replica/steppedRegion.ts';
 

@@ -6,7 +6,7 @@
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { KeyValue, Write } from '../../../src/protocol/replication/commandLog.ts';
-import type { StepTaken } from '../../../src/services/node/stepsOrder.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import * as transaction from '../../../src/protocol/transaction.ts';
-import * as owned from '../../../src/services/node/owned.ts';
+import * as owned from '../../../src/services/node/serving/owned.ts';
 import * as guards from '../../../src/services/transactions/guards.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { bankTable, booking, itemAt } from '../bankCalls.ts';

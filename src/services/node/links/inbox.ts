@@ -9,7 +9,7 @@ import type { Guest } from './guest.ts';
 import type { Introductions } from './introductions.ts';
 import type { ReadLeases } from './leaseRounds.ts';
 import { isBeat } from './pulse.ts';
-import type { Requests } from '../requests.ts';
+import type { Requests } from '../serving/requests.ts';
 import { contentOf, readMessage, readToken } from '../../replica/messageCodec.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { SteadyLeases } from './steadyLeases.ts';

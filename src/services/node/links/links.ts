@@ -10,7 +10,7 @@ import { Introductions } from './introductions.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import type { OwnIdentity } from '../ownIdentity.ts';
 import { Peers } from './peers.ts';
-import type { Requests } from '../requests.ts';
+import type { Requests } from '../serving/requests.ts';
 import { SteadyLeases } from './steadyLeases.ts';
 import type { LeaseRounds } from '../../replica/leaseShares.ts';
 import { givenUpMs } from '../../replica/leaseWatch.ts';

@@ -12,7 +12,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { grantedToAnybodyMs } from '../../replica/startLease.ts';
 import { NodeLink } from '../../requests/nodeLink.ts';
 import type { Replicas } from '../replicas.ts';
-import type { Where } from '../scrubAnswers.ts';
+import type { Where } from '../serving/scrubAnswers.ts';
 import { UnheardLeaders } from './unheardLeaders.ts';
 
 /** What a node still lacks of a group, as an operator is told. */

@@ -1,7 +1,7 @@
 /** Which format a change needs, by its text: see region/formats.ts. */
-import { isForwarded, isReplicated, isStreamed, writesSeveral } from '../../item/change.ts';
-import type { FormatName } from '../region/formats.ts';
-import { areSteps } from '../transactions/steps.ts';
+import { isForwarded, isReplicated, isStreamed, writesSeveral } from '../../../item/change.ts';
+import type { FormatName } from '../../region/formats.ts';
+import { areSteps } from '../../transactions/steps.ts';
 
 /** The newest first. */
 const needs: readonly { format: FormatName; isFor: (change: string) => boolean }[] = [

@@ -3,17 +3,17 @@
  * and the checksum of a copy at a slot. What must hold: only the last one who asks for a checksum of
  * a copy is waited with, and no longer than it wishes.
  */
-import type { Clock } from '../../world/clock.ts';
-import type { Heat } from '../admission/consumption.ts';
+import type { Clock } from '../../../world/clock.ts';
+import type { Heat } from '../../admission/consumption.ts';
 import { loadOf } from './groupLoad.ts';
 import type { GroupLoad } from './groupLoad.ts';
-import { entryOf } from './archiving/archivedCommand.ts';
-import type { Archiver } from './archiving/archiver.ts';
-import type { CallResult } from '../replica/calls.ts';
-import type { Reading } from '../replica/copyMark.ts';
-import type { Items } from '../replica/items.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { ScrubAsk } from '../requests/requestCodec.ts';
+import { entryOf } from '../archiving/archivedCommand.ts';
+import type { Archiver } from '../archiving/archiver.ts';
+import type { CallResult } from '../../replica/calls.ts';
+import type { Reading } from '../../replica/copyMark.ts';
+import type { Items } from '../../replica/items.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { ScrubAsk } from '../../requests/requestCodec.ts';
 
 /** The answer to `where`; all answers' values are JSON. */
 export interface Where {

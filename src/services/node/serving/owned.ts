@@ -2,9 +2,9 @@
  * Whether what is asked of a group is its own, as groups split: see src/protocol/split.ts. What must hold: what
  * is another group's is neither read nor written here.
  */
-import { serve } from '../../protocol/routing.ts';
-import type { Range } from '../../protocol/split.ts';
-import { hasPlace, placeOfKey, tablePrefixOf } from '../../storage/placement.ts';
+import { serve } from '../../../protocol/routing.ts';
+import type { Range } from '../../../protocol/split.ts';
+import { hasPlace, placeOfKey, tablePrefixOf } from '../../../storage/placement.ts';
 
 /** `range`: undefined where the group has all that its table's record gives to it. */
 export const hasKey = (range: Range | undefined, key: string): boolean =>

@@ -2,11 +2,11 @@
  * What the leader of a group tells of it, by which the control plane has it split. What must hold: a group is
  * called hot only where another one would take a part of its requests.
  */
-import { owns } from '../../protocol/split.ts';
-import type { Owner } from '../../protocol/split.ts';
-import type { GroupSize } from '../../storage/items/groupSize.ts';
-import type { Heat } from '../admission/consumption.ts';
-import { isHot, splitPlace } from '../admission/splitPlace.ts';
+import { owns } from '../../../protocol/split.ts';
+import type { Owner } from '../../../protocol/split.ts';
+import type { GroupSize } from '../../../storage/items/groupSize.ts';
+import type { Heat } from '../../admission/consumption.ts';
+import { isHot, splitPlace } from '../../admission/splitPlace.ts';
 
 export interface GroupLoad extends GroupSize {
   /** It serves half of what one partition may, or more; where it could split so that both serve as much. */

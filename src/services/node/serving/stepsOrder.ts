@@ -3,19 +3,19 @@
  * they saw is chosen; where none of them writes there is no entry, and they are a strong read.
  */
 import { channel } from 'node:diagnostics_channel';
-import type { Decide } from '../../protocol/replication/calls.ts';
-import { valueIn } from '../../protocol/replication/commandLog.ts';
-import type { CommandLog } from '../../protocol/replication/commandLog.ts';
-import { ItemsDamaged } from '../../storage/items/itemCodec.ts';
-import { rangeKey } from '../../storage/placement.ts';
-import type { Replica } from '../replica/replica.ts';
-import { Draft } from '../transactions/draft.ts';
-import { takeItemStep } from '../transactions/itemSteps.ts';
-import type { StepPlace } from '../transactions/itemSteps.ts';
-import { takeLedgerStep } from '../transactions/ledgerSteps.ts';
-import { readSteps } from '../transactions/readSteps.ts';
-import { stepsKey } from '../transactions/steps.ts';
-import type { Answer, Step } from '../transactions/steps.ts';
+import type { Decide } from '../../../protocol/replication/calls.ts';
+import { valueIn } from '../../../protocol/replication/commandLog.ts';
+import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
+import { rangeKey } from '../../../storage/placement.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Draft } from '../../transactions/draft.ts';
+import { takeItemStep } from '../../transactions/itemSteps.ts';
+import type { StepPlace } from '../../transactions/itemSteps.ts';
+import { takeLedgerStep } from '../../transactions/ledgerSteps.ts';
+import { readSteps } from '../../transactions/readSteps.ts';
+import { stepsKey } from '../../transactions/steps.ts';
+import type { Answer, Step } from '../../transactions/steps.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
 import { hasKey } from './owned.ts';
 import { wellFormed } from './writeOrders.ts';

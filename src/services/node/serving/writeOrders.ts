@@ -2,20 +2,20 @@
  * From a write that a client asks for to what its group's leader decides, and back to what the client is
  * told. What must hold: nothing is written that is another group's, or that a transaction has locked.
  */
-import { orderOf } from '../../item/change.ts';
-import type { Fences } from '../../item/change.ts';
-import type { Decide } from '../../protocol/replication/calls.ts';
-import type { Range } from '../../protocol/split.ts';
-import { fenceOf, rangeKey } from '../../storage/placement.ts';
-import { rangeText } from '../../storage/rangeText.ts';
-import { Malformed } from '../../world/bytes.ts';
-import { writtenUnitsText } from '../admission/writtenUnits.ts';
-import { replicaWrites } from '../global/copies.ts';
-import type { CallResult, Calls, PutCall } from '../replica/calls.ts';
-import type { Request, Response } from '../requests/requestCodec.ts';
-import type { Look } from '../transactions/draft.ts';
-import { guardedIfAny, holderText, singleWrites } from '../transactions/guards.ts';
-import type { Holder } from '../transactions/guards.ts';
+import { orderOf } from '../../../item/change.ts';
+import type { Fences } from '../../../item/change.ts';
+import type { Decide } from '../../../protocol/replication/calls.ts';
+import type { Range } from '../../../protocol/split.ts';
+import { fenceOf, rangeKey } from '../../../storage/placement.ts';
+import { rangeText } from '../../../storage/rangeText.ts';
+import { Malformed } from '../../../world/bytes.ts';
+import { writtenUnitsText } from '../../admission/writtenUnits.ts';
+import { replicaWrites } from '../../global/copies.ts';
+import type { CallResult, Calls, PutCall } from '../../replica/calls.ts';
+import type { Request, Response } from '../../requests/requestCodec.ts';
+import type { Look } from '../../transactions/draft.ts';
+import { guardedIfAny, holderText, singleWrites } from '../../transactions/guards.ts';
+import type { Holder } from '../../transactions/guards.ts';
 import { hasKey } from './owned.ts';
 
 export type Write = Extract<Request['op'], { readonly token: string }>;

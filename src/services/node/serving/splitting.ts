@@ -3,17 +3,17 @@
  * must hold: the child's members are those of the epoch that chooses this, all of which hold items; what a
  * group knows of its tables, both know.
  */
-import { hasForked, split } from '../../protocol/split.ts';
-import { fencesRange, isFence, rangeKey } from '../../storage/placement.ts';
-import { rangeText, readRange } from '../../storage/rangeText.ts';
-import type { KeyValue } from '../../protocol/replication/commandLog.ts';
-import type { State } from '../../protocol/membership/state.ts';
-import type { CallResult } from '../replica/calls.ts';
-import type { Items } from '../replica/items.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { Split } from '../requests/requestCodec.ts';
-import type { Look } from '../transactions/draft.ts';
-import type { Hosting } from './hosting.ts';
+import { hasForked, split } from '../../../protocol/split.ts';
+import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
+import { rangeText, readRange } from '../../../storage/rangeText.ts';
+import type { KeyValue } from '../../../protocol/replication/commandLog.ts';
+import type { State } from '../../../protocol/membership/state.ts';
+import type { CallResult } from '../../replica/calls.ts';
+import type { Items } from '../../replica/items.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Split } from '../../requests/requestCodec.ts';
+import type { Look } from '../../transactions/draft.ts';
+import type { Hosting } from '../hosting.ts';
 
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();

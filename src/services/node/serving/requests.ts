@@ -2,26 +2,26 @@
  * What clients and the control plane ask of a node. What must hold: a write that comes after its
  * client has stopped waiting is not taken; only the control plane changes members.
  */
-import { ItemsDamaged } from '../../storage/items/itemCodec.ts';
-import { ByteReader, Malformed } from '../../world/bytes.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { Link } from '../../world/wire.ts';
+import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
+import { ByteReader, Malformed } from '../../../world/bytes.ts';
+import type { Clock } from '../../../world/clock.ts';
+import type { Link } from '../../../world/wire.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
-import type { Archiver } from './archiving/archiver.ts';
-import type { ClockJumps } from './clockJumps.ts';
-import type { Hosting } from './hosting.ts';
-import type { Answers } from './links/answers.ts';
-import type { NodeStorage } from './nodeStorage.ts';
-import type { Configuration } from '../../protocol/membership/state.ts';
-import type { Range } from '../../protocol/split.ts';
-import { groupOf, isFence, itemGroupOf, placedAfter } from '../../storage/placement.ts';
-import { nodeOf } from '../region/replicaNames.ts';
-import type { CallResult } from '../replica/calls.ts';
-import type { Replica } from '../replica/replica.ts';
-import { droppedLine } from '../requests/knownNodes.ts';
-import { isItemOp } from '../requests/itemRequests.ts';
-import type { ItemOp, RangeOp } from '../requests/itemRequests.ts';
-import { readRequest, timeGroup } from '../requests/requestCodec.ts';
+import type { Archiver } from '../archiving/archiver.ts';
+import type { ClockJumps } from '../clockJumps.ts';
+import type { Hosting } from '../hosting.ts';
+import type { Answers } from '../links/answers.ts';
+import type { NodeStorage } from '../nodeStorage.ts';
+import type { Configuration } from '../../../protocol/membership/state.ts';
+import type { Range } from '../../../protocol/split.ts';
+import { groupOf, isFence, itemGroupOf, placedAfter } from '../../../storage/placement.ts';
+import { nodeOf } from '../../region/replicaNames.ts';
+import type { CallResult } from '../../replica/calls.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { droppedLine } from '../../requests/knownNodes.ts';
+import { isItemOp } from '../../requests/itemRequests.ts';
+import type { ItemOp, RangeOp } from '../../requests/itemRequests.ts';
+import { readRequest, timeGroup } from '../../requests/requestCodec.ts';
 import type {
   Change,
   Force,
@@ -30,7 +30,7 @@ import type {
   ScrubAsk,
   Split,
   Without,
-} from '../requests/requestCodec.ts';
+} from '../../requests/requestCodec.ts';
 import { hasKey, hasKeys } from './owned.ts';
 import { placeRead, Ranges } from './ranges.ts';
 import { isCall, RequestTimes } from './requestTimes.ts';
@@ -40,8 +40,8 @@ import { stepsOrder } from './stepsOrder.ts';
 import { elsewhere, writeOrder } from './writeOrders.ts';
 import type { Answered, Write } from './writeOrders.ts';
 import { formatOfChange } from './changeFormats.ts';
-import type { FormatName } from '../region/formats.ts';
-import { areSteps } from '../transactions/steps.ts';
+import type { FormatName } from '../../region/formats.ts';
+import { areSteps } from '../../transactions/steps.ts';
 
 /** Writes of a group that may wait for their answers at once: with more all of them would be late. */
 export const callsMax = 1_024;

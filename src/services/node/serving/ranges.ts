@@ -2,11 +2,11 @@
  * Ranges of a group's items, read from what stands on the disk and in memory as it was at one moment.
  * What must hold: an answer is no longer than one page; no more copies are held than `openMax`.
  */
-import { latin1Of } from '../../storage/items/itemCodec.ts';
-import type { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
-import { commonPlace } from '../../storage/placement.ts';
-import { pageText } from '../requests/itemRequests.ts';
-import type { RangeOp } from '../requests/itemRequests.ts';
+import { latin1Of } from '../../../storage/items/itemCodec.ts';
+import type { ItemSnapshot } from '../../../storage/items/itemSnapshot.ts';
+import { commonPlace } from '../../../storage/placement.ts';
+import { pageText } from '../../requests/itemRequests.ts';
+import type { RangeOp } from '../../requests/itemRequests.ts';
 
 /** The item with which a page gets so long is its last one. */
 const pageBytesMax = 1 << 20;

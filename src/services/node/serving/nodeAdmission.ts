@@ -4,19 +4,19 @@
  * there were no admission; a write that stands in the log already is not refused.
  */
 import { z } from 'zod/v3';
-import type { ChargeMessage, ReportMessage } from '../../protocol/partitionAdmission.ts';
-import type { Clock } from '../../world/clock.ts';
-import { randomName } from '../../world/random.ts';
-import { Consumption } from '../admission/consumption.ts';
-import { PartitionBuckets } from '../admission/partitionBuckets.ts';
-import { TableBuckets } from '../admission/tableBuckets.ts';
-import { askedIn, read } from '../admission/tokensText.ts';
-import { payerIn } from '../admission/tolls.ts';
-import { tollKey } from '../admission/toll.ts';
-import type { GroupMessage } from '../replica/messageCodec.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { Request } from '../requests/requestCodec.ts';
-import type { Toll } from '../admission/toll.ts';
+import type { ChargeMessage, ReportMessage } from '../../../protocol/partitionAdmission.ts';
+import type { Clock } from '../../../world/clock.ts';
+import { randomName } from '../../../world/random.ts';
+import { Consumption } from '../../admission/consumption.ts';
+import { PartitionBuckets } from '../../admission/partitionBuckets.ts';
+import { TableBuckets } from '../../admission/tableBuckets.ts';
+import { askedIn, read } from '../../admission/tokensText.ts';
+import { payerIn } from '../../admission/tolls.ts';
+import { tollKey } from '../../admission/toll.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Request } from '../../requests/requestCodec.ts';
+import type { Toll } from '../../admission/toll.ts';
 
 /** No group has this number: a node that does not know of it takes no notice. */
 export const admissionGroup = 2 ** 32 + 4;

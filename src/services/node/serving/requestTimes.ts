@@ -2,8 +2,8 @@
  * How many requests of clients a node answered, how, and how long that took, as Prometheus reads it.
  * What must hold: noting one costs next to nothing, since all that a node serves comes by here.
  */
-import { statuses } from '../requests/requestCodec.ts';
-import type { Response } from '../requests/requestCodec.ts';
+import { statuses } from '../../requests/requestCodec.ts';
+import type { Response } from '../../requests/requestCodec.ts';
 
 /** What a request is called here is what a client calls. */
 const calls = {
