@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as RecorderModule from '../../conformance/recorder.ts';
-import type * as HostingModule from '../../src/services/node/hosting.ts';
+import type * as HostingModule from '../../src/services/node/hosting/hosting.ts';
 import type { GroupMessage } from '../../src/services/replica/messageCodec.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type * as NodeStorageModule from '../../src/services/node/nodeStorage.ts';

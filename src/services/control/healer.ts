@@ -9,7 +9,7 @@ import type { Address, Wire } from '../../world/wire.ts';
 import { Healing } from './healing.ts';
 import type { Deed, SeenNode } from './healing.ts';
 import { NodeAsks } from './nodeAsks.ts';
-import { suspectShare } from '../node/electionTimes.ts';
+import { suspectShare } from '../node/hosting/electionTimes.ts';
 import { misjudged } from '../region/terms.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';

@@ -5,7 +5,7 @@ import { receivePromise } from '../../../src/protocol/replication/election.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
 import type { PromiseMessage } from '../../../src/protocol/replication/state.ts';
-import { Doubts } from '../../../src/services/node/doubts.ts';
+import { Doubts } from '../../../src/services/node/hosting/doubts.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 
 const ballotOf = (round: number, replica: string) => ({ epoch: 1, round, replica });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
-import { forced } from '../../../src/services/node/forcing.ts';
+import { forced } from '../../../src/services/node/hosting/forcing.ts';
 import type { ForceArgs } from '../../../src/services/replica/force.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';

@@ -6,7 +6,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
 import { init } from '../../../src/protocol/replication/state.ts';
 import { entryOf, imageRecord, recordsOf } from '../../../src/services/replica/groupRecords.ts';
-import { Hosting } from '../../../src/services/node/hosting.ts';
+import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';

@@ -1,6 +1,6 @@
 /** Groups that are made while the region runs, on one disk: each number is borne once, or never. */
 import { describe, expect, it, vi } from 'vitest';
-import { Hosting } from '../../../src/services/node/hosting.ts';
+import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
 import { copyRecord, entryOf } from '../../../src/services/replica/groupRecords.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';

@@ -4,7 +4,7 @@ import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { lackOf, Rejoining } from '../../../src/services/node/status/rejoining.ts';
 import type { Own } from '../../../src/services/node/status/rejoining.ts';
 import type { Where } from '../../../src/services/node/serving/scrubAnswers.ts';
-import { Replicas } from '../../../src/services/node/replicas.ts';
+import { Replicas } from '../../../src/services/node/hosting/replicas.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import type { Clock } from '../../../src/world/clock.ts';
 import { threeNodes } from '../region/threeNodes.ts';

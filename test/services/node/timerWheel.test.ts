@@ -1,7 +1,7 @@
 /** Groups at rest are left alone until their time, or until something happens to them. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { Ticks } from '../../../src/services/node/timerWheel.ts';
+import { Ticks } from '../../../src/services/node/hosting/timerWheel.ts';
 
 const roundMs = 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);

@@ -1,7 +1,7 @@
 /** A member that its leader asks to join again, and that can only say why it does not. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
-import { Hosting } from '../../../src/services/node/hosting.ts';
+import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';

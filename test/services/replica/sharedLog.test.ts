@@ -8,7 +8,7 @@ import type { State } from '../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import type { PromiseMessage } from '../../../src/protocol/replication/state.ts';
-import { Hosting } from '../../../src/services/node/hosting.ts';
+import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { readMessage, writeMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';

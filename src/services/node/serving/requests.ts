@@ -9,7 +9,7 @@ import type { Link } from '../../../world/wire.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
 import type { Archiver } from '../archiving/archiver.ts';
 import type { ClockJumps } from '../clockJumps.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 import type { Answers } from '../links/answers.ts';
 import type { NodeStorage } from '../nodeStorage.ts';
 import type { Configuration } from '../../../protocol/membership/state.ts';

@@ -13,7 +13,7 @@ import type { Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Split } from '../../requests/requestCodec.ts';
 import type { Look } from '../../transactions/draft.ts';
-import type { Hosting } from '../hosting.ts';
+import type { Hosting } from '../hosting/hosting.ts';
 
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();

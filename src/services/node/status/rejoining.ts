@@ -11,7 +11,7 @@ import { nodeOf } from '../../region/replicaNames.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { grantedToAnybodyMs } from '../../replica/startLease.ts';
 import { NodeLink } from '../../requests/nodeLink.ts';
-import type { Replicas } from '../replicas.ts';
+import type { Replicas } from '../hosting/replicas.ts';
 import type { Where } from '../serving/scrubAnswers.ts';
 import { UnheardLeaders } from './unheardLeaders.ts';
 

@@ -3,18 +3,18 @@
  * What must hold: the nodes that are lost are not heard with their old data any more, which is durable
  * before anything else is done; nothing is done while the archive cannot be asked what it has.
  */
-import type { State } from '../../protocol/membership/state.ts';
-import { noop } from '../../protocol/replication/commandLog.ts';
-import type { Command } from '../../protocol/replication/commandLog.ts';
-import type { Archive } from '../../storage/archive/archive.ts';
-import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { CallResult } from '../replica/calls.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { Force, Without } from '../requests/requestCodec.ts';
-import { commandOf } from './archiving/archivedCommand.ts';
+import type { State } from '../../../protocol/membership/state.ts';
+import { noop } from '../../../protocol/replication/commandLog.ts';
+import type { Command } from '../../../protocol/replication/commandLog.ts';
+import type { Archive } from '../../../storage/archive/archive.ts';
+import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
+import type { Clock } from '../../../world/clock.ts';
+import type { CallResult } from '../../replica/calls.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Force, Without } from '../../requests/requestCodec.ts';
+import { commandOf } from '../archiving/archivedCommand.ts';
 import type { Doubts } from './doubts.ts';
-import type { OtherLogs } from './otherLogs.ts';
+import type { OtherLogs } from '../otherLogs.ts';
 
 export interface ForcingNode {
   readonly replica: Replica | undefined;

@@ -2,10 +2,10 @@
  * What of a node is damaged, in the log or the items. What must hold: whatever keeps the node in quarantine is told
  * to the control plane, which alone knows whether a group has any use for it.
  */
-import type { Replica } from '../replica/replica.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { Births } from './births.ts';
 import type { Doubts } from './doubts.ts';
-import type { NodeStorage } from './nodeStorage.ts';
+import type { NodeStorage } from '../nodeStorage.ts';
 
 export interface DamagedGroupsOptions {
   readonly storage: NodeStorage;

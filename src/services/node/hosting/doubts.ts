@@ -5,16 +5,16 @@
  * members; it is one like any other once it has joined a ballot that all of them promised. An operator
  * alone says that one of them is waited for no more.
  */
-import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../protocol/doubt.ts';
-import type { State as Doubt, Step } from '../../protocol/doubt.ts';
-import { compareBallots, sameBallot } from '../../protocol/replication/ballot.ts';
-import type { Ballot } from '../../protocol/replication/ballot.ts';
-import { end } from '../../protocol/replication/operators.ts';
-import type { PromiseMessage } from '../../protocol/replication/state.ts';
-import { canBegin } from '../region/replicaNames.ts';
-import type { GroupMessage } from '../replica/messageCodec.ts';
-import type { Replica } from '../replica/replica.ts';
-import { grantedToAnybodyMs } from '../replica/startLease.ts';
+import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../../protocol/doubt.ts';
+import type { State as Doubt, Step } from '../../../protocol/doubt.ts';
+import { compareBallots, sameBallot } from '../../../protocol/replication/ballot.ts';
+import type { Ballot } from '../../../protocol/replication/ballot.ts';
+import { end } from '../../../protocol/replication/operators.ts';
+import type { PromiseMessage } from '../../../protocol/replication/state.ts';
+import { canBegin } from '../../region/replicaNames.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { grantedToAnybodyMs } from '../../replica/startLease.ts';
 
 /**
  * What is said of doubts of a group goes under a number that is greater by this one, and that no group

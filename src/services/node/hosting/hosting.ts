@@ -3,20 +3,20 @@
  * most; which one it is stands in the log before it answers anything; a node that lost its log
  * holds none, until it is asked to build some, and those have new names.
  */
-import type { Configuration } from '../../protocol/membership/state.ts';
-import { ItemsDamaged } from '../../storage/items/itemCodec.ts';
-import type { Kept } from '../../storage/log/log.ts';
-import { recordBytes } from '../../storage/log/record.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import type { Clock } from '../../world/clock.ts';
-import { Elections } from '../replica/elections.ts';
-import { bornRecord, entryOf, replicaRecord } from '../replica/groupRecords.ts';
-import type { GroupRecord } from '../replica/groupRecords.ts';
-import { LeaseRounds } from '../replica/leaseShares.ts';
-import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
-import type { Limits } from '../replica/limits.ts';
-import type { GroupMessage } from '../replica/messageCodec.ts';
-import type { RegionTrace } from '../replica/replicationTrace.ts';
+import type { Configuration } from '../../../protocol/membership/state.ts';
+import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
+import type { Kept } from '../../../storage/log/log.ts';
+import { recordBytes } from '../../../storage/log/record.ts';
+import { placedAfter } from '../../../storage/placement.ts';
+import type { Clock } from '../../../world/clock.ts';
+import { Elections } from '../../replica/elections.ts';
+import { bornRecord, entryOf, replicaRecord } from '../../replica/groupRecords.ts';
+import type { GroupRecord } from '../../replica/groupRecords.ts';
+import { LeaseRounds } from '../../replica/leaseShares.ts';
+import type { GroupConfig, RegionConfig } from '../../region/regionConfig.ts';
+import type { Limits } from '../../replica/limits.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { RegionTrace } from '../../replica/replicationTrace.ts';
 import { Births } from './births.ts';
 import type { Begun } from './births.ts';
 import { ByGroup } from './byGroup.ts';
@@ -24,14 +24,14 @@ import { DamagedGroups } from './damagedGroups.ts';
 import { Doubts } from './doubts.ts';
 import { electionTimes } from './electionTimes.ts';
 import { KnownGroups } from './knownGroups.ts';
-import { Replica } from '../replica/replica.ts';
-import { ItemsLost } from '../replica/replicaOptions.ts';
-import type { Copies } from '../replica/replicaOptions.ts';
-import { newReplica, nodesOf, replicaOn } from '../region/replicaNames.ts';
-import type { NodeStorage } from './nodeStorage.ts';
-import type { OwnIdentity } from './ownIdentity.ts';
+import { Replica } from '../../replica/replica.ts';
+import { ItemsLost } from '../../replica/replicaOptions.ts';
+import type { Copies } from '../../replica/replicaOptions.ts';
+import { newReplica, nodesOf, replicaOn } from '../../region/replicaNames.ts';
+import type { NodeStorage } from '../nodeStorage.ts';
+import type { OwnIdentity } from '../ownIdentity.ts';
 import { Ticks } from './timerWheel.ts';
-import { Turns } from '../replica/copying/turns.ts';
+import { Turns } from '../../replica/copying/turns.ts';
 
 /** Between two looks at those replicas that have something to do. */
 export const tickMs = 100;

@@ -1,5 +1,5 @@
 /** The replicas of a node by their groups: whoever looks at thousands of them asks first whether any came or went. */
-import type { Replica } from '../replica/replica.ts';
+import type { Replica } from '../../replica/replica.ts';
 
 export class Replicas extends Map<number, Replica> {
   /** How often one was put here, or taken away. */

@@ -1,5 +1,5 @@
 /** How long the replicas of a node wait before they ask for a leader, and stand for one. */
-import type { SuspicionTimes } from '../replica/suspicion.ts';
+import type { SuspicionTimes } from '../../replica/suspicion.ts';
 
 /** Of the lease: what is left of it after an election has to be waited out anyway. */
 export const suspectShare = 0.6;

@@ -2,12 +2,12 @@
  * The groups that a node may hold a replica of: those of the config, and those that were made while the
  * region ran. What must hold: a disk bears a number once at most (specs/placement, `Bear` and `Drop`).
  */
-import { bear, drop } from '../../protocol/placement.ts';
-import type { Disk } from '../../protocol/placement.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import type { GroupConfig } from '../region/regionConfig.ts';
-import { placedGroup } from '../region/replicaNames.ts';
-import type { NodeStorage } from './nodeStorage.ts';
+import { bear, drop } from '../../../protocol/placement.ts';
+import type { Disk } from '../../../protocol/placement.ts';
+import { placedAfter } from '../../../storage/placement.ts';
+import type { GroupConfig } from '../../region/regionConfig.ts';
+import { placedGroup } from '../../region/replicaNames.ts';
+import type { NodeStorage } from '../nodeStorage.ts';
 
 interface Bearing {
   readonly number: number;

@@ -4,17 +4,17 @@
  * applied again; a child whose items a crash took back, with its parent's, waits until that one has come to
  * the split again.
  */
-import * as birth from '../../protocol/birth.ts';
-import type { State } from '../../protocol/membership/state.ts';
-import { CommandLog } from '../../protocol/replication/commandLog.ts';
-import { rangeKey } from '../../storage/placement.ts';
-import { readRange } from '../../storage/rangeText.ts';
-import type { Remembered } from '../replica/calls.ts';
-import { entryOf, imageRecord } from '../replica/groupRecords.ts';
-import type { GroupImage } from '../replica/imageReader.ts';
-import type { Forked, Items } from '../replica/items.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { NodeStorage } from './nodeStorage.ts';
+import * as birth from '../../../protocol/birth.ts';
+import type { State } from '../../../protocol/membership/state.ts';
+import { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { rangeKey } from '../../../storage/placement.ts';
+import { readRange } from '../../../storage/rangeText.ts';
+import type { Remembered } from '../../replica/calls.ts';
+import { entryOf, imageRecord } from '../../replica/groupRecords.ts';
+import type { GroupImage } from '../../replica/imageReader.ts';
+import type { Forked, Items } from '../../replica/items.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { NodeStorage } from '../nodeStorage.ts';
 
 /** A member as the log has it. */
 export interface Begun {
