@@ -9,7 +9,7 @@ import type * as RecorderModule from '../../conformance/recorder.ts';
 import type * as HostingModule from '../../src/services/node/hosting/hosting.ts';
 import type { GroupMessage } from '../../src/services/replica/messageCodec.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import type * as NodeStorageModule from '../../src/services/node/nodeStorage.ts';
+import type * as NodeStorageModule from '../../src/services/node/disk/nodeStorage.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type * as TraceModule from '../../src/services/replica/replicationTrace.ts';
 import { realClock } from '../../src/world/clock.ts';

@@ -5,7 +5,7 @@ import {
   diskFailedCode,
   FilesShort,
   isFilesShort,
-} from '../services/node/diskFailed.ts';
+} from '../services/node/disk/diskFailed.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 
 export const portMax = 65_535;

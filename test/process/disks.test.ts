@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { program } from '../../src/services/region/formats.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import { diskFailedCode } from '../../src/services/node/diskFailed.ts';
+import { diskFailedCode } from '../../src/services/node/disk/diskFailed.ts';
 import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import { canMount, canTrace, damageLog, fill, mountSmall, onFsync } from './badDisk.ts';
 import { allStorage, allUp, membersAre, on } from './members.ts';

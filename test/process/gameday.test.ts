@@ -22,7 +22,7 @@ import { reportPage } from '../../src/services/gameday/reportPage.ts';
 import { StoredRegion } from '../../src/services/gameday/storedRegion.ts';
 import type { Stored } from '../../src/services/gameday/storedRegion.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
-import { diskFailedCode } from '../../src/services/node/diskFailed.ts';
+import { diskFailedCode } from '../../src/services/node/disk/diskFailed.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { diskEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';

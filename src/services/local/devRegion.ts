@@ -11,7 +11,7 @@ import type { DevLayout } from './devLayout.ts';
 import { inRegionFolder } from './regionFolder.ts';
 import type { Taken } from './regionFolder.ts';
 import { roleVariable } from './roleVariable.ts';
-import { diskFailedCode } from '../node/diskFailed.ts';
+import { diskFailedCode } from '../node/disk/diskFailed.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import { makeFolder } from '../../world/makeFolder.ts';
 import { operatorKeys } from '../region/regionKeys.ts';

@@ -1,7 +1,7 @@
 /** Groups that split, as the disk of one of their members sees it: through crashes, each is borne once. */
 import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { isForked, splitGroup } from '../../../src/services/node/serving/splitting.ts';
 import type { CallResult } from '../../../src/services/replica/calls.ts';
 import { usualLimits } from '../../../src/services/replica/limits.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { Ranges } from '../../../src/services/node/serving/ranges.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';

@@ -5,7 +5,7 @@ import {
   endOf,
   FilesShort,
   ItemsSetAside,
-} from '../../../src/services/node/diskFailed.ts';
+} from '../../../src/services/node/disk/diskFailed.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreStopped } from '../../../src/storage/items/storeFailure.ts';

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { connect } from '../../../src/services/requests/client.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import { pendingMax } from '../../../src/services/node/nodeStorage.ts';
+import { pendingMax } from '../../../src/services/node/disk/nodeStorage.ts';
 import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import type { Disk } from '../../../src/world/disk.ts';

@@ -1,6 +1,6 @@
 /** When a node takes its disk for slow, and when no longer. */
 import { describe, expect, it } from 'vitest';
-import { DiskPace, restMs, slowMs } from '../../../src/services/node/diskPace.ts';
+import { DiskPace, restMs, slowMs } from '../../../src/services/node/disk/diskPace.ts';
 
 const lookMs = 100;
 const holdBackMs = 2_000;

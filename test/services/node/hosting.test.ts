@@ -7,7 +7,7 @@ import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.t
 import { init } from '../../../src/protocol/replication/state.ts';
 import { entryOf, imageRecord, recordsOf } from '../../../src/services/replica/groupRecords.ts';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { droppable } from '../../../src/storage/log/truncationRule.ts';

@@ -1,6 +1,6 @@
 /** When a node reads its log again, and what its operators are told of that. */
 import { expect, it, vi } from 'vitest';
-import { LogScrubbing } from '../../../src/services/node/logScrubbing.ts';
+import { LogScrubbing } from '../../../src/services/node/disk/logScrubbing.ts';
 import { Notices } from '../../../src/services/node/status/notices.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';

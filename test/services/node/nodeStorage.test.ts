@@ -1,6 +1,6 @@
 /** What a node keeps of its groups, and who waits for it. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { replicaRecord } from '../../../src/services/replica/groupRecords.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';

@@ -1,7 +1,7 @@
 /** Who was further than its folder is, and who tells it. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { OtherLogs } from '../../../src/services/node/otherLogs.ts';
-import type { NodePosition } from '../../../src/services/node/otherLogs.ts';
+import { OtherLogs } from '../../../src/services/node/disk/otherLogs.ts';
+import type { NodePosition } from '../../../src/services/node/disk/otherLogs.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 import type { Disk } from '../../../src/world/disk.ts';

@@ -1,6 +1,6 @@
 /** What a node writes of itself: nothing of it comes after the node has let its folder go. */
 import { expect, it } from 'vitest';
-import { OwnIdentity } from '../../../src/services/node/ownIdentity.ts';
+import { OwnIdentity } from '../../../src/services/node/disk/ownIdentity.ts';
 import { readIdentity } from '../../../src/storage/identity.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';

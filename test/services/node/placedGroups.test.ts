@@ -1,7 +1,7 @@
 /** Groups that are made while the region runs, on one disk: each number is borne once, or never. */
 import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { copyRecord, entryOf } from '../../../src/services/replica/groupRecords.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';

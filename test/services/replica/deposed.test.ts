@@ -4,7 +4,7 @@ import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import type { GroupMessage, Question } from '../../../src/services/replica/messageCodec.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { realClock } from '../../../src/world/clock.ts';

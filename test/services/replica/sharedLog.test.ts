@@ -11,7 +11,7 @@ import type { PromiseMessage } from '../../../src/protocol/replication/state.ts'
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { readMessage, writeMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
-import { NodeStorage } from '../../../src/services/node/nodeStorage.ts';
+import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { contentBytesMax, framesOf } from '../../../src/services/node/links/parts.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { SharedLog } from '../../../src/services/replica/sharedLog.ts';

@@ -14,7 +14,7 @@ import { entryOf, imageRecord } from '../../replica/groupRecords.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
 import type { Forked, Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { NodeStorage } from '../nodeStorage.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
 
 /** A member as the log has it. */
 export interface Begun {

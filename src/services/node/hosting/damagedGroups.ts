@@ -5,7 +5,7 @@
 import type { Replica } from '../../replica/replica.ts';
 import type { Births } from './births.ts';
 import type { Doubts } from './doubts.ts';
-import type { NodeStorage } from '../nodeStorage.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
 
 export interface DamagedGroupsOptions {
   readonly storage: NodeStorage;

@@ -14,7 +14,7 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Force, Without } from '../../requests/requestCodec.ts';
 import { commandOf } from '../archiving/archivedCommand.ts';
 import type { Doubts } from './doubts.ts';
-import type { OtherLogs } from '../otherLogs.ts';
+import type { OtherLogs } from '../disk/otherLogs.ts';
 
 export interface ForcingNode {
   readonly replica: Replica | undefined;

@@ -28,8 +28,8 @@ import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { Copies } from '../../replica/replicaOptions.ts';
 import { newReplica, nodesOf, replicaOn } from '../../region/replicaNames.ts';
-import type { NodeStorage } from '../nodeStorage.ts';
-import type { OwnIdentity } from '../ownIdentity.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
+import type { OwnIdentity } from '../disk/ownIdentity.ts';
 import { Ticks } from './timerWheel.ts';
 import { Turns } from '../../replica/copying/turns.ts';
 

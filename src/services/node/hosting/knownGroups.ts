@@ -7,7 +7,7 @@ import type { Disk } from '../../../protocol/placement.ts';
 import { placedAfter } from '../../../storage/placement.ts';
 import type { GroupConfig } from '../../region/regionConfig.ts';
 import { placedGroup } from '../../region/replicaNames.ts';
-import type { NodeStorage } from '../nodeStorage.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
 
 interface Bearing {
   readonly number: number;

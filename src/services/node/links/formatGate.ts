@@ -7,7 +7,7 @@ import type { Kept, State, Told } from '../../../protocol/deployment.ts';
 import { formatOf, formatText, newestFormat } from '../../region/formats.ts';
 import type { FormatName } from '../../region/formats.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
-import type { OwnIdentity } from '../ownIdentity.ts';
+import type { OwnIdentity } from '../disk/ownIdentity.ts';
 
 export interface FormatGateOptions {
   readonly region: RegionConfig;

@@ -8,7 +8,7 @@ import { Inbox } from './inbox.ts';
 import type { Take } from './inbox.ts';
 import { Introductions } from './introductions.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
-import type { OwnIdentity } from '../ownIdentity.ts';
+import type { OwnIdentity } from '../disk/ownIdentity.ts';
 import { Peers } from './peers.ts';
 import type { Requests } from '../serving/requests.ts';
 import { SteadyLeases } from './steadyLeases.ts';

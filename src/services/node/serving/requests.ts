@@ -11,7 +11,7 @@ import type { Archiver } from '../archiving/archiver.ts';
 import type { ClockJumps } from '../clockJumps.ts';
 import type { Hosting } from '../hosting/hosting.ts';
 import type { Answers } from '../links/answers.ts';
-import type { NodeStorage } from '../nodeStorage.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { Configuration } from '../../../protocol/membership/state.ts';
 import type { Range } from '../../../protocol/split.ts';
 import { groupOf, isFence, itemGroupOf, placedAfter } from '../../../storage/placement.ts';

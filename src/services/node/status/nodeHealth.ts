@@ -4,7 +4,7 @@
  */
 import type { LogMode } from '../../../storage/log/log.ts';
 import { certificateEnds } from '../../region/certificates.ts';
-import type { LogFindings } from '../logScrubbing.ts';
+import type { LogFindings } from '../disk/logScrubbing.ts';
 import { lacks } from './rejoining.ts';
 import type { Lack } from './rejoining.ts';
 

@@ -5,7 +5,7 @@
 import type { Logger } from 'pino';
 import type { LogMode } from '../../../storage/log/log.ts';
 import type { Clock, Timer } from '../../../world/clock.ts';
-import type { LogFindings } from '../logScrubbing.ts';
+import type { LogFindings } from '../disk/logScrubbing.ts';
 
 /** What of a node is looked at. */
 export interface Noticed {

@@ -2,7 +2,7 @@
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { Introductions } from '../../../../src/services/node/links/introductions.ts';
-import { OwnIdentity } from '../../../../src/services/node/ownIdentity.ts';
+import { OwnIdentity } from '../../../../src/services/node/disk/ownIdentity.ts';
 import { newHistory, readIdentity } from '../../../../src/storage/identity.ts';
 import { realClock } from '../../../../src/world/clock.ts';
 import { memoryDisk } from '../../../../src/world/memoryDisk.ts';

@@ -3,8 +3,8 @@
  * other does, only as soon as it may: the node has in memory what its records said. What must hold: one
  * piece is read at a time; between two passes, and after a start, which has read it all, the disk rests.
  */
-import type { LogFile } from '../../storage/log/logFile.ts';
-import type { Clock } from '../../world/clock.ts';
+import type { LogFile } from '../../../storage/log/logFile.ts';
+import type { Clock } from '../../../world/clock.ts';
 
 /** What operators are told. */
 export interface LogFindings {

@@ -3,19 +3,19 @@
  * that does not fit the data is refused before anything of them is opened; what this node told others
  * or promised by it is durable, or learned from them again.
  */
-import { start } from '../../protocol/deployment.ts';
-import type { Kept } from '../../protocol/deployment.ts';
-import { newDisk, newHistory, readIdentity, writeIdentity } from '../../storage/identity.ts';
-import type { Identity } from '../../storage/identity.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Disk } from '../../world/disk.ts';
-import { bornWith, formatText, keptIn, program } from '../region/formats.ts';
-import { BadConfig } from '../region/regionConfig.ts';
-import type { RegionConfig } from '../region/regionConfig.ts';
-import { earlierMisfit, misfit } from '../region/dataFit.ts';
-import type { EarlierLog } from '../region/dataFit.ts';
-import { placement } from '../../storage/placement.ts';
-import { beginningsOf } from '../region/terms.ts';
+import { start } from '../../../protocol/deployment.ts';
+import type { Kept } from '../../../protocol/deployment.ts';
+import { newDisk, newHistory, readIdentity, writeIdentity } from '../../../storage/identity.ts';
+import type { Identity } from '../../../storage/identity.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import type { Disk } from '../../../world/disk.ts';
+import { bornWith, formatText, keptIn, program } from '../../region/formats.ts';
+import { BadConfig } from '../../region/regionConfig.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import { earlierMisfit, misfit } from '../../region/dataFit.ts';
+import type { EarlierLog } from '../../region/dataFit.ts';
+import { placement } from '../../../storage/placement.ts';
+import { beginningsOf } from '../../region/terms.ts';
 
 export interface OwnIdentityOptions {
   readonly disk: Disk;

@@ -4,9 +4,9 @@
  * hold: nothing intact is given up by that. A replica that began in what was lost is then lost as with a wiped disk:
  * its number is not borne here again, and what is built here has another name, so it never votes.
  */
-import type { LogEntry } from '../../storage/log/log.ts';
-import type { LogFile } from '../../storage/log/logFile.ts';
-import { recordKinds, replicaRecord } from '../replica/groupRecords.ts';
+import type { LogEntry } from '../../../storage/log/log.ts';
+import type { LogFile } from '../../../storage/log/logFile.ts';
+import { recordKinds, replicaRecord } from '../../replica/groupRecords.ts';
 
 const end = Buffer.from(replicaRecord('').body);
 

@@ -3,27 +3,27 @@
  * records are damaged is not told, so that nobody votes or serves for it; after a failure nothing
  * more is written, and the node is told once.
  */
-import { memoryEngine, widen } from '../../storage/items/itemEngine.ts';
-import { ItemStore } from '../../storage/items/itemStore.ts';
-import { StoreDamaged, StoreFull } from '../../storage/items/storeFailure.ts';
-import type { Engine, ItemStoreOptions } from '../../storage/items/itemStore.ts';
-import { markDamaged, openItems } from '../../storage/items/setAside.ts';
-import { LogFull } from '../../storage/log/log.ts';
-import type { Kept, LogMode } from '../../storage/log/log.ts';
-import { LogFile } from '../../storage/log/logFile.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Disk } from '../../world/disk.ts';
+import { memoryEngine, widen } from '../../../storage/items/itemEngine.ts';
+import { ItemStore } from '../../../storage/items/itemStore.ts';
+import { StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
+import type { Engine, ItemStoreOptions } from '../../../storage/items/itemStore.ts';
+import { markDamaged, openItems } from '../../../storage/items/setAside.ts';
+import { LogFull } from '../../../storage/log/log.ts';
+import type { Kept, LogMode } from '../../../storage/log/log.ts';
+import { LogFile } from '../../../storage/log/logFile.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import type { Disk } from '../../../world/disk.ts';
 import type { DiskPace } from './diskPace.ts';
 import { EndedGroups } from './endedGroups.ts';
 import { LogScrubbing } from './logScrubbing.ts';
 import type { LogPosition } from './otherLogs.ts';
-import { entryOf, keptRecord, replicaRecord } from '../replica/groupRecords.ts';
-import type { GroupRecord } from '../replica/groupRecords.ts';
-import { ImageReader } from '../replica/imageReader.ts';
-import type { GroupImage } from '../replica/imageReader.ts';
-import { Items } from '../replica/items.ts';
-import { usualLimits } from '../replica/limits.ts';
-import type { Limits } from '../replica/limits.ts';
+import { entryOf, keptRecord, replicaRecord } from '../../replica/groupRecords.ts';
+import type { GroupRecord } from '../../replica/groupRecords.ts';
+import { ImageReader } from '../../replica/imageReader.ts';
+import type { GroupImage } from '../../replica/imageReader.ts';
+import { Items } from '../../replica/items.ts';
+import { usualLimits } from '../../replica/limits.ts';
+import type { Limits } from '../../replica/limits.ts';
 
 /** What is dropped is so many times as large as what is written again in its place. */
 const carriedShare = 4;

@@ -3,8 +3,8 @@
  * heard may be lost like any other, so who sent it sends it again, and nothing that was promised is
  * taken back.
  */
-import type { GroupMessage } from '../replica/messageCodec.ts';
-import type { Replica } from '../replica/replica.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { Replica } from '../../replica/replica.ts';
 
 /** With so many appends waiting the log is near what it takes, and a node would end. */
 export const waitingMax = 32_768;

@@ -6,16 +6,16 @@
  * begins another log, and is none of these.
  */
 import { z } from 'zod/v3';
-import { openJson, sealJson } from '../../storage/identity.ts';
-import type { FileKind } from '../../storage/fileFormat.ts';
-import { readWhole, replaceFile } from '../../storage/wholeFile.ts';
-import { Malformed } from '../../world/bytes.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Disk } from '../../world/disk.ts';
-import { randomName } from '../../world/random.ts';
-import type { RegionConfig } from '../region/regionConfig.ts';
-import type { Peers } from './links/peers.ts';
-import type { GroupMessage } from '../replica/messageCodec.ts';
+import { openJson, sealJson } from '../../../storage/identity.ts';
+import type { FileKind } from '../../../storage/fileFormat.ts';
+import { readWhole, replaceFile } from '../../../storage/wholeFile.ts';
+import { Malformed } from '../../../world/bytes.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import type { Disk } from '../../../world/disk.ts';
+import { randomName } from '../../../world/random.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import type { Peers } from '../links/peers.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
 
 /** A log has a name that no other has, and positions that only grow. */
 export interface LogPosition {

@@ -3,7 +3,7 @@
  * writes. Where they cannot, he leads on: a lease needs no disk, and reads go on. What must hold: no
  * write is taken that could not be chosen; who asks for one is told which disks it is for.
  */
-import { isQuorum } from '../../protocol/replication/operators.ts';
+import { isQuorum } from '../../../protocol/replication/operators.ts';
 
 export interface FullGroup {
   readonly members: readonly string[];

@@ -1,4 +1,4 @@
-import { StoreDamaged } from '../../storage/items/storeFailure.ts';
+import { StoreDamaged } from '../../../storage/items/storeFailure.ts';
 import { FolderBehind } from './otherLogs.ts';
 
 /**
