@@ -53,8 +53,8 @@ export async function load(folder: string, toolkit: string): Promise<Build> {
   const from = (...path: readonly string[]): Promise<unknown> =>
     import(pathToFileURL(join(...path)).href);
   return {
-    hosting: (await from(folder, 'services/node/hosting.js')) as typeof HostingModule,
-    storage: (await from(folder, 'services/node/nodeStorage.js')) as typeof NodeStorageModule,
+    hosting: (await from(folder, 'services/node/hosting/hosting.js')) as typeof HostingModule,
+    storage: (await from(folder, 'services/node/disk/nodeStorage.js')) as typeof NodeStorageModule,
     trace: (await from(folder, 'services/replica/replicationTrace.js')) as typeof TraceModule,
     drive: (await from(folder, 'world/drive.js')) as typeof DriveModule,
     recorder: (await from(toolkit, 'recorder.js')) as typeof RecorderModule,

@@ -28,7 +28,7 @@ export type Change =
   | Force
   | Without;
 
-/** See node/splitting.ts. */
+/** See node/serving/splitting.ts. */
 export interface Split {
   readonly kind: 'split';
   /** Of the range that it is made for. */
@@ -39,7 +39,7 @@ export interface Split {
   readonly child: number;
 }
 
-/** What an operator alone asks for: see node/forcing.ts. */
+/** What an operator alone asks for: see node/hosting/forcing.ts. */
 export interface Force {
   readonly kind: 'force';
   readonly epoch: number;
@@ -49,7 +49,7 @@ export interface Force {
   readonly lost: readonly string[];
 }
 
-/** The same, where most members are left and wait for the others: see node/doubts.ts. */
+/** The same, where most members are left and wait for the others: see node/hosting/doubts.ts. */
 export interface Without {
   readonly kind: 'without';
   /** Those that are waited for no more. */

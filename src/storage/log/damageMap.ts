@@ -36,7 +36,7 @@ export class DamageMap {
   /**
    * The first that keeps its segment in the log. A record that names no owner does not: those groups
    * do that may have lost it, until they are up again, and nobody else will ever tell of it. Of a group that
-   * has lost all its records nothing is known from then on: see `hasLostUnknown` in node/nodeStorage.ts.
+   * has lost all its records nothing is known from then on: see `hasLostUnknown` in node/disk/nodeStorage.ts.
    */
   get firstKept(): number | undefined {
     return this.list.find(({ group }) => group !== undefined)?.position;
