@@ -2,9 +2,7 @@
  * From the name of an operation and the body of a request to what is answered. What must hold: whatever
  * comes in, there is an answer, and an error of AWS's kind where it is none.
  */
-import { isObject } from '../item/jsonTypes.ts';
 import type { Caller, Context } from './context.ts';
-import { ApiError, serialization } from './errors.ts';
 import type { Json } from './errors.ts';
 import { refuseForeignArns } from './policy/foreignArns.ts';
 import { checkInput } from './input/checkInput.ts';
@@ -19,27 +17,6 @@ export function operationIn(header: string | readonly string[] | undefined): str
   const [, streams, name = ''] = target.exec(String(header)) ?? [];
   const isThere = operations.has(name) && streamOperations.includes(name) === Boolean(streams);
   return isThere ? name : undefined;
-}
-
-/** Half of a pair is no character, and has no bytes to be stored as. */
-const halves = /\\u[dD][89a-fA-F]/;
-
-function checkText(key: string, value: unknown): unknown {
-  const isWhole = key.isWellFormed() && (typeof value !== 'string' || value.isWellFormed());
-  if (!isWhole) throw serialization('a string has half of a surrogate pair');
-  return value;
-}
-
-export function read(body: string): Json {
-  let json: unknown;
-  try {
-    json = JSON.parse(body, halves.test(body) ? checkText : undefined);
-  } catch (error) {
-    throw error instanceof ApiError ? error : serialization();
-  }
-  if (Array.isArray(json)) throw serialization('Start of list found where not expected');
-  if (!isObject(json)) throw serialization();
-  return json;
 }
 
 export async function answer(

@@ -4,6 +4,9 @@
  */
 export type Json = Readonly<Record<string, unknown>>;
 
+/** The result of an operation for which DynamoDB sends no body, not even `{}`. Compared by identity. */
+export const emptyResponse: Json = {};
+
 const own = 'com.amazonaws.dynamodb.v20120810#';
 const service = 'com.amazon.coral.service#';
 const availability = 'com.amazon.coral.availability#';

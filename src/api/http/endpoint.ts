@@ -15,8 +15,9 @@ import type { Client } from '../../services/requests/client.ts';
 import { regionsPath } from '../../services/global/regionWire.ts';
 import type { HttpRegions } from '../../services/global/httpRegions.ts';
 import { realClock } from '../../world/clock.ts';
-import { operationIn, read } from '../answer.ts';
+import { operationIn } from '../answer.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
+import { parseBody } from '../input/body.ts';
 import { Bodies, smallBytesMax } from './bodies.ts';
 import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
 import type { Json } from '../errors.ts';
@@ -148,7 +149,7 @@ class Door {
   async #answer(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
     // AWS tells of wrong JSON first. But megabytes of brackets take seconds to parse, in which nobody is served.
     const early = request.body.length > smallBytesMax ? this.#signerOf(request) : undefined;
-    const json = read(request.body.toString());
+    const json = parseBody(request.body.toString());
     const target = request.headers['x-amz-target'];
     const { served } = this.service;
     if (target === reportTarget && served)

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { randomName } from '../../world/random.ts';
+import { emptyResponse } from '../errors.ts';
 
 const jsonType = 'application/x-amz-json-1.0';
 /** The service's own have 52 letters and digits, and this end. */
@@ -14,9 +15,7 @@ function dateAt(nowMs: number): string {
   return shown.text;
 }
 
-/** Of an operation that has nothing to tell: AWS's answer has no body then. */
-export const nothing: Readonly<Record<string, unknown>> = {};
-const textOf = (json: object): string => (json === nothing ? '' : JSON.stringify(json));
+const textOf = (json: object): string => (json === emptyResponse ? '' : JSON.stringify(json));
 
 const newId = (): string => randomName().toUpperCase() + idEnd;
 

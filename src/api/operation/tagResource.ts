@@ -1,6 +1,5 @@
 import type { Operation } from '../context.ts';
-import { validation } from '../errors.ts';
-import { nothing } from '../http/response.ts';
+import { emptyResponse, validation } from '../errors.ts';
 import { changeTags, tagsIn, withTags } from '../table/tags.ts';
 
 export const tagResource: Operation = async (given, { tables }) => {
@@ -8,5 +7,5 @@ export const tagResource: Operation = async (given, { tables }) => {
   const tags = tagsIn(given);
   if (tags.length === 0) throw validation('Atleast one Tag needs to be provided as Input.');
   await changeTags(tables, arn, (before) => withTags(before, tags));
-  return nothing;
+  return emptyResponse;
 };

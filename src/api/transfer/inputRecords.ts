@@ -6,9 +6,9 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { parse } from 'csv-parse';
 import { keysOf } from '../../item/indexes.ts';
-import { read } from '../answer.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
+import { parseBody } from '../input/body.ts';
 import type { Table } from '../table/table.ts';
 
 /** `json`: as a line of DynamoDB JSON has it. `length`: about what it takes of memory. */
@@ -51,7 +51,7 @@ async function* textOf(bytes: AsyncIterable<Uint8Array>, isGzip: boolean): Async
 
 function jsonRecord(text: string, line: number): InputRecord {
   try {
-    return { line, length: text.length, json: read(text) };
+    return { line, length: text.length, json: parseBody(text) };
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return { line, length: 0, fault: 'it is no JSON object' };

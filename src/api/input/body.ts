@@ -1,0 +1,25 @@
+/** Parses the JSON body of a request, failing with the SerializationException that DynamoDB returns. */
+import { isObject } from '../../item/jsonTypes.ts';
+import { ApiError, serialization } from '../errors.ts';
+import type { Json } from '../errors.ts';
+
+/** A lone surrogate has no UTF-8 encoding, so it cannot be stored. */
+const escapedSurrogate = /\\u[dD][89a-fA-F]/;
+
+function checkText(key: string, value: unknown): unknown {
+  const isWhole = key.isWellFormed() && (typeof value !== 'string' || value.isWellFormed());
+  if (!isWhole) throw serialization('a string has half of a surrogate pair');
+  return value;
+}
+
+export function parseBody(body: string): Json {
+  let json: unknown;
+  try {
+    json = JSON.parse(body, escapedSurrogate.test(body) ? checkText : undefined);
+  } catch (error) {
+    throw error instanceof ApiError ? error : serialization();
+  }
+  if (Array.isArray(json)) throw serialization('Start of list found where not expected');
+  if (!isObject(json)) throw serialization();
+  return json;
+}
