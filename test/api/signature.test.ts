@@ -1,25 +1,12 @@
 /** Signatures of AWS's own signer, and what is kept from one request to the next. */
-import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Signatures } from '../../src/api/http/signature.ts';
 import type { SignedRequest } from '../../src/api/http/signature.ts';
-import { SigningKey } from '../../src/api/http/signingKey.ts';
 import { signerOf } from './signer.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const nowMs = Date.UTC(2026, 0, 1, 23, 59, 59);
-
-it('signs as HMAC does, whatever it signed before', () => {
-  const text = fc.string({ unit: 'grapheme', maxLength: 300, size: 'max' });
-  const alike = fc.property(fc.string(), fc.array(text, { maxLength: 4 }), (secret, texts) => {
-    const key = new SigningKey(secret, 'scope');
-    const bytes = createHmac('sha256', `AWS4${secret}`).update('scope').digest();
-    for (const each of texts)
-      expect(key.sign(each)).toBe(createHmac('sha256', bytes).update(each).digest('hex'));
-  });
-  fc.assert(alike, { seed });
-});
 
 async function signed(secret: string, body: string, atMs = nowMs): Promise<SignedRequest> {
   const headers = { host: 'here', 'x-amz-target': 'DynamoDB_20120810.ListTables' };

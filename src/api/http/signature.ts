@@ -2,7 +2,7 @@
  * Whether a request was signed by somebody who has a key. What must hold: what was signed is what came,
  * its body included; how long a comparison takes tells nothing of the right signature.
  */
-import { hash, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { Rights } from '../policy/authorization.ts';
 import type { Caller } from '../context.ts';
 import {
@@ -12,7 +12,6 @@ import {
   unknownClient,
   wrongSignature,
 } from '../errors.ts';
-import { SigningKey } from './signingKey.ts';
 
 export interface SignedRequest {
   readonly path: string;
@@ -132,7 +131,7 @@ interface Signing {
   readonly dateMs: number;
   readonly secret: string;
   readonly signedBy: Authorization;
-  readonly key: SigningKey;
+  readonly key: Buffer;
   /** What is signed, but for the request's hash. */
   readonly beginning: string;
 }
@@ -150,10 +149,17 @@ function keep<T>(all: Map<string, T>, name: string, one: T): T {
   return one;
 }
 
+/** The Signature Version 4 key for `scope`, which is DAY/REGION/SERVICE/aws4_request. */
+function deriveSigningKey(secret: string, scope: string): Buffer {
+  let key: Buffer = Buffer.from(`AWS4${secret}`);
+  for (const part of scope.split('/')) key = createHmac('sha256', key).update(part).digest();
+  return key;
+}
+
 export class Signatures {
   readonly #secrets: Secrets;
   /** By what they are made of: a secret and a scope. */
-  readonly #signingKeys = new Map<string, SigningKey>();
+  readonly #signingKeys = new Map<string, Buffer>();
   /** Of requests that were right, by all that stands before the signature that their header ends with. */
   readonly #signings = new Map<string, Signing>();
 
@@ -173,7 +179,7 @@ export class Signatures {
     const scope = `${date.slice(0, dayLength)}/${signedBy.region}/${signedBy.service}/${terminator}`;
     const made = `${scope} ${secret}`;
     const key =
-      this.#signingKeys.get(made) ?? keep(this.#signingKeys, made, new SigningKey(secret, scope));
+      this.#signingKeys.get(made) ?? keep(this.#signingKeys, made, deriveSigningKey(secret, scope));
     return { date, dateMs, secret, signedBy, key, beginning: `${algorithm}\n${date}\n${scope}\n` };
   }
 
@@ -206,7 +212,8 @@ function checkSignature(request: SignedRequest, signing: Signing, signature: str
   const isBody = (request.headers['x-amz-content-sha256'] ?? bodyHash) === bodyHash;
   if (!isBody || !signedAlways.every((name) => signedBy.headers.includes(name)))
     throw wrongSignature();
-  const right = key.sign(beginning + hash('sha256', canonicalOf(request, signedBy, bodyHash)));
+  const stringToSign = beginning + hash('sha256', canonicalOf(request, signedBy, bodyHash));
+  const right = createHmac('sha256', key).update(stringToSign).digest('hex');
   const [a, b] = [Buffer.from(right), Buffer.from(signature)];
   if (a.length !== b.length || !timingSafeEqual(a, b)) throw wrongSignature();
 }
