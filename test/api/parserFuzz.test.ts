@@ -6,7 +6,6 @@ import { expect, it } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { statementsIn } from '../../src/api/policy/document.ts';
 import { Signatures } from '../../src/api/http/signature.ts';
-import { wholeRequest } from '../../src/api/http/wholeRequests.ts';
 import { Expressions } from '../../src/item/expressions/expressions.ts';
 import { attributesOf } from '../../src/item/json.ts';
 import { statementOf } from '../../src/item/partiql/statement.ts';
@@ -86,9 +85,6 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
   signatures: targetOf([signed.headers['authorization']!], (authorization) => {
     const headers = { ...signed.headers, authorization };
     return signatures.check({ path: '/', headers, body: Buffer.from('{}'), nowMs });
-  }),
-  heads: targetOf(['POST / HTTP/1.1\r\nHost: here\r\nContent-Length: 2\r\n\r\n{}'], (text) => {
-    if (wholeRequest(Buffer.from(text)) === undefined) throw new Refused("left to Node's server");
   }),
 };
 

@@ -1,8 +1,8 @@
 /**
- * The door for DynamoDB's clients: HTTP, on a region that runs. What must hold: a request that is too
+ * The HTTP server of the DynamoDB API. Invariant: a request that is too
  * large, too slow or not signed never gets to an operation.
  */
-import { createServer, STATUS_CODES } from 'node:http';
+import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { Socket } from 'node:net';
@@ -22,20 +22,11 @@ import { Bodies, smallBytesMax } from './bodies.ts';
 import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { replyTo } from '../global/answers.ts';
-import {
-  exposeTo,
-  sendAllowed,
-  sendHealthy,
-  sendJson,
-  sendUnknown,
-  wholeAnswer,
-} from './response.ts';
+import { exposeTo, sendAllowed, sendHealthy, sendJson, sendUnknown } from './response.ts';
 import { regionSignedFor, Signatures } from './signature.ts';
 import type { Secrets, SignedRequest, Signer } from './signature.ts';
 import { TableService } from '../tableService.ts';
 import { UnreadAnswers } from './unreadAnswers.ts';
-import { takeWholeRequests } from './wholeRequests.ts';
-import type { WholeRequest } from './wholeRequests.ts';
 import type { TableServiceOptions } from '../tableService.ts';
 
 /** What its process is called among those of a region. */
@@ -101,11 +92,10 @@ const drainedMs = 10;
 
 const types = ['application/x-amz-json-1.0', 'application/json'];
 
-/** Whatever else comes to the door is no client's. */
-const isOfClient = (type: string | undefined): boolean =>
+const isApiContentType = (type: string | undefined): boolean =>
   types.includes(type?.split(';')[0]!.trim() ?? '');
 
-class Door {
+class RequestHandler {
   readonly #o: EndpointOptions;
   readonly #signatures: Signatures | undefined;
   readonly #bodies: Bodies;
@@ -198,23 +188,6 @@ class Door {
     });
   }
 
-  takeWhole({ headers, body }: WholeRequest): Promise<Buffer> | undefined {
-    if (!isOfClient(headers['content-type'])) return undefined;
-    const shown = (status: number, json: Json): Buffer =>
-      wholeAnswer(status, json, {
-        nowMs: this.#o.nowMs(),
-        reason: STATUS_CODES[status]!,
-        idleMs: this.#o.limits?.idleMs ?? usual.idleMs,
-      });
-    return this.#answer({ headers, path: '/', body }).then(
-      (json) => shown(200, json),
-      (thrown: unknown) => {
-        const error = apiErrorOf(thrown, this.#o.warn);
-        return shown(error.status, error.body);
-      },
-    );
-  }
-
   #health(response: ServerResponse): void {
     const { feed, nowMs, regions, transactions } = this.service.context;
     const { coordinator, sweep } = transactions;
@@ -243,7 +216,7 @@ class Door {
     if (request.method === 'OPTIONS') return sendAllowed(request, response);
     const isPost = request.method === 'POST';
     const isOfRegion = request.url === regionsPath && request.headers['content-type'] === undefined;
-    if (!isPost || !(isOfRegion || isOfClient(request.headers['content-type'])))
+    if (!isPost || !(isOfRegion || isApiContentType(request.headers['content-type'])))
       return sendUnknown(response);
     (isOfRegion ? this.#answerToRegion(request) : this.#answerTo(request)).then(
       (json) => this.#send(response, 200, json),
@@ -275,38 +248,30 @@ function serverFor({ certificate, limits }: EndpointOptions, take: RequestListen
 
 /** Rejects where the port is taken. */
 export function startEndpoint(o: EndpointOptions): Promise<Endpoint> {
-  const door = new Door(o);
-  const server = serverFor(o, (request, response) => door.take(request, response));
+  const handler = new RequestHandler(o);
+  const server = serverFor(o, (request, response) => handler.take(request, response));
   const limits = { ...usual, ...o.limits };
   server.maxConnections = limits.connectionsMax;
   server.headersTimeout = limits.headersMs;
   server.requestTimeout = limits.requestMs;
   server.keepAliveTimeout = limits.idleMs;
-  // Encryption costs far more than what this spares.
   const isPlain = o.certificate === undefined;
-  const endWhole = isPlain
-    ? takeWholeRequests(server, {
-        take: (request) => door.takeWhole(request),
-        hold: (socket, bytes) => door.unread.hold(socket, bytes),
-      })
-    : undefined;
   server.on(isPlain ? 'connection' : 'secureConnection', (socket: Socket) =>
-    door.unread.watch(socket),
+    handler.unread.watch(socket),
   );
   const close = async (): Promise<void> => {
     const closed = new Promise((done) => server.close(done));
-    await door.drain(limits.drainMs);
+    await handler.drain(limits.drainMs);
     server.closeAllConnections();
-    endWhole?.();
-    door.unread.close();
+    handler.unread.close();
     await closed;
-    await door.service.close();
+    await handler.service.close();
   };
   return new Promise((done, failed) => {
     server.once('error', failed);
     server.listen(o.port, o.host, () => {
-      door.unread.begin();
-      door.service.begin();
+      handler.unread.begin();
+      handler.service.begin();
       done({ close });
     });
   });

@@ -7,13 +7,6 @@ import { emptyResponse } from '../errors.ts';
 const jsonType = 'application/x-amz-json-1.0';
 /** The service's own have 52 letters and digits, and this end. */
 const idEnd = 'VV4KQNSO5AEMVJF66Q9A';
-let shown = { second: 0, text: '' };
-
-function dateAt(nowMs: number): string {
-  const second = Math.floor(nowMs / 1_000);
-  if (second !== shown.second) shown = { second, text: new Date(nowMs).toUTCString() };
-  return shown.text;
-}
 
 const textOf = (json: object): string => (json === emptyResponse ? '' : JSON.stringify(json));
 
@@ -41,30 +34,6 @@ function send(
   response.writeHead(status, headersOf(body, type));
   response.end(body);
   return body.length;
-}
-
-/** The head tells of the body, which is therefore written first, behind so much room. */
-const headBytesMax = 384;
-
-/** The same as bytes, with what Node's server says of a connection that stays. */
-export function wholeAnswer(
-  status: number,
-  json: object,
-  o: { readonly nowMs: number; readonly idleMs: number; readonly reason: string },
-): Buffer {
-  const text = textOf(json);
-  const length = Buffer.byteLength(text);
-  const bytes = Buffer.allocUnsafe(headBytesMax + length);
-  bytes.write(text, headBytesMax, length === text.length ? 'latin1' : 'utf8');
-  const headers = headersOf(bytes.subarray(headBytesMax), jsonType);
-  let head = `HTTP/1.1 ${status} ${o.reason}\r\n`;
-  for (const name in headers) head += `${name}: ${headers[name]}\r\n`;
-  head +=
-    `Date: ${dateAt(o.nowMs)}\r\n` +
-    `Connection: keep-alive\r\nKeep-Alive: timeout=${o.idleMs / 1_000}\r\n\r\n`;
-  const whole = bytes.subarray(headBytesMax - head.length);
-  whole.write(head, 'latin1');
-  return whole;
 }
 
 /** Gives the bytes of its body. */

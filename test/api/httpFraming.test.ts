@@ -1,9 +1,6 @@
-/** Requests as bytes on one connection, however they come: each gets the answer of Node's own server. */
-import { createServer } from 'node:http';
+/** HTTP framing: pipelined, split and chunked requests on one connection get the same responses. */
 import { connect } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { takeWholeRequests, wholeRequest } from '../../src/api/http/wholeRequests.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
@@ -118,7 +115,7 @@ it('answers what is no request of a client on the same connection', async () => 
   expect(told.replace(/\r\n|^[0-9a-f]+$/gm, '')).toContain(healthy);
 });
 
-it('tells in both ways the same of an answer', async () => {
+it('sends the same headers whether or not the request is chunked', async () => {
   const namesOf = async (bytes: string): Promise<string[]> => {
     const { hostname, port } = new URL(endpoint.url);
     const socket = connect(Number(port), hostname);
@@ -134,62 +131,4 @@ it('tells in both ways the same of an answer', async () => {
   expect(await namesOf(whole)).toEqual(await namesOf(chunked));
   const wrong = whole.replace('ListTables', 'constructor');
   expect(await namesOf(wrong)).toEqual(await namesOf(chunked.replace('ListTables', 'constructor')));
-});
-
-it('ends a connection that is idle, and none that waits for its answer', async () => {
-  const server = createServer();
-  server.headersTimeout = 2_000;
-  const answer = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
-  let end = (): void => undefined;
-  const idle = new Promise<void>((done) => {
-    end = takeWholeRequests(server, { take: () => idle.then(() => answer) });
-    server.on('connection', (socket: Socket) => socket.once('timeout', done));
-  });
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  server.keepAliveTimeout = 20;
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  socket.write(whole);
-  const told = await new Promise((done) => {
-    let text = '';
-    socket.on('data', (chunk) => (text += chunk.toString()));
-    socket.once('close', () => done(text));
-  });
-  expect(told).toBe(answer.toString());
-  end();
-  await new Promise((done) => server.close(done));
-});
-
-it('has an answer held until it has left', async () => {
-  const server = createServer();
-  const answer = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n');
-  let end = (): void => undefined;
-  const left = new Promise<number>((done) => {
-    const hold = (_: Socket, bytes: number) => () => done(bytes);
-    end = takeWholeRequests(server, { take: () => Promise.resolve(answer), hold });
-  });
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  socket.write(whole);
-  expect(await left).toBe(answer.length);
-  socket.destroy();
-  end();
-  await new Promise((done) => server.close(done));
-});
-
-it.each([
-  ['another path', whole.replace('POST /', 'POST /x')],
-  ['another version', whole.replace('HTTP/1.1', 'HTTP/1.0')],
-  ['a header twice', head('Content-Length: 2', 'Content-Length: 2') + '{}'],
-  ['two lengths', head('Content-Length: 2', 'Transfer-Encoding: chunked') + '{}'],
-  ['a length that is none', head('Content-Length: +2') + '{}'],
-  ['a folded header', head('X-A: b', ' c', 'Content-Length: 2') + '{}'],
-  ['a space before the colon', head('Content-Length : 2') + '{}'],
-  ['a line feed alone', head('X-A: b\nX-C: d', 'Content-Length: 2') + '{}'],
-  ['no host', whole.replace('Host: here\r\n', '')],
-  ['more than its body', `${whole} `],
-  ['less than its body', whole.slice(0, -1)],
-  ['the wish to close', head('Connection: close', 'Content-Length: 2') + '{}'],
-])('leaves a request with %s to the server', (_, text) => {
-  expect(wholeRequest(Buffer.from(whole))?.body.toString()).toBe('{}');
-  expect(wholeRequest(Buffer.from(text))).toBeUndefined();
 });
