@@ -17,6 +17,7 @@ import { isUnanswered } from '../services/requests/client.ts';
 import type { Client } from '../services/requests/client.ts';
 import type { ItemRouter } from '../services/requests/itemClient.ts';
 import { unlessAborted } from '../services/requests/unlessAborted.ts';
+import { sleep } from '../world/clock.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomBytes, randomName } from '../world/random.ts';
 import { answer } from './answer.ts';
@@ -32,7 +33,6 @@ import { goOnReplicating } from './global/replicating.ts';
 import { goOnIndexing } from './indexes/indexWork.ts';
 import { Contributors } from './insights/contributors.ts';
 import { goOnReporting } from './insights/reports.ts';
-import { pause } from './pause.ts';
 import { goOnFeeding } from './indexes/feeding.ts';
 import { goOnRemoving } from './maintenance/removal.ts';
 import { Served } from './served.ts';
@@ -182,7 +182,7 @@ export class TableService {
         } catch (error) {
           if (signal.aborted) return;
           this.#failed(error);
-          await pause(this.#o.clock, againMs, signal);
+          await sleep(this.#o.clock, againMs, signal);
         }
       }
     };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { goOnBackingUp } from '../../src/api/backup/backupWork.ts';
 import { JobQueue } from '../../src/api/jobs/jobQueue.ts';
 import type { Context } from '../../src/api/context.ts';
-import { pause } from '../../src/api/pause.ts';
+import { sleep } from '../../src/world/clock.ts';
 import { Events } from '../simulation/events.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
@@ -28,7 +28,7 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
     begun.push(id);
     // Places become free one at a time.
     const failsMs = 20_000 + 3_000 * (begun.length % 4);
-    await (how === 'fail' ? pause(clock, failsMs, signal) : texts.next());
+    await (how === 'fail' ? sleep(clock, failsMs, signal) : texts.next());
     throw new Error('no room');
   };
   const context = {

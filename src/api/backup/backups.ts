@@ -6,10 +6,10 @@ import type { Content } from '../../services/backup/tableBackups.ts';
 import { isLost, lost } from '../../services/backup/tableHistory.ts';
 import type { Point } from '../../services/backup/tableHistory.ts';
 import { lineageOf, rootsOf } from '../../services/requests/lineage.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 import { backupsNotThere, noSuch, validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
-import { pause } from '../pause.ts';
 import type { Backup, Table } from '../table/table.ts';
 import { arnOf, partInArn } from '../table/tableArn.ts';
 import { tableDescription } from '../tableDescription.ts';
@@ -101,7 +101,7 @@ export async function untilArchived(
         `the archive is behind the table with id ${point.table}: see its nodes' logs`,
       );
     if (waits === waitsMax / 2) await markAgain(context, point);
-    await pause(context.clock, waitMs, signal);
+    await sleep(context.clock, waitMs, signal);
     signal.throwIfAborted();
   }
 }

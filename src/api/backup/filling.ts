@@ -6,11 +6,11 @@ import { changeText } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
 import type { Attributes } from '../../item/value.ts';
 import { fenceOf } from '../../services/requests/itemClient.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { indexingOf, marksRange } from '../indexes/indexing.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 
 const waitMs = 500;
@@ -45,7 +45,7 @@ export async function endFilling(
     const marks = { ...marksRange, group, isEventual: false, itemsMax: 1 };
     while (!signal.aborted && (await items.range(marks)).items.length > 0) {
       if ((await tables.withId(table.name, table.id, true)) === undefined) return;
-      await pause(clock, waitMs, signal);
+      await sleep(clock, waitMs, signal);
     }
   }
   signal.throwIfAborted();

@@ -5,9 +5,9 @@
 import { z } from 'zod/v3';
 import { callMs } from '../../services/global/regionWire.ts';
 import { Unavailable } from '../../services/requests/client.ts';
+import { sleep } from '../../world/clock.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
 import type { Way } from './carrying.ts';
@@ -42,7 +42,7 @@ async function inTime(
   merges: readonly Promise<boolean>[],
 ): Promise<readonly boolean[]> {
   const over = new AbortController();
-  const late = pause(clock, callMs / 2, over.signal).then(() => false);
+  const late = sleep(clock, callMs / 2, over.signal).then(() => false);
   return Promise.all(merges.map((merge) => Promise.race([merge, late]))).finally(() =>
     over.abort(),
   );

@@ -1,7 +1,7 @@
 /** What one endpoint knows of a member in another region, and shows of it. None of it outlasts the endpoint. */
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Json } from '../errors.ts';
-import { pause } from '../pause.ts';
 import type { Member } from '../table/table.ts';
 
 export interface Compared {
@@ -47,7 +47,7 @@ export class Link {
   /** Ends early where it is woken, and at once where it was since the last rest. */
   async rest(clock: Clock, forMs: number): Promise<void> {
     this.#resting = new AbortController();
-    if (!this.#isWoken) await pause(clock, forMs, this.#resting.signal);
+    if (!this.#isWoken) await sleep(clock, forMs, this.#resting.signal);
     this.#resting = undefined;
     this.#isWoken = false;
   }

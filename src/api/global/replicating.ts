@@ -3,9 +3,9 @@
  * is greeted, filled, sent changes and compared with by work of its own, so that none waits for a region that is
  * away.
  */
+import { sleep } from '../../world/clock.ts';
 import { claimed } from '../jobs/claimed.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 import { carry, fill, isFilling } from './carrying.ts';
 import type { Way } from './carrying.ts';
@@ -45,7 +45,7 @@ async function repeat(
       await step();
     } catch (error) {
       if (!signal.aborted) context.failed(error);
-      await pause(context.clock, greetMs, signal);
+      await sleep(context.clock, greetMs, signal);
     }
   }
 }
@@ -58,7 +58,7 @@ async function greetOnce({ context, link, signal }: Job, way: Way): Promise<void
     link.away = (error as Error).message;
     throw error;
   }
-  await pause(context.clock, greetMs, signal);
+  await sleep(context.clock, greetMs, signal);
 }
 
 async function carryOnce({ context, link, signal }: Job, way: Way): Promise<void> {
@@ -70,7 +70,7 @@ async function carryOnce({ context, link, signal }: Job, way: Way): Promise<void
 
 async function fillOnce({ context, signal }: Job, way: Way): Promise<void> {
   // By then no endpoint reads the table for one that only this region writes.
-  await pause(context.clock, greetMs, signal);
+  await sleep(context.clock, greetMs, signal);
   const { table, to } = way;
   if (isFilling(way) && isFenced(table) && selfOf(table).state !== 'filling')
     await claimed(context, `fill ${to.id}`, () => fill(context, way, signal));
@@ -79,7 +79,7 @@ async function fillOnce({ context, signal }: Job, way: Way): Promise<void> {
 function comparer({ context, link, signal }: Job): (way: Way) => Promise<void> {
   let before: Suspects = new Map();
   const rest = async (): Promise<void> => {
-    await pause(context.clock, stretchRestMs, signal);
+    await sleep(context.clock, stretchRestMs, signal);
     signal.throwIfAborted();
   };
   return async (way) => {
@@ -89,7 +89,7 @@ function comparer({ context, link, signal }: Job): (way: Way) => Promise<void> {
       if (isStrong(table)) await learnStretch(context, table, everything);
       before = await compare(context, way, { link, before, rest });
     }
-    await pause(context.clock, compareMs, signal);
+    await sleep(context.clock, compareMs, signal);
   };
 }
 
@@ -99,7 +99,7 @@ async function serve(job: Job, table: Replica): Promise<void> {
     repeat(job, async () => {
       const now = await current(context, table, when);
       const to = othersOf(now).find(({ id }) => id === link.to.id);
-      await (to === undefined ? pause(context.clock, tablesMs, signal) : step({ table: now, to }));
+      await (to === undefined ? sleep(context.clock, tablesMs, signal) : step({ table: now, to }));
     });
   context.regions.links.set(link.to.id, link);
   signal.addEventListener('abort', () => {
@@ -118,7 +118,7 @@ async function serve(job: Job, table: Replica): Promise<void> {
 function tend(context: Context, table: Replica, signal: AbortSignal): Promise<void> {
   return repeat({ context, signal }, async () => {
     await leaveIfDue(context, await fence(context, await current(context, table)), signal);
-    await pause(context.clock, tablesMs, signal);
+    await sleep(context.clock, tablesMs, signal);
   });
 }
 
@@ -129,7 +129,7 @@ const sweeper =
   (signal) =>
     repeat({ context, signal }, async () => {
       await sweepMarks(context, { table, id }, signal);
-      await pause(context.clock, greetMs, signal);
+      await sleep(context.clock, greetMs, signal);
     });
 
 /** By the id of the member that each is for. */
@@ -180,6 +180,6 @@ export async function goOnReplicating(context: Context, signal: AbortSignal): Pr
   signal.addEventListener('abort', () => running.forEach((over) => over.abort()));
   await repeat({ context, signal }, async () => {
     await look(context, running);
-    await pause(context.clock, tablesMs, signal);
+    await sleep(context.clock, tablesMs, signal);
   });
 }

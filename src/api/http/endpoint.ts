@@ -14,7 +14,7 @@ import { reportTarget } from '../../services/availability/report.ts';
 import type { Client } from '../../services/requests/client.ts';
 import { regionsPath } from '../../services/global/regionWire.ts';
 import type { HttpRegions } from '../../services/global/httpRegions.ts';
-import { realClock } from '../../world/clock.ts';
+import { realClock, sleep } from '../../world/clock.ts';
 import { operationIn } from '../answer.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import { parseBody } from '../input/body.ts';
@@ -164,7 +164,7 @@ class RequestHandler {
     this.#isEnding = true;
     const untilMs = realClock.nowMs() + withinMs;
     while ((this.#answering > 0 || this.unread.hasLarge) && realClock.nowMs() < untilMs)
-      await new Promise<void>((done) => realClock.after(drainedMs, done));
+      await sleep(realClock, drainedMs);
   }
 
   #answerTo(request: IncomingMessage): Promise<Json> {

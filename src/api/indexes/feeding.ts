@@ -3,8 +3,8 @@
  * the groups of every table that has global indexes are fed, as long as it is there, and also while the
  * tables cannot be listed.
  */
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 
 /** A new table's indexes lack what is written in the meantime, and then get it. */
 const lookMs = 1_000;
@@ -36,7 +36,7 @@ export async function goOnFeeding(context: Context, signal: AbortSignal): Promis
   signal.addEventListener('abort', end);
   while (!signal.aborted) {
     await look(context, fed).catch(context.failed);
-    await pause(context.clock, lookMs, signal);
+    await sleep(context.clock, lookMs, signal);
   }
   // The last look may have begun some after the signal.
   end();

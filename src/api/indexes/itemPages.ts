@@ -6,10 +6,10 @@
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { itemMark } from '../../services/requests/itemClient.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 import { entryKey } from './indexing.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
-import { pause } from '../pause.ts';
 import type { Index, Table } from '../table/table.ts';
 
 const itemsAtOnce = 100;
@@ -81,7 +81,7 @@ export async function* itemPages(
       after = keys.at(-1) ?? after;
       isCut = page.isCut;
       yield { group: group ?? items.groupOf(start), after, items: found, keys };
-      await pause(clock, restMs, signal);
+      await sleep(clock, restMs, signal);
       if (signal.aborted) return;
     }
   }

@@ -7,8 +7,8 @@ import { severalText } from '../../item/change.ts';
 import { textBytes } from '../../item/size.ts';
 import { partitionPrefix, tableIdLength } from '../../services/requests/itemClient.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 import { contributorsMax, rules, windowMs } from './contributors.ts';
 import type { Ranking } from './contributors.ts';
 import { highest } from './topKeys.ts';
@@ -71,7 +71,7 @@ export async function goOnReporting(context: Context, signal: AbortSignal): Prom
     await items.change(key, severalText({ value, also }));
     isThere = value !== null;
   };
-  for (; !signal.aborted; await pause(clock, reportMs, signal))
+  for (; !signal.aborted; await sleep(clock, reportMs, signal))
     await report().catch(context.failed);
 }
 

@@ -2,8 +2,8 @@
  * What an endpoint does for each table again and again, beside requests. What must hold: every table
  * gets its turn, however many others have groups that are away, or work that never ends.
  */
+import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 
 interface Rounds {
@@ -56,6 +56,6 @@ export async function forEachTable(
   };
   while (!signal.aborted) {
     await round().catch(context.failed);
-    await pause(context.clock, pauseMs, signal);
+    await sleep(context.clock, pauseMs, signal);
   }
 }

@@ -9,11 +9,11 @@ import { GroupGone, Unavailable } from '../../services/requests/client.ts';
 import { lineageOf, parentOf } from '../../services/requests/lineage.ts';
 import type { LineageGroup } from '../../services/requests/lineage.ts';
 import { endOfSlot, ShardReader } from '../../services/requests/shardReader.ts';
+import { sleep } from '../../world/clock.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import { claimed } from '../jobs/claimed.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
-import { pause } from '../pause.ts';
 import { trimAll, trimOld } from '../stream/trimming.ts';
 import type { Destination, Table } from '../table/table.ts';
 import {
@@ -74,7 +74,7 @@ async function putAll(
   if (kinesis === undefined) throw new KinesisFailed('region.json names no kinesis');
   let left = records;
   for (let tries = 0; left.length > 0 && tries < putsMax; tries += 1) {
-    if (tries > 0) await pause(clock, restMs, signal);
+    if (tries > 0) await sleep(clock, restMs, signal);
     left = await kinesis.put(dataStreamIn(destination.arn)!, left);
   }
   if (left[0] === records[0]) throw new KinesisFailed('it refuses a record again and again');
@@ -211,7 +211,7 @@ async function takeTurn(context: Context, { name, id }: Table, signal: AbortSign
     if (table === undefined || destination === undefined) return;
     const reader = new ShardReader(context.items, { table: id, stream: destination.id });
     const waitMs = await step({ context, table, destination, reader, signal });
-    if (waitMs > 0) await pause(clock, waitMs, signal);
+    if (waitMs > 0) await sleep(clock, waitMs, signal);
   }
 }
 

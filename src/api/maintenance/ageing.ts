@@ -1,7 +1,7 @@
 /** What is kept for a time leaves after it. What must hold: no client is told of it any more by then, whenever it goes. */
+import { sleep } from '../../world/clock.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
-import { pause } from '../pause.ts';
 import { removeOldStreams } from '../stream/keptStreams.ts';
 import { JobRecords } from '../transfer/jobRecords.ts';
 import { archiveOf, isRestoring, readableBackup } from '../backup/backups.ts';
@@ -33,9 +33,9 @@ export async function removeAged(context: Context): Promise<void> {
 }
 
 export async function goOnAgeing(context: Context, signal: AbortSignal): Promise<void> {
-  await pause(context.clock, firstMs, signal);
+  await sleep(context.clock, firstMs, signal);
   while (!signal.aborted) {
     await removeAged(context);
-    await pause(context.clock, everyMs, signal);
+    await sleep(context.clock, everyMs, signal);
   }
 }

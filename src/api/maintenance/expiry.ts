@@ -7,6 +7,7 @@ import type { Change } from '../../item/change.ts';
 import { holds } from '../../item/expressions/evaluate.ts';
 import type { Condition, Operand } from '../../item/expressions/tree.ts';
 import type { Attributes } from '../../item/value.ts';
+import { sleep } from '../../world/clock.ts';
 import { agreedMs } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import { ApiError } from '../errors.ts';
@@ -14,7 +15,6 @@ import { ExpiryTurns } from './expiryTurns.ts';
 import { itemPages, partitionsOf } from '../indexes/itemPages.ts';
 import type { PagesAsked } from '../indexes/itemPages.ts';
 import { writeItem } from '../items/itemWrite.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
@@ -72,7 +72,7 @@ interface Looks {
 
 async function giveWay({ clock }: Context, { underWay, signal }: Looks): Promise<void> {
   const moreMs = restMs * (underWay.size / fullLooksMax - 1);
-  if (moreMs > 0) await pause(clock, moreMs, signal);
+  if (moreMs > 0) await sleep(clock, moreMs, signal);
 }
 
 /** False: the table has this time to live no more. */

@@ -3,11 +3,11 @@
  * for it before they do; it can be begun again at any time, by any endpoint; the name is free once no
  * endpoint takes the table for what it was.
  */
+import { sleep } from '../../world/clock.ts';
 import { isSpare } from '../backup/backupWork.ts';
 import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
 import { itemPages } from '../indexes/itemPages.ts';
-import { pause } from '../pause.ts';
 import { knownMs } from '../table/tables.ts';
 import type { Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
@@ -41,7 +41,7 @@ export async function removeItems(
 
 async function removeEach(context: Context, table: Table, signal: AbortSignal): Promise<void> {
   const { local = [], global = [] } = table;
-  const forgotten = pause(context.clock, knownMs, signal);
+  const forgotten = sleep(context.clock, knownMs, signal);
   for (const each of [table, ...global]) await raiseFence(context.items, each.id, gone);
   // What local indexes have is found by way of the items, which go last.
   for (const index of [...local, ...global, undefined]) {
@@ -59,9 +59,9 @@ async function removeGroups(
   table: Table,
   signal: AbortSignal,
 ): Promise<void> {
-  const forgotten = pause(clock, knownMs, signal);
+  const forgotten = sleep(clock, knownMs, signal);
   for (let looks = 1; !signal.aborted && (await groups?.drop(table.id)) !== true; looks += 1)
-    await pause(clock, looks < quickLooksMax ? goneMs : tablesMs, signal);
+    await sleep(clock, looks < quickLooksMax ? goneMs : tablesMs, signal);
   await forgotten;
   if (!signal.aborted) await tables.endDeletion(table);
 }

@@ -14,6 +14,7 @@ import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { tablesId } from '../../services/metadata/metadata.ts';
 import { tableIn } from '../../services/metadata/tableRecords.ts';
 import type { TableGroups } from '../../services/metadata/tableGroups.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { internal, inUse, notThere, unavailable } from '../errors.ts';
 import { isOfWitness, passingStatus, replicationIds } from './replication.ts';
@@ -204,7 +205,7 @@ export class Tables {
     for (;;) {
       const table = await this.find(name);
       if (table?.status !== 'CREATING' || this.#clock.nowMs() > untilMs) return table;
-      await new Promise<void>((done) => this.#clock.after(makingMs, done));
+      await sleep(this.#clock, makingMs);
     }
   }
 
@@ -296,7 +297,7 @@ export class Tables {
     const untilMs = this.#clock.nowMs() + makingMsMax;
     while (!(await this.#groups.isReady())) {
       if (this.#clock.nowMs() > untilMs) throw unavailable();
-      await new Promise<void>((done) => this.#clock.after(makingMs, done));
+      await sleep(this.#clock, makingMs);
     }
     if ((await this.#items.get(ofOlder + table.name, false)) !== null) return table;
     return { ...table, status: 'CREATING', parts: this.#groups.partsFor(table.throughput) };

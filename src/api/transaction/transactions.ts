@@ -7,13 +7,13 @@ import { Stamps } from '../../services/transactions/stamps.ts';
 import { StepClient } from '../../services/transactions/stepClient.ts';
 import type { Part, Shape } from '../../services/transactions/steps.ts';
 import { Sweep } from '../../services/transactions/sweep.ts';
+import { sleep } from '../../world/clock.ts';
 import { hasRemains, lastVersion } from '../backup/remains.ts';
 import type { Context } from '../context.ts';
 import { notOfStrong, notThere } from '../errors.ts';
 import { gone } from '../jobs/fence.ts';
 import { isStrong } from '../table/replication.ts';
 import { indexingOf } from '../indexes/indexing.ts';
-import { pause } from '../pause.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
@@ -78,6 +78,6 @@ export async function goOnSweeping(
 ): Promise<void> {
   while (!signal.aborted) {
     await transactions.sweep.pass();
-    await pause(clock, sweepMs, signal);
+    await sleep(clock, sweepMs, signal);
   }
 }

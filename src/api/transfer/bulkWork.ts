@@ -4,6 +4,7 @@
  */
 import { attributesJson, attributesOf } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
+import { sleep } from '../../world/clock.ts';
 import { archiveOf } from '../backup/backups.ts';
 import { writeUnits } from '../capacity/capacity.ts';
 import { ApiError } from '../errors.ts';
@@ -11,7 +12,6 @@ import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';
 import { putItem } from '../operation/putItem.ts';
 import { Parameters } from '../input/parameters.ts';
-import { pause } from '../pause.ts';
 import type { InputRecord } from './inputRecords.ts';
 import type { Ending, JobRun, Progress } from './job.ts';
 import { folderIn } from './jobDescriptions.ts';
@@ -71,7 +71,7 @@ async function putAll(run: JobRun, records: readonly InputRecord[]): Promise<rea
       each.status === 'rejected' ? [each.reason] : [],
     );
     if (errors.length === 0) return records.map((record) => outcomes.get(record)!);
-    await pause(run.context.clock, againMs, run.signal);
+    await sleep(run.context.clock, againMs, run.signal);
     if (errors.every(isPassing)) continue;
     await checkWanted(run);
     throw errors.find((error) => !isPassing(error));
@@ -125,7 +125,7 @@ async function putBatch(
       0,
     );
     const dueMs = startMs + (1_000 * units) / (given.whole('MaxWriteRequestUnits') ?? Infinity);
-    if (dueMs > clock.nowMs()) await pause(clock, dueMs - clock.nowMs(), run.signal);
+    if (dueMs > clock.nowMs()) await sleep(clock, dueMs - clock.nowMs(), run.signal);
   }
   return all;
 }

@@ -5,6 +5,7 @@
  */
 import { advance, ask, init, receiveGrant, spend } from '../../protocol/globalAdmission.ts';
 import type { Router, Setup } from '../../protocol/globalAdmission.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { burstSeconds } from './limits.ts';
 import type { BucketSeen, TokensAnswer, TokensAsk } from './tableBuckets.ts';
@@ -126,13 +127,9 @@ export class TableTokens {
   async #takeLater(cost: number, patienceMs: number): Promise<Taken> {
     const laterMs = this.#laterMs;
     this.#queued += cost;
-    await (this.#asking ?? this.#pause(Math.max(askMs, laterMs)));
+    await (this.#asking ?? sleep(this.#o.clock, Math.max(askMs, laterMs)));
     this.#queued -= cost;
     return this.take(cost, patienceMs - Math.max(askMs, laterMs));
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((done) => this.#o.clock.after(ms, done));
   }
 
   /** The rest of what is admitted is paid before the next. */

@@ -4,7 +4,7 @@
  * are told to wait no more. What must hold: nothing is forced before the copy is there, since a group needs
  * two members to lead and write.
  */
-import { realClock } from '../../world/clock.ts';
+import { realClock, sleep } from '../../world/clock.ts';
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
 import { nodeStatuses } from '../node/status/nodeStatus.ts';
@@ -18,7 +18,7 @@ import type { LostMembers } from './lostMembers.ts';
 import { NodeAsks } from './nodeAsks.ts';
 import type { Recovery } from './recovery.ts';
 
-const pause = (): Promise<void> => new Promise((next) => realClock.after(lookMs, next));
+const pause = (): Promise<void> => sleep(realClock, lookMs);
 
 export interface Recovered {
   readonly group: number;

@@ -7,6 +7,7 @@ import { owns } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
 import { middlePlace, placedAfter, rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { childIsBorn, childIsRefused, openChildren, reserveChild } from '../metadata/children.ts';
 import { Metadata } from '../metadata/metadata.ts';
@@ -124,7 +125,7 @@ export class Splitter {
       if (this.#o.clock.nowMs() > untilMs)
         throw new SplitRefused('no leader of its groups answers');
       // One may be elected just now.
-      await this.#pause();
+      await sleep(this.#o.clock, againMs);
       return this.#splitLargest(record, await this.#o.statuses(), untilMs);
     }
     const { range, bytes } = largest;
@@ -309,11 +310,7 @@ export class Splitter {
       const op = { kind: 'split', generation, at, child } as const;
       const answer = leader === undefined ? 'unsent' : await nodes.ask(leader, group, op);
       refused = refusalIn(answer, seen);
-      if (refused === '' && outcomeOf(answer) !== 'ok') await this.#pause();
+      if (refused === '' && outcomeOf(answer) !== 'ok') await sleep(this.#o.clock, againMs);
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((done) => this.#o.clock.after(againMs, done));
   }
 }

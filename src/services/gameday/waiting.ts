@@ -1,4 +1,5 @@
 /** How a game day waits. What must hold: no wait outlasts its limit, nor a Ctrl-C. */
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 
 /** The region did not get where it should in time. */
@@ -21,7 +22,7 @@ export class Waiting {
 
   async pause(forMs: number): Promise<void> {
     this.#signal.throwIfAborted();
-    await new Promise<void>((done) => this.clock.after(forMs, done));
+    await sleep(this.clock, forMs);
     this.#signal.throwIfAborted();
   }
 

@@ -4,6 +4,7 @@
  * is told to a client was learned by this region before.
  */
 import { latest, learned, propose } from '../../protocol/strongTable.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { randomBelow, randomBytes } from '../../world/random.ts';
 import { OutcomeUnknown, Unavailable } from '../requests/client.ts';
@@ -166,6 +167,6 @@ export class Proposer {
   }
 
   #backOff(round: number): Promise<void> {
-    return new Promise((done) => this.#o.clock.after(1 + randomBelow(backOffMs * round), done));
+    return sleep(this.#o.clock, 1 + randomBelow(backOffMs * round));
   }
 }

@@ -7,7 +7,7 @@
  */
 import { ageFromNow } from '../../world/age.ts';
 import type { BothClocks } from '../../world/age.ts';
-import { realClock, wallMs } from '../../world/clock.ts';
+import { realClock, sleep, wallMs } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { randomBelow, randomName } from '../../world/random.ts';
 import { securedWire } from '../../world/wire.ts';
@@ -373,7 +373,7 @@ export class Client {
   }
 
   #pause(ms = pauseMs): Promise<void> {
-    return new Promise((done) => this.#clock.after(ms, done));
+    return sleep(this.#clock, ms);
   }
 
   close(): void {

@@ -8,6 +8,7 @@ import type { CopyReport, Scrubber, Step } from '../../protocol/scrub.ts';
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { Archive, Finding } from '../../storage/archive/archive.ts';
 import type { ItemChecksum } from '../../storage/items/itemSnapshot.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Reading } from '../replica/copyMark.ts';
 import type { NodeLink } from '../requests/nodeLink.ts';
@@ -114,10 +115,6 @@ export class GroupScrubber {
     return JSON.parse(answer.value ?? 'null') as T;
   }
 
-  #pause(): Promise<void> {
-    return new Promise((done) => this.#o.clock.after(pauseMs, done));
-  }
-
   /** Who leads the newest epoch and serves, and where its storage members are. */
   async #leader(): Promise<Leader | undefined> {
     const all = await Promise.all(
@@ -148,7 +145,7 @@ export class GroupScrubber {
       const leader = await this.#leader();
       const commit = leader && ((await this.#where(leader.link))?.commit ?? leader.where.commit);
       if (leader === undefined || commit === undefined) {
-        await this.#pause();
+        await sleep(this.#o.clock, pauseMs);
         continue;
       }
       const slot = commit + margin;
@@ -160,7 +157,7 @@ export class GroupScrubber {
         const isLate = all.some((reading) => reading?.kind === 'dropped');
         if (!isLate && (!isMissing || silent >= silentMax)) return { slot, leader, readings };
         margin = isLate ? Math.floor(margin / 4) : margin;
-        if (isMissing) await this.#pause();
+        if (isMissing) await sleep(this.#o.clock, pauseMs);
       } catch (error) {
         if (!(error instanceof Passed)) throw error;
         margin = 2 * Math.max(margin, error.applied - slot) + 1;
@@ -214,7 +211,7 @@ export class GroupScrubber {
         leader && (await this.#ask(leader, { kind: 'archive' }, checksumMs));
       if (answer !== undefined && answer.through >= archived.through) archived = answer;
       if (archived.through >= slot) break;
-      await this.#pause();
+      await sleep(this.#o.clock, pauseMs);
       leader = (await this.#leader())?.link;
     }
     return archived;

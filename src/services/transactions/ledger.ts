@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { groupOf, placeLength } from '../../storage/placement.ts';
+import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { Unavailable } from '../requests/client.ts';
 import type { StepClient } from './stepClient.ts';
@@ -46,7 +47,7 @@ export class Ledger {
     while (this.#clock.nowMs() < untilMs) {
       const groups = await this.#look(true);
       if (groups !== undefined) return groups;
-      await new Promise<void>((done) => this.#clock.after(makingMs, done));
+      await sleep(this.#clock, makingMs);
     }
     throw new Unavailable('the ledger has no groups yet: does the control plane run?');
   }

@@ -8,6 +8,7 @@ import { sameCommand } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
+import { sleep } from '../../../world/clock.ts';
 import type { Clock, Timer } from '../../../world/clock.ts';
 import { commandOf } from './archivedCommand.ts';
 import type { ArchivedReplica } from './archivedReplica.ts';
@@ -131,7 +132,7 @@ export class ArchiveClaim {
     }
     await archive.own(ours);
     // Another region may have found it empty at the same time: the last one that wrote has it.
-    await new Promise<void>((done) => clock.after(settleMs, done));
+    await sleep(clock, settleMs);
     await this.isOwned();
   }
 
