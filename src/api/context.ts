@@ -53,7 +53,7 @@ export interface Context {
   /** See encryption.ts. */
   readonly acceptsSse: boolean;
   /** Told of what has gone wrong beside requests. */
-  readonly failed: (error: unknown) => void;
+  readonly failed: (error: unknown, worker?: string) => void;
   readonly clock: Clock;
   /** Of the wall clock. */
   readonly nowMs: () => number;

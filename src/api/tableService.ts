@@ -21,27 +21,19 @@ import { sleep } from '../world/clock.ts';
 import type { Clock } from '../world/clock.ts';
 import { randomBytes, randomName } from '../world/random.ts';
 import { answer } from './answer.ts';
-import { goOnAgeing } from './maintenance/ageing.ts';
-import { goOnBackingUp } from './backup/backupWork.ts';
 import { JobQueue } from './jobs/jobQueue.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
-import { goOnExpiring } from './maintenance/expiry.ts';
 import { Feed } from './indexes/feed.ts';
 import { Regions } from './global/regions.ts';
-import { goOnReplicating } from './global/replicating.ts';
-import { goOnIndexing } from './indexes/indexWork.ts';
 import { Contributors } from './insights/contributors.ts';
-import { goOnReporting } from './insights/reports.ts';
-import { goOnFeeding } from './indexes/feeding.ts';
-import { goOnRemoving } from './maintenance/removal.ts';
 import { Served } from './served.ts';
 import type { ServedOptions } from './served.ts';
 import { Tables } from './table/tables.ts';
-import { goOnSweeping, transactionsOf } from './transaction/transactions.ts';
-import { goOnTelling, goOnTrimming } from './stream/streamWork.ts';
+import { transactionsOf } from './transaction/transactions.ts';
+import { workersFor } from './workers.ts';
 
-const againMs = 1_000;
+const retryMs = 1_000;
 
 export interface TableServiceOptions {
   /** Of the region; it is closed by whoever made it. */
@@ -69,8 +61,8 @@ export interface TableServiceOptions {
   readonly regions?: RegionWire | undefined;
   /** See encryption.ts. */
   readonly acceptsSse?: boolean | undefined;
-  /** Told of what should not have happened. */
-  readonly warn: (error: unknown) => void;
+  /** Receives unexpected errors, with the worker's name if a background worker failed. */
+  readonly warn: (error: unknown, worker?: string) => void;
 }
 
 /** See services/admission. */
@@ -112,7 +104,7 @@ export class TableService {
     const groups = o.ownGroups && new TableGroups(items, o.ownGroups);
     const tables = new Tables({ items, clock, nowMs, groups });
     this.served = o.report && new Served({ tables, clock, send: o.report });
-    const failed = (error: unknown): void => this.#failed(error);
+    const failed = (error: unknown, worker?: string): void => this.#failed(error, worker);
     this.context = {
       items,
       clock,
@@ -121,7 +113,9 @@ export class TableService {
       groups,
       tolls: o.admission && tollsOf(o, o.admission),
       tables,
-      transactions: transactionsOf({ items, tables, groups, clock, nowMs }, failed),
+      transactions: transactionsOf({ items, tables, groups, clock, nowMs }, (error) =>
+        failed(error, 'transaction-recovery'),
+      ),
       failed,
       regionMs: o.regionMs,
       acceptsSse: o.acceptsSse ?? false,
@@ -151,28 +145,31 @@ export class TableService {
     return answered;
   }
 
-  /** What no request asks for. */
+  /** Starts the background workers. */
   begin(): void {
-    const { context } = this;
-    this.#begin((signal) => goOnRemoving(context, signal));
-    for (let group = 1; group <= this.#o.groups; group += 1)
-      this.#begin((signal) => context.feed.run(group, signal));
-    this.#begin((signal) => goOnReporting(context, signal));
-    if (context.groups !== undefined) this.#begin((signal) => goOnFeeding(context, signal));
-    if (context.archive !== undefined) this.#begin((signal) => goOnBackingUp(context, signal));
-    if (context.archive !== undefined) this.#begin((signal) => goOnAgeing(context, signal));
-    if (this.#o.regions !== undefined) this.#begin((signal) => goOnReplicating(context, signal));
-    for (const goOn of [goOnExpiring, goOnIndexing, goOnSweeping, goOnTelling, goOnTrimming])
-      this.#begin((signal) => goOn(context, signal));
+    const workers = workersFor({
+      sharedGroups: this.#o.groups,
+      hasTableGroups: this.context.groups !== undefined,
+      hasArchive: this.context.archive !== undefined,
+      hasOtherRegions: this.#o.regions !== undefined,
+    });
+    for (const { name, run } of workers) {
+      const context: Context = {
+        ...this.context,
+        failed: (error) => this.context.failed(error, name),
+        later: (work) => this.#begin(work, name),
+      };
+      context.later((signal) => run(context, signal));
+    }
   }
 
-  #failed(error: unknown): void {
+  #failed(error: unknown, worker?: string): void {
     // Requests tell of a region that does not answer.
-    if (!this.#ending.signal.aborted && !isUnanswered(error)) this.#o.warn(error);
+    if (!this.#ending.signal.aborted && !isUnanswered(error)) this.#o.warn(error, worker);
   }
 
   /** Tried until it is done, or the service ends. */
-  #begin(work: Work): void {
+  #begin(work: Work, worker?: string): void {
     const { signal } = this.#ending;
     const run = async (): Promise<void> => {
       while (!signal.aborted) {
@@ -181,8 +178,8 @@ export class TableService {
           return await unlessAborted(work(signal), signal);
         } catch (error) {
           if (signal.aborted) return;
-          this.#failed(error);
-          await sleep(this.#o.clock, againMs, signal);
+          this.#failed(error, worker);
+          await sleep(this.#o.clock, retryMs, signal);
         }
       }
     };

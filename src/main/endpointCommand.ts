@@ -112,8 +112,11 @@ async function startParts(
     },
     ...((secrets ?? asked) && { secrets: secrets ?? asked! }),
     ...(certificate && { certificate }),
-    warn: (err) =>
-      log.error({ err }, 'a request could not be answered, or work after it not be done'),
+    warn: (err, worker) =>
+      log.error(
+        { err, worker },
+        worker === undefined ? 'request failed' : 'background worker failed',
+      ),
   });
   atEnd(() => endpoint.close());
 }

@@ -1,6 +1,6 @@
 /** The turns of backups at one endpoint, where some never come to an end. */
 import { expect, it } from 'vitest';
-import { goOnBackingUp } from '../../src/api/backup/backupWork.ts';
+import { runArchiveJobs } from '../../src/api/backup/backupWork.ts';
 import { JobQueue } from '../../src/api/jobs/jobQueue.ts';
 import type { Context } from '../../src/api/context.ts';
 import { sleep } from '../../src/world/clock.ts';
@@ -45,7 +45,7 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
     },
     archive: { jobs: new JobQueue(), backups: { write }, history: { reaches: async () => false } },
   };
-  void goOnBackingUp(context as unknown as Context, signal);
+  void runArchiveJobs(context as unknown as Context, signal);
   await events.until(10_000_000);
   expect(begun).toHaveLength(4);
   tables.push(tableOf('z', 1));

@@ -1,7 +1,7 @@
 /** Which groups are fed from, whatever becomes of the region meanwhile. */
 import { expect, it, vi } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
-import { goOnFeeding } from '../../src/api/indexes/feeding.ts';
+import { runIndexPropagation } from '../../src/api/indexes/feeding.ts';
 
 it('keeps its feeders where the tables could not be read, and leaves none behind', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };
@@ -27,7 +27,7 @@ it('keeps its feeders where the tables could not be read, and leaves none behind
     later: (work: () => unknown) => void work(),
   } as unknown as Context;
   const ending = new AbortController();
-  const feeding = goOnFeeding(context, ending.signal);
+  const feeding = runIndexPropagation(context, ending.signal);
   await vi.waitFor(() => expect(looks).toBeGreaterThan(4), { timeout: 20_000 });
   expect(feeders.map(({ aborted }) => aborted)).toEqual([false]);
   expect(failures).toEqual([new Error('away')]);

@@ -72,9 +72,10 @@ export class SimulatedEndpoint {
     const { clock } = life;
     const nowMs = (): number => life.wallMs() + this.aheadMs;
     const groups = this.#region.config.groups.length;
-    const warn = (error: unknown): void => {
+    const warn = (error: unknown, worker?: string): void => {
       if (life.ended) return;
-      this.wrong ??= `${this.#host}: ${error instanceof Error ? error.stack : String(error)}`;
+      const source = worker === undefined ? this.#host : `${this.#host} (${worker})`;
+      this.wrong ??= `${source}: ${error instanceof Error ? error.stack : String(error)}`;
     };
     this.#life = life;
     const wake = (): void => this.#region.wakePlacing(life);

@@ -101,8 +101,8 @@ function queueDue(context: Context, table: Table, signal: AbortSignal): void {
     add(transfers, job.id, () => doJob(context, { ...job, table: table.name }, signal));
 }
 
-/** Until the endpoint ends. */
-export function goOnBackingUp(context: Context, signal: AbortSignal): Promise<void> {
+/** Queues the backups, restores, exports, imports and bulk operations that are due. */
+export function runArchiveJobs(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: tablesMs, signal }, (table) =>
     Promise.resolve(queueDue(context, table, signal)),
   );

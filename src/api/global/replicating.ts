@@ -174,8 +174,8 @@ async function look(context: Context, running: Map<string, AbortController>): Pr
   }
 }
 
-/** Until the endpoint ends. */
-export async function goOnReplicating(context: Context, signal: AbortSignal): Promise<void> {
+/** Starts and stops the replication of each global table. */
+export async function runGlobalReplication(context: Context, signal: AbortSignal): Promise<void> {
   const running = new Map<string, AbortController>();
   signal.addEventListener('abort', () => running.forEach((over) => over.abort()));
   await repeat({ context, signal }, async () => {

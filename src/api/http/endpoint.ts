@@ -78,8 +78,7 @@ export interface EndpointOptions {
   readonly regionKeys?: KeyRing | undefined;
   /** With it HTTPS is spoken; looked at for each connection. */
   readonly certificate?: { readonly current: SecureContextOptions };
-  /** Of what should not have happened. */
-  readonly warn: (error: unknown) => void;
+  readonly warn: TableServiceOptions['warn'];
   readonly limits?: Partial<typeof usual>;
 }
 

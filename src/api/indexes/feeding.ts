@@ -29,8 +29,8 @@ async function look({ tables, feed, items, later }: Context, fed: Fed): Promise<
   }
 }
 
-/** The feeders end with it. */
-export async function goOnFeeding(context: Context, signal: AbortSignal): Promise<void> {
+/** Starts and stops index propagation as the groups of indexed tables come and go. */
+export async function runIndexPropagation(context: Context, signal: AbortSignal): Promise<void> {
   const fed: Fed = new Map();
   const end = (): void => fed.forEach((each) => each.abort());
   signal.addEventListener('abort', end);

@@ -119,8 +119,8 @@ export async function workOnIndexes(
   }
 }
 
-/** Those that an endpoint did not come to the end of. */
-export function goOnIndexing(context: Context, signal: AbortSignal): Promise<void> {
+/** Takes over index builds and deletions whose endpoint has stopped making progress. */
+export function runIndexBuilds(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (table) => {
     const work = jobOf(context, table, signal)?.work;
     if (work !== undefined && Math.abs(context.nowMs() - work.atMs) > silentMs)

@@ -52,8 +52,11 @@ function fitted(rankings: readonly Ranking[]): readonly Ranking[] {
   return fitted(rankings.slice(0, rankings.length / 2));
 }
 
-/** Until the endpoint ends. It outlasts what fails: under a second key, the same counts would be added twice. */
-export async function goOnReporting(context: Context, signal: AbortSignal): Promise<void> {
+/**
+ * Publishes Contributor Insights counts. It catches its own failures, because a restart would
+ * publish the same counts under a second key.
+ */
+export async function runInsightsReporting(context: Context, signal: AbortSignal): Promise<void> {
   const { items, contributors, clock, nowMs } = context;
   let key: string | undefined;
   /** Or may be: a write that failed may have been done. */

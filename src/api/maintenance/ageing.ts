@@ -32,7 +32,8 @@ export async function removeAged(context: Context): Promise<void> {
   await removeLeft(context).catch(context.failed);
 }
 
-export async function goOnAgeing(context: Context, signal: AbortSignal): Promise<void> {
+/** Removes expired backups, job records and streams. */
+export async function runRetention(context: Context, signal: AbortSignal): Promise<void> {
   await sleep(context.clock, firstMs, signal);
   while (!signal.aborted) {
     await removeAged(context);

@@ -121,8 +121,8 @@ async function begin({ tables, nowMs }: Context, seen: Table): Promise<Table | u
   return begun;
 }
 
-/** Until the endpoint ends. */
-export function goOnExpiring(context: Context, signal: AbortSignal): Promise<void> {
+/** Deletes items whose TTL has expired. */
+export function runTtlExpiry(context: Context, signal: AbortSignal): Promise<void> {
   const turns = new ExpiryTurns();
   const underWay = new Set<string>();
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (seen) => {

@@ -66,8 +66,8 @@ async function removeGroups(
   if (!signal.aborted) await tables.endDeletion(table);
 }
 
-/** Those that an endpoint did not come to the end of: it may have ended for good. */
-export function goOnRemoving(context: Context, signal: AbortSignal): Promise<void> {
+/** Resumes table deletions that an endpoint left unfinished. */
+export function runTableDeletion(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (table) => {
     if (table.status === 'DELETING') await removeItems(context, table, signal);
   });

@@ -68,14 +68,15 @@ async function trimTable(context: Context, table: Table): Promise<void> {
       await trimStream(context, table, stream).catch(context.failed);
 }
 
-/** Of what an endpoint did not come to the end of; destinations are found by the same look at the tables. */
-export function goOnTelling(context: Context, signal: AbortSignal): Promise<void> {
+/** Starts Kinesis forwarding, and resumes unfinished changes to stream settings. */
+export function runChangeCapture(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (table) => {
     forward(context, table, signal);
     await tellGroups(context, table);
   });
 }
 
-export function goOnTrimming(context: Context, signal: AbortSignal): Promise<void> {
+/** Removes stream records that are past their retention period. */
+export function runStreamTrimming(context: Context, signal: AbortSignal): Promise<void> {
   return forEachTable(context, { pauseMs: trimMs, signal }, (table) => trimTable(context, table));
 }

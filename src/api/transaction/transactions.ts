@@ -71,8 +71,8 @@ export function transactionsOf(
   };
 }
 
-/** Until the endpoint ends. */
-export async function goOnSweeping(
+/** Finishes transactions that their coordinator abandoned. */
+export async function runTransactionRecovery(
   { transactions, clock }: Context,
   signal: AbortSignal,
 ): Promise<void> {

@@ -34,10 +34,12 @@ async function forwarded(calm: Calm) {
     },
     close: () => undefined,
   });
+  // Endpoints use the earlier of this time and their own.
+  const regionTime = { ms: Infinity };
   const restart = (): void => {
     for (const endpoint of calm.endpoints.all) {
       endpoint.kill();
-      endpoint.more = (life) => ({ kinesis: kinesisOf(life) });
+      endpoint.more = (life) => ({ kinesis: kinesisOf(life), regionMs: async () => regionTime.ms });
       endpoint.start();
       vi.spyOn(endpoint.context, 'failed').mockImplementation((error) => warned.push(error));
     }
@@ -51,7 +53,7 @@ async function forwarded(calm: Calm) {
   restart();
   await ask('CreateTable', { ...createBank, StreamSpecification: undefined });
   await ask('EnableKinesisStreamingDestination', destination);
-  return { ask, taken, warned, service, restart, told, until };
+  return { ask, taken, warned, service, restart, told, until, regionTime };
 }
 
 it('sends each change at least once, and first in its order, up to the deletion of its table', () =>
@@ -136,16 +138,13 @@ it('gives up no records of other groups for one that is refused', () =>
 
 it('gives nothing up by clocks that are ahead of the region', () =>
   inCalmRegion(async (calm) => {
-    const { ask, taken, service, until } = await forwarded(calm);
+    const { ask, taken, service, until, regionTime } = await forwarded(calm);
     service.is = 'away';
     await ask('UpdateItem', booking('a', 1, 0));
     await until('ECONNREFUSED');
     await ask('DisableKinesisStreamingDestination', destination);
-    const regionMs = calm.first.context.nowMs();
-    for (const endpoint of calm.endpoints.all) {
-      endpoint.aheadMs = 8 * 86_400_000;
-      Object.assign(endpoint.context, { regionMs: async () => regionMs });
-    }
+    regionTime.ms = calm.first.context.nowMs();
+    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 8 * 86_400_000;
     await calm.seconds(3);
     service.is = 'well';
     await until('"DISABLED"');

@@ -1,0 +1,54 @@
+/** The background workers of an endpoint. */
+import type { Context } from './context.ts';
+import { runArchiveJobs } from './backup/backupWork.ts';
+import { runGlobalReplication } from './global/replicating.ts';
+import { runIndexPropagation } from './indexes/feeding.ts';
+import { runIndexBuilds } from './indexes/indexWork.ts';
+import { runInsightsReporting } from './insights/reports.ts';
+import { runRetention } from './maintenance/ageing.ts';
+import { runTtlExpiry } from './maintenance/expiry.ts';
+import { runTableDeletion } from './maintenance/removal.ts';
+import { runChangeCapture, runStreamTrimming } from './stream/streamWork.ts';
+import { runTransactionRecovery } from './transaction/transactions.ts';
+
+export interface Worker {
+  /** Logged with each of the worker's failures. */
+  readonly name: string;
+  /** Runs until `signal` aborts, and is restarted if it rejects. */
+  readonly run: (context: Context, signal: AbortSignal) => Promise<void>;
+  /** Defaults to true. */
+  readonly enabled?: boolean;
+}
+
+export interface EndpointFeatures {
+  /** The number of replication groups in the region's config, which all tables may share. */
+  readonly sharedGroups: number;
+  readonly hasTableGroups: boolean;
+  readonly hasArchive: boolean;
+  readonly hasOtherRegions: boolean;
+}
+
+const sharedGroupPropagation = (group: number): Worker => ({
+  name: `index-propagation-${group}`,
+  run: ({ feed }, signal) => feed.run(group, signal),
+});
+
+/** The workers to start. Reordering them changes what each simulation seed does. */
+export function workersFor(features: EndpointFeatures): readonly Worker[] {
+  const { sharedGroups, hasTableGroups, hasArchive, hasOtherRegions } = features;
+  const workers: readonly Worker[] = [
+    { name: 'table-deletion', run: runTableDeletion },
+    ...Array.from({ length: sharedGroups }, (_, i) => sharedGroupPropagation(i + 1)),
+    { name: 'contributor-insights', run: runInsightsReporting },
+    { name: 'index-propagation', run: runIndexPropagation, enabled: hasTableGroups },
+    { name: 'archive-jobs', run: runArchiveJobs, enabled: hasArchive },
+    { name: 'retention', run: runRetention, enabled: hasArchive },
+    { name: 'global-replication', run: runGlobalReplication, enabled: hasOtherRegions },
+    { name: 'ttl-expiry', run: runTtlExpiry },
+    { name: 'index-builds', run: runIndexBuilds },
+    { name: 'transaction-recovery', run: runTransactionRecovery },
+    { name: 'change-capture', run: runChangeCapture },
+    { name: 'stream-trimming', run: runStreamTrimming },
+  ];
+  return workers.filter(({ enabled = true }) => enabled);
+}

@@ -1,0 +1,22 @@
+/** A simulated region fails with the first error that one of its endpoints logs. */
+import { expect, it, vi } from 'vitest';
+import { inCalmRegion } from '../calmRegion.ts';
+
+it('logs the name of a background worker that rejects', async () => {
+  const run = inCalmRegion(async (calm) => {
+    const { sweep } = calm.first.context.transactions;
+    vi.spyOn(sweep, 'pass').mockRejectedValueOnce(new Error('injected'));
+    await calm.seconds(10);
+  });
+  await expect(run).rejects.toThrow('(transaction-recovery): Error: injected');
+});
+
+it('logs the name of a background worker that reports its own failure', async () => {
+  const run = inCalmRegion(async (calm) => {
+    vi.spyOn(calm.first.context.contributors, 'rankings').mockImplementationOnce(() => {
+      throw new Error('injected');
+    });
+    await calm.seconds(10);
+  });
+  await expect(run).rejects.toThrow('(contributor-insights): Error: injected');
+});
