@@ -30,6 +30,7 @@ import {
 import type { SpecNames } from './tidy/oneHop.ts';
 import { roomsFollowTheirOrder } from './tidy/roomOrder.ts';
 import * as rooms from './tidy/rooms.ts';
+import { noRuntimeCycles, runtimeImportsFollowLayers } from './tidy/runtimeImports.ts';
 import * as specs from './tidy/specs.ts';
 import { specsPage } from './tidy/specsPage.ts';
 import * as style from './tidy/style.ts';
@@ -46,6 +47,8 @@ const rules: Record<string, Rule> = {
   'imports packages that are declared': rooms.packagesAreDeclared,
   'has no two rooms that import each other': rooms.noTwoWayPair,
   'has rooms that import only what stands below them': roomsFollowTheirOrder,
+  'has no runtime import cycle': noRuntimeCycles,
+  'layers the API and the storage node': runtimeImportsFollowLayers,
   'has text on every page': style.pagesHaveText,
   'has links that lead somewhere': linksLeadSomewhere,
   'has named exports only': style.noDefaultExports,

@@ -9,6 +9,7 @@ import { linksLeadSomewhere } from './links.ts';
 import * as oneHop from './oneHop.ts';
 import { roomsFollowTheirOrder } from './roomOrder.ts';
 import * as rooms from './rooms.ts';
+import { noRuntimeCycles, runtimeImportsFollowLayers } from './runtimeImports.ts';
 import * as specs from './specs.ts';
 import * as style from './style.ts';
 
@@ -134,6 +135,33 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
         'src/services/requests/x.ts': "import { a } from '../replica/y.ts';\n",
       }),
       'a room without a place': repository({ 'conformance/tricks/x.ts': '' }),
+    },
+  ],
+  [
+    'noRuntimeCycles',
+    noRuntimeCycles,
+    {
+      'a cycle through each kind of runtime import': repository({
+        'src/item/a.ts': "import './b.ts';",
+        'src/item/b.ts': "export { c } from './c.ts';",
+        'src/item/c.ts': "import { type A } from './a.ts';",
+      }),
+    },
+  ],
+  [
+    'runtimeImportsFollowLayers',
+    runtimeImportsFollowLayers,
+    {
+      'an operation imports HTTP code': repository({
+        'src/api/operation/x.ts': "import { a } from '../http/y.ts';",
+      }),
+      'an exempt feature imports the dispatcher': repository({
+        'src/api/global/legacy.ts': "import { a } from '../answer.ts';",
+      }),
+      'disk code imports hosting': repository({
+        'src/services/node/disk/x.ts': "import { a } from '../hosting/y.ts';",
+      }),
+      'a file in no layer': repository({ 'src/api/x.ts': '' }),
     },
   ],
   ['pagesHaveText', style.pagesHaveText, { 'an empty page': repository({ 'docs/x.md': '\n' }) }],
