@@ -65,7 +65,7 @@ const worldly = (modules) => ({
 const outsideOfWorld = [
   'src/services/local/**',
   'src/services/gameday/{endpointCalls,machines,ownDisks}.ts',
-  'src/services/region/{fetchPage,httpDoor,portsFree,regionKeys}.ts',
+  'src/services/region/{fetchPage,httpServer,portsFree,regionKeys}.ts',
   'src/api/http/endpoint.ts',
   'src/services/availability/{reportAvailability,signedHttp}.ts',
 ];

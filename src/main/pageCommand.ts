@@ -5,7 +5,7 @@ import { operatorsPage } from '../services/control/page/operatorsPage.ts';
 import { overviewPage } from '../services/control/page/overview.ts';
 import type { Overview } from '../services/control/page/overview.ts';
 import { loopback } from '../services/region/endpointAccess.ts';
-import { jsonPage, openHttpDoor } from '../services/region/httpDoor.ts';
+import { jsonPage, startHttpServer } from '../services/region/httpServer.ts';
 import { portsFree } from '../services/region/portsFree.ts';
 import { asked, portMax, until, within } from './command.ts';
 import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
@@ -23,13 +23,13 @@ async function page({ port, ...flags }: PageFlags): Promise<void> {
   const next = 'Stop what listens there, or name another port by --port.';
   await portsFree([{ whose: 'the page', address: own }], next);
   const ended = asked();
-  const door = await openHttpDoor(own, {
+  const httpServer = await startHttpServer(own, {
     '/': async () => operatorsPage((await overview()) as Overview),
     [overviewPage]: async () => jsonPage(await overview()),
   });
   process.stdout.write(`Watch it in a browser: http://${loopback}:${port}/ End: Ctrl-C.\n`);
   await ended;
-  await door.close();
+  await httpServer.close();
 }
 
 const { data, control, keys } = regionFlags;

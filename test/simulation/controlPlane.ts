@@ -9,7 +9,7 @@ import { Placing } from '../../src/services/control/placing.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
 import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
-import { jsonPage } from '../../src/services/region/httpDoor.ts';
+import { jsonPage } from '../../src/services/region/httpServer.ts';
 import type { GroupConfig, RegionConfig } from '../../src/services/region/regionConfig.ts';
 import { Splitter, SplitRefused } from '../../src/services/control/splitter.ts';
 import { Splitting } from '../../src/services/control/splitting.ts';

@@ -10,7 +10,10 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 const healthy = { ready: true, reasons: [], notes: [] };
 
 /** Tells whether any group was waiting for one of these nodes. */
-export function goOnWithout(region: SimulatedRegion, isLost: (node: string) => boolean): boolean {
+export function proceedWithout(
+  region: SimulatedRegion,
+  isLost: (node: string) => boolean,
+): boolean {
   const seen = [...region.machines.values()].map(({ runs, node }) => {
     return runs && node !== undefined ? nodeStatus(node, healthy) : undefined;
   });

@@ -1,5 +1,5 @@
 /** The pages of a simulated world's processes, and who asks for them: HTTP without its bytes. */
-import type { PageMaker } from '../../src/services/region/httpDoor.ts';
+import type { PageMaker } from '../../src/services/region/httpServer.ts';
 import type { Address } from '../../src/world/wire.ts';
 import type { Network } from './network.ts';
 import type { ProcessLife } from './processLife.ts';

@@ -19,7 +19,7 @@ import { InvariantWatch } from './invariantWatch.ts';
 import { SeededRandom } from './seededRandom.ts';
 import { drawTimes } from './drawTimes.ts';
 import { SimulatedRegion, storageNodes } from './simulatedRegion.ts';
-import { goOnWithout } from './operator.ts';
+import { proceedWithout } from './operator.ts';
 import { keysTable, PlacedKeys } from './placedKeys.ts';
 import { readyUs, whyUnready } from './readiness.ts';
 import { sayStates } from './sayStates.ts';
@@ -285,7 +285,7 @@ class Storm {
     await this.#until(withinUs, () => open.size === 0);
     // With one disk lost and another one's log in doubt, no program can know that all is there.
     const isLost = (node: string): boolean => this.#region.machine(node).harmed;
-    if (open.size > 0 && goOnWithout(this.#region, isLost))
+    if (open.size > 0 && proceedWithout(this.#region, isLost))
       await this.#until(withinUs, () => open.size === 0);
     return open.size === 0 ? undefined : `${what} in ${withinUs / 1e6} s: ${[...open].join(', ')}`;
   }

@@ -23,8 +23,8 @@ import { usualBackupDays } from '../node/archiving/archiving.ts';
 import { Healer } from './healer.ts';
 import type { HealerOptions } from './healer.ts';
 import { accessPage, clientKeyFile } from '../region/clientKeys.ts';
-import { jsonPage, openHttpDoor } from '../region/httpDoor.ts';
-import type { PageMaker } from '../region/httpDoor.ts';
+import { jsonPage, startHttpServer } from '../region/httpServer.ts';
+import type { PageMaker } from '../region/httpServer.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { zonesOf } from '../region/regionFaults.ts';
@@ -266,7 +266,7 @@ export async function startControl(
     [reportsPage]: availability,
     ...shownPages(shown, splitting.consumers),
   };
-  const door = await openHttpDoor(region.control, pages, keys);
+  const httpServer = await startHttpServer(region.control, pages, keys);
   const written = new GroupWrites(splitting.consumers, realClock);
   const healer = new Healer({
     written: () => written.current,
@@ -285,7 +285,7 @@ export async function startControl(
       availability.close();
       await Promise.all([placing.close(), splitting.close(), ended?.close()]);
       await scrubbing.close();
-      await door.close();
+      await httpServer.close();
       agents.destroy();
       logger.info('closed');
     },

@@ -51,7 +51,7 @@ export function recover(
 }
 
 /** A group is recovered once it serves. */
-export async function goOnWithout(
+export async function proceedWithout(
   region: RegionConfig,
   plans: readonly LostMembers[],
   keys?: KeyRing,

@@ -9,7 +9,7 @@ import { program } from '../region/formats.ts';
 import { realClock } from '../../world/clock.ts';
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
-import { jsonPage, openHttpDoor } from '../region/httpDoor.ts';
+import { jsonPage, startHttpServer } from '../region/httpServer.ts';
 import { portsFree } from '../region/portsFree.ts';
 import { processRegistry } from '../region/processMetrics.ts';
 import { BadConfig } from '../region/regionConfig.ts';
@@ -111,7 +111,7 @@ export async function startMetadata({
       return { type: 'text/plain; version=0.0.4', body: await metrics() } as const;
     },
   };
-  const door = await openHttpDoor(http, pages, keys).catch(async (error: unknown) => {
+  const httpServer = await startHttpServer(http, pages, keys).catch(async (error: unknown) => {
     await server.close();
     throw error;
   });
@@ -120,7 +120,7 @@ export async function startMetadata({
   return {
     async close() {
       forgetting.cancel();
-      await door.close();
+      await httpServer.close();
       await server.close();
       logger.info('closed');
     },

@@ -23,7 +23,7 @@ import { AsideStores } from './asideStores.ts';
 import { DiskFailed, endOf, ItemsSetAside } from './disk/diskFailed.ts';
 import { FolderBehind } from './disk/otherLogs.ts';
 import { dateAt } from '../region/fetchPage.ts';
-import { openHttpDoor } from '../region/httpDoor.ts';
+import { startHttpServer } from '../region/httpServer.ts';
 import { nodeStatuses, placedIn } from './status/nodeStatus.ts';
 import { nodePages } from './status/nodePages.ts';
 import { Notices } from './status/notices.ts';
@@ -157,7 +157,7 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
       unusableKeys: () => keys?.unusable,
     };
     const pages = nodePages(node, around, { space, notices });
-    opened.push(await openHttpDoor(node.entry.http, pages, keys));
+    opened.push(await startHttpServer(node.entry.http, pages, keys));
   } catch (error) {
     await close();
     throw error;

@@ -16,7 +16,7 @@ import { groupOf, placedAfter } from '../../storage/placement.ts';
 import { Attempts, outcomeOf } from './attempts.ts';
 import { askLink } from './called.ts';
 import type { AskOptions, Called } from './called.ts';
-import { CallRoom } from './callRoom.ts';
+import { ConcurrencyLimiter } from './concurrencyLimiter.ts';
 import type { ItemOp } from './itemRequests.ts';
 import { KnownNodes } from './knownNodes.ts';
 import type { NodeAddress } from './knownNodes.ts';
@@ -119,10 +119,10 @@ export class Client {
   readonly #clock: Clock;
   readonly #clocks: BothClocks;
   /** By group. Each kind can succeed where the one before cannot, and so does not wait behind it. */
-  readonly #rooms = {
-    writes: new Map<number, CallRoom>(),
-    strong: new Map<number, CallRoom>(),
-    eventual: new Map<number, CallRoom>(),
+  readonly #limiters = {
+    writes: new Map<number, ConcurrencyLimiter>(),
+    strong: new Map<number, ConcurrencyLimiter>(),
+    eventual: new Map<number, ConcurrencyLimiter>(),
   };
   #closed = false;
 
@@ -222,27 +222,27 @@ export class Client {
 
   async #inTurn(key: string, called: Called): Promise<Response> {
     const { endMs, timeoutMs, signal } = called;
-    const room = this.#roomOf(called);
-    const isIn = room.enter() || (await room.wait(endMs));
+    const limiter = this.#limiterOf(called);
+    const isIn = limiter.enter() || (await limiter.wait(endMs));
     if (!isIn) throw this.#unsent(key, timeoutMs);
     const beganMs = this.#clock.nowMs();
     try {
       signal?.throwIfAborted();
       return await this.#call(key, called);
     } finally {
-      room.leave(this.#clock.nowMs() - beganMs);
+      limiter.leave(this.#clock.nowMs() - beganMs);
     }
   }
 
-  #roomOf({ group, op }: Called): CallRoom {
-    const { writes, strong, eventual } = this.#rooms;
-    const rooms = 'token' in op ? writes : isEventualRead(op) ? eventual : strong;
-    let room = rooms.get(group);
-    if (room === undefined) {
-      room = new CallRoom(this.#clock, this.#groups);
-      rooms.set(group, room);
+  #limiterOf({ group, op }: Called): ConcurrencyLimiter {
+    const { writes, strong, eventual } = this.#limiters;
+    const limiters = 'token' in op ? writes : isEventualRead(op) ? eventual : strong;
+    let limiter = limiters.get(group);
+    if (limiter === undefined) {
+      limiter = new ConcurrencyLimiter(this.#clock, this.#groups);
+      limiters.set(group, limiter);
     }
-    return room;
+    return limiter;
   }
 
   async #call(key: string, called: Called): Promise<Response> {
@@ -378,7 +378,8 @@ export class Client {
 
   close(): void {
     this.#closed = true;
-    for (const rooms of Object.values(this.#rooms)) for (const room of rooms.values()) room.close();
+    for (const limiters of Object.values(this.#limiters))
+      for (const limiter of limiters.values()) limiter.close();
     for (const link of this.#links) link.close();
   }
 }

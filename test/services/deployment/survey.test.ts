@@ -13,7 +13,7 @@ import { upgradePlan } from '../../../src/services/deployment/upgradePlan.ts';
 import { besides } from '../../../src/services/local/besides.ts';
 import { makeKeys } from '../../../src/services/region/authority.ts';
 import { program } from '../../../src/services/region/formats.ts';
-import { openHttpDoor } from '../../../src/services/region/httpDoor.ts';
+import { startHttpServer } from '../../../src/services/region/httpServer.ts';
 import { realDisk } from '../../../src/world/disk.ts';
 import { KeyFile } from '../../../src/world/keys.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
@@ -33,8 +33,8 @@ it('takes a node for stopped only where nothing listens', async () => {
   });
   const keys = new KeyFile(join(folder, 'control.pem'));
   const { http } = region.nodes[1]!;
-  const door = await openHttpDoor(http, {});
-  onTestFinished(() => door.close());
+  const httpServer = await startHttpServer(http, {});
+  onTestFinished(() => httpServer.close());
 
   const seen = await survey({ region, keys, folder, endpoints: [] });
   expect(seen.processes.map(({ state }) => state)).toEqual([

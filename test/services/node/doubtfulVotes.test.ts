@@ -83,7 +83,7 @@ it.each([
     nodeOf: (_group, id) => id,
     trusted: () => undefined,
   });
-  doubts.goOnWithout(1, ['a']);
+  doubts.proceedWithout(1, ['a']);
   if (isHeard) doubts.takes(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
   doubts.takes(1 + 2 ** 33, promise('b', 3, 0), 'b', 0);
   expect(state().phase).toBe(phase);

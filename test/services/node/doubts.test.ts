@@ -75,8 +75,8 @@ describe('a group whose logs lack their ends', () => {
     const [n1, n2] = region.nodes.get('n2')!.replicas.get(1)!.state.group.members;
     for (const node of ['n1', 'n3']) {
       const { doubts } = region.nodes.get(node)!.hosting!;
-      expect(doubts.goOnWithout(1, [n1!, n2!])).toBe(false);
-      expect(doubts.goOnWithout(1, [n2!])).toBe(true);
+      expect(doubts.proceedWithout(1, [n1!, n2!])).toBe(false);
+      expect(doubts.proceedWithout(1, [n2!])).toBe(true);
     }
     await region.pass(10_000);
     expect([region.serving(1).length, region.serving(2).length]).toEqual([1, 0]);

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import type { FetchOptions } from '../../../src/services/region/fetchPage.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
-import { openHttpDoor } from '../../../src/services/region/httpDoor.ts';
-import type { HttpDoor, Page } from '../../../src/services/region/httpDoor.ts';
+import { startHttpServer } from '../../../src/services/region/httpServer.ts';
+import type { HttpServer, Page } from '../../../src/services/region/httpServer.ts';
 import { statusPage } from '../../../src/services/node/status/nodeStatus.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
@@ -80,13 +80,13 @@ describe('the status page of a node', () => {
 
 describe('a page that is kept', () => {
   let now = whole;
-  let door: HttpDoor;
+  let httpServer: HttpServer;
   const address = { host: '127.0.0.1', port: 0 };
   beforeAll(async () => {
     [address.port = 0] = await freePorts(1, address.host);
-    door = await openHttpDoor(address, { '/status': statusPage(() => now, 'run') });
+    httpServer = await startHttpServer(address, { '/status': statusPage(() => now, 'run') });
   });
-  afterAll(() => door.close());
+  afterAll(() => httpServer.close());
 
   it('is given again as it was until there is a new one', async () => {
     const kept: FetchOptions['kept'] = new Map();

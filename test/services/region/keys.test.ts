@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { makeKeys } from '../../../src/services/region/authority.ts';
 import type { MadeKeys } from '../../../src/services/region/authority.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
-import { jsonPage, openHttpDoor } from '../../../src/services/region/httpDoor.ts';
+import { jsonPage, startHttpServer } from '../../../src/services/region/httpServer.ts';
 import { keysFor, keysFolder } from '../../../src/services/region/regionKeys.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { realDisk } from '../../../src/world/disk.ts';
@@ -171,7 +171,7 @@ describe('pages of a process with keys', () => {
     const keys = new KeyFile(file('n1.node'));
     const address = { host, port: 20_000 + (process.pid % 20_000) };
     const pages = { '/health': () => jsonPage('lives'), '/status': () => jsonPage('secret') };
-    const door = await openHttpDoor(address, pages, keys);
+    const httpServer = await startHttpServer(address, pages, keys);
     try {
       expect(await fetchPage(address, '/status', { keys: new KeyFile(file('control')) })).toBe(
         'secret',
@@ -186,7 +186,7 @@ describe('pages of a process with keys', () => {
         });
       expect([await status('/health'), await status('/status')]).toEqual([200, 403]);
     } finally {
-      await door.close();
+      await httpServer.close();
     }
   });
 });

@@ -8,7 +8,7 @@ import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startMetadata } from '../../../src/services/metadata/metadataProcess.ts';
 import { makeKeys } from '../../../src/services/region/authority.ts';
 import { fetchPage, keptAgents } from '../../../src/services/region/fetchPage.ts';
-import { jsonPage, openHttpDoor } from '../../../src/services/region/httpDoor.ts';
+import { jsonPage, startHttpServer } from '../../../src/services/region/httpServer.ts';
 import { keysFor } from '../../../src/services/region/regionKeys.ts';
 import { connect } from '../../../src/services/requests/client.ts';
 import { realDisk } from '../../../src/world/disk.ts';
@@ -90,8 +90,8 @@ it('shows no more pages by a connection that was kept from then', async () => {
   await make();
   const [address, agents] = [await free(), keptAgents()];
   const pages = { '/status': () => jsonPage('secret') };
-  const door = await openHttpDoor(address, pages, new KeyFile(file('n1.node')));
-  onTestFinished(() => door.close());
+  const httpServer = await startHttpServer(address, pages, new KeyFile(file('n1.node')));
+  onTestFinished(() => httpServer.close());
   const keys = copyOf('client');
   const page = (): Promise<unknown> => fetchPage(address, '/status', { keys, agents });
   for (let steps = 0; steps < 3; steps += 1) {

@@ -3,7 +3,7 @@
  * gave it, and runs no script but its own.
  */
 import { hash } from 'node:crypto';
-import type { Page } from '../../region/httpDoor.ts';
+import type { Page } from '../../region/httpServer.ts';
 import { availabilitySection } from './availabilitySection.ts';
 import { Markup, markup } from './markup.ts';
 import type { Overview } from './overview.ts';

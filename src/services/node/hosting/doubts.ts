@@ -127,7 +127,7 @@ export class Doubts {
   }
 
   /** These members of a group are lost for good. False: it is not here, or too few would be left. */
-  goOnWithout(group: number, lost: readonly string[]): boolean {
+  proceedWithout(group: number, lost: readonly string[]): boolean {
     const member = this.#members.get(group);
     const replica = member?.replica ?? this.#o.replicas.get(group);
     if (replica === undefined || !mayGiveUp(replica.state.group.members, lost)) return false;

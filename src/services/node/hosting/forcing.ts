@@ -18,7 +18,7 @@ import type { OtherLogs } from '../disk/otherLogs.ts';
 
 export interface ForcingNode {
   readonly replica: Replica | undefined;
-  readonly doubts: Pick<Doubts, 'goOnWithout'> | undefined;
+  readonly doubts: Pick<Doubts, 'proceedWithout'> | undefined;
   readonly clock: Clock;
   readonly archive: Archive | undefined;
   /** Of this region. */
@@ -35,7 +35,7 @@ export function forced(group: number, op: Force | Without, node: ForcingNode): P
 
 async function without(group: number, op: Without, node: ForcingNode): Promise<CallResult> {
   await node.others?.giveUp(op.lost);
-  if (node.doubts?.goOnWithout(group, op.members) === true) return { status: 'ok', value: null };
+  if (node.doubts?.proceedWithout(group, op.members) === true) return { status: 'ok', value: null };
   return refused('its members have changed: try again');
 }
 

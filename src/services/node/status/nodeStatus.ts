@@ -1,7 +1,7 @@
 /** What a storage node says of itself, for `triad status` and the control plane. */
 import type { Ballot } from '../../../protocol/replication/ballot.ts';
-import { jsonPage } from '../../region/httpDoor.ts';
-import type { KnownPage, Page } from '../../region/httpDoor.ts';
+import { jsonPage } from '../../region/httpServer.ts';
+import type { KnownPage, Page } from '../../region/httpServer.ts';
 import type { LogMode } from '../../../storage/log/log.ts';
 import type { NodeHealth } from './nodeHealth.ts';
 import { placedAfter } from '../../../storage/placement.ts';

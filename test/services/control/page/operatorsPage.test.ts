@@ -5,8 +5,8 @@ import { operatorsPage } from '../../../../src/services/control/page/operatorsPa
 import { Overviews } from '../../../../src/services/control/page/overview.ts';
 import type { Overview } from '../../../../src/services/control/page/overview.ts';
 import { freePorts } from '../../../../src/services/local/freePorts.ts';
-import { openHttpDoor } from '../../../../src/services/region/httpDoor.ts';
-import type { HttpDoor } from '../../../../src/services/region/httpDoor.ts';
+import { startHttpServer } from '../../../../src/services/region/httpServer.ts';
+import type { HttpServer } from '../../../../src/services/region/httpServer.ts';
 import { Events } from '../../../simulation/events.ts';
 import { ProcessLife } from '../../../simulation/processLife.ts';
 import { SeededRandom } from '../../../simulation/seededRandom.ts';
@@ -17,7 +17,7 @@ const patiently = { timeout: 60_000 };
 
 describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${noBrowser})`, () => {
   let browser: Browser;
-  let door: HttpDoor;
+  let door: HttpServer;
   let url: string;
   let page: Page;
   /** Undefined: the control plane fails. */
@@ -27,7 +27,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
 
   beforeAll(async () => {
     const [port = 0] = await freePorts(1, '127.0.0.1');
-    door = await openHttpDoor({ host: '127.0.0.1', port }, { '/': () => operatorsPage(shown!) });
+    door = await startHttpServer({ host: '127.0.0.1', port }, { '/': () => operatorsPage(shown!) });
     url = `http://127.0.0.1:${port}/`;
     browser = await launchChromium();
     page = await browser.newPage();

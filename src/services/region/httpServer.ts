@@ -35,7 +35,7 @@ export interface Taker {
   take(json: unknown): void;
 }
 
-export interface HttpDoor {
+export interface HttpServer {
   close(): Promise<void>;
 }
 
@@ -93,11 +93,11 @@ async function taken(request: IncomingMessage, taker: Taker): Promise<Page> {
   }
 }
 
-export function openHttpDoor(
+export function startHttpServer(
   { host, port }: Address,
   pages: Readonly<Record<string, PageMaker | Taker>>,
   keys?: KeyRing,
-): Promise<HttpDoor> {
+): Promise<HttpServer> {
   const server = serverOf(keys, (request, response) => {
     const path = (request.url ?? '/').split('?')[0] ?? '/';
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;

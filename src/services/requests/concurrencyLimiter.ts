@@ -1,10 +1,8 @@
 /**
- * How many operations of one kind a client has under way on one group at once; the rest waits, in the order
- * in which it came.
- * Thousands that are sent together would all wait for the same nodes, and be given up and sent again
- * before any is answered. So there are fewer where answers take long, and more where they come soon.
- * What must hold: who waits is let in, or told that his time is over; no group waits for another one,
- * which may have no leader.
+ * Limits a client's concurrent operations of one kind on one group; the rest wait in FIFO order.
+ * Thousands sent at once would time out and be resent before any was answered, so the limit adapts to
+ * latency (additive increase, multiplicative decrease). Each group has its own limiter, so that a
+ * group without a leader blocks no other.
  */
 import type { Clock } from '../../world/clock.ts';
 import { Queue } from '../../world/queue.ts';
@@ -16,7 +14,7 @@ const atOnceMin = 16;
 const atOnceFirst = 128;
 /** An answer that comes within this time lets one more in. */
 const soonMs = 200;
-/** One that takes longer halves the room, once in this time: well before it is given up. */
+/** One that takes longer halves the limit, once in this time: well before it is given up. */
 const lateMs = 500;
 const fadingShare = 0.99;
 const lookMs = 50;
@@ -26,7 +24,7 @@ interface Waiting {
   readonly enter: (isIn: boolean) => void;
 }
 
-export class CallRoom {
+export class ConcurrencyLimiter {
   readonly #clock: Clock;
   #inside = 0;
   readonly #atOnceMin: number;
@@ -44,20 +42,20 @@ export class CallRoom {
     this.#atOnce = Math.ceil(atOnceFirst / groups);
   }
 
-  /** Whether there is room now; who is let in has to leave. */
+  /** Takes a slot if one is free; the caller must then call `leave`. */
   enter(): boolean {
     if (this.#inside >= this.#atOnce) return false;
     this.#inside += 1;
     return true;
   }
 
-  /** Resolves when he is in; false: his time was over before. */
+  /** Resolves to true with a slot, or to false if the deadline comes first. */
   wait(untilMs: number): Promise<boolean> {
     this.#look();
     return new Promise((enter) => this.#waiting.add({ untilMs, enter }));
   }
 
-  /** `tookMs`: how long he was in. */
+  /** `tookMs`: how long the slot was held. */
   leave(tookMs: number): void {
     this.#inside -= 1;
     const nowMs = this.#clock.nowMs();
