@@ -11,7 +11,11 @@ export const unpinned = 'bf46e92';
 /** In their order. Between the first and `unpinned`: one of format 1, and one of format 3. */
 export const versions = [released, '2426dc2', '1b712dc', unpinned, today];
 
-/** `program/triad.mjs` is src/main.ts of the release with its imports; others are made of git's history. */
+/**
+ * Builds a version from Git history. The first release is committed as `program/triad.mjs` instead, so
+ * that the default tests also run in a shallow clone. To regenerate it, run the steps below for
+ * `released` with the output options `{ file, minify: true, codeSplitting: false }`.
+ */
 export async function programOf(version: string): Promise<string> {
   if (version === released) return join(import.meta.dirname, 'program/triad.mjs');
   if (version === today) return join(repository, 'dist/src/main.js');
