@@ -126,7 +126,7 @@ describe('the packed package', () => {
 
   it('runs without dev dependencies: help, version, schemas, and every entry but that of vitest', () => {
     expect(bisim('--help').out).toContain('verify');
-    expect(bisim('--version').out.trim()).toBe('0.1.0');
+    expect(bisim('--version').out.trim()).toBe('0.2.0');
     expect(JSON.parse(bisim('schema').out)).toHaveProperty('$schema');
     const names =
       "Promise.all(['bisim', 'bisim/client', 'bisim/history', 'bisim/recorder'].map((name) => import(name))).then((all) => console.log(all.map((one) => Object.keys(one).length > 3).join()))";
@@ -205,7 +205,7 @@ describe('the guide', () => {
     () => {
       const project = join(folder, 'my-protocol');
       mkdirSync(project);
-      cpSync(tarball, join(project, 'bisim-0.1.0.tgz'));
+      cpSync(tarball, join(project, 'bisim-0.2.0.tgz'));
       const script = `set -euo pipefail\n${blocks('ten-minutes.md')}\n${blocks('rejected-trace.md')}`;
       const { exit, out, err } = run('bash', ['-c', script], project);
       expect(exit, `${out}\n${err}`).toBe(0);
