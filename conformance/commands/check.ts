@@ -2,126 +2,170 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { UsageError } from '../sources/usageError.ts';
 import type { CheckFlags } from './check/checkVerb.ts';
-import { parseSimulate, parseWorkers, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
+import {
+  parseSimulate,
+  parseWorkers,
+  plainText,
+  timeoutFlag,
+  tlcFlags,
+  wholeNumber,
+} from './tlcFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & CheckFlags & { readonly watch: boolean };
 
 export const checkCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'Check a model with TLC: states, coverage, and a counterexample one can read',
+    brief: 'Model-check a TLA+ spec with TLC and print readable counterexamples',
     fullDescription:
-      'Model-checks a TLA+ spec under a cfg, or under several at once. The jar is found or ' +
-      'fetched by itself; verdicts are kept and come back while nothing has changed.\n\n' +
+      'Checks a spec against one or more model configurations and reports state counts, ' +
+      'action coverage and counterexamples. TLC is downloaded on first use. Results are ' +
+      'cached until an input changes.\n\n' +
       'Example: bisim check specs/TwoPhase.tla --config TwoPhase-3RM.cfg --workers auto',
   },
   parameters: {
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: plainText, brief: 'The root .tla file', placeholder: 'SPEC' }],
+      parameters: [
+        { parse: plainText, brief: 'Root module of the spec (.tla file)', placeholder: 'SPEC' },
+      ],
     },
     flags: {
       ...verbFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A .cfg; the one of the spec’s name if not given; may be repeated',
+        brief:
+          'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg). ' +
+          'Repeatable',
         variadic: true,
         optional: true,
       },
       workers: {
         kind: 'parsed',
         parse: parseWorkers,
-        brief: 'Threads of TLC, or auto; one (the default) gives the shortest counterexamples',
+        brief:
+          'Number of TLC threads, or auto for one per CPU core (default: 1, which gives the ' +
+          'shortest counterexamples)',
         optional: true,
       },
       simulate: {
         kind: 'parsed',
         parse: parseSimulate,
-        brief: 'Random behaviours instead: num=1000,depth=100,seed=1 (num is per worker)',
+        brief:
+          'Check random behaviours instead of all states. Format and defaults: ' +
+          'num=1000,depth=100,seed=1 (num is per worker)',
         optional: true,
       },
       dfid: {
         kind: 'parsed',
         parse: wholeNumber(1, 1_000_000),
-        brief: 'Depth first instead, to this depth',
+        brief:
+          'Use depth-first iterative deepening up to this depth instead of breadth-first search',
         optional: true,
       },
       liveness: {
         kind: 'enum',
         values: ['default', 'final', 'off'],
-        brief: 'final: once all states are found; off: leave PROPERTIES out',
+        brief:
+          'When to check temporal properties: periodically (default), once after all states are' +
+          ' found (final), or never (off skips the cfg’s PROPERTIES)',
         optional: true,
       },
-      continue: { kind: 'boolean', brief: 'Go on after a violated invariant', default: false },
+      continue: {
+        kind: 'boolean',
+        brief: 'Keep searching after an invariant is violated',
+        default: false,
+      },
       deadlock: {
         kind: 'boolean',
-        brief: 'Is a state without successors an error? The cfg says if not given',
+        brief:
+          'Report states without successors as errors (default: the cfg’s CHECK_DEADLOCK, else ' +
+          'on)',
         optional: true,
         withNegated: true,
       },
       coverage: {
         kind: 'boolean',
-        brief: 'Show expressions too; --no-coverage counts nothing and is faster',
+        brief:
+          'Also report coverage per expression; --no-coverage collects none and is faster ' +
+          '(default: per action)',
         optional: true,
       },
       checkpoint: {
         kind: 'parsed',
         parse: wholeNumber(1, 100_000),
-        brief: 'Minutes between checkpoints, written to --recover',
+        brief:
+          'Save a checkpoint to the --recover directory at this interval, in minutes (default: ' +
+          'no checkpoints)',
         optional: true,
       },
       recover: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'The folder of checkpoints; a search cut short goes on from there',
+        brief: 'Checkpoint directory; an interrupted search resumes from its latest checkpoint',
         optional: true,
       },
       distributed: {
         kind: 'parsed',
         parse: wholeNumber(0, 256),
-        brief: 'Search by this many worker processes; 0: by those that join (bisim worker)',
+        brief:
+          'Run distributed TLC with this many local worker processes; 0 waits for remote ones ' +
+          '(see bisim worker)',
         optional: true,
       },
       host: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'This machine’s name, as workers elsewhere reach it',
+        brief:
+          'With --distributed: host name at which remote workers reach this machine (default: ' +
+          'loopback)',
         optional: true,
       },
       port: {
         kind: 'parsed',
         parse: wholeNumber(1, 65_535),
-        brief: 'Where workers join; 10997 for workers elsewhere',
+        brief:
+          'With --distributed: TCP port that workers connect to (default: 10997 with ' +
+          '--distributed 0, else any free port)',
         optional: true,
       },
       save: {
         kind: 'parsed',
         parse: plainText,
         brief:
-          'Keep counterexamples in this folder: ITF, which bisim replay --trace runs, and NDJSON',
+          'Write counterexamples to this directory as ITF (for bisim replay --trace) and NDJSON',
         optional: true,
       },
       translate: {
         kind: 'boolean',
-        brief: 'Translate the PlusCal algorithm first, in a copy: your file stays as it is',
+        brief:
+          'Translate the PlusCal algorithm to TLA+ in a temporary copy before checking; SPEC is' +
+          ' not modified',
         optional: true,
       },
       writeTranslation: {
         kind: 'boolean',
-        brief: 'The same, and write the new translation into your file',
+        brief: 'Like --translate, but also write the translation into SPEC',
         optional: true,
       },
       ...tlcFlags,
+      timeout: timeoutFlag(86_400),
       allowOverrides: {
         kind: 'boolean',
-        brief: 'Let Java classes and jars beside the spec run',
+        brief:
+          'Allow TLC to run Java operator overrides (classes and jars next to the spec); use ' +
+          'only with trusted specs',
         default: false,
       },
-      cache: { kind: 'boolean', brief: 'Take verdicts of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
       watch: {
         kind: 'boolean',
-        brief: 'Answer again after each change: for safety at once, then by TLC',
+        brief: 'Check again whenever a model file changes: a quick safety check first, then TLC',
         default: false,
       },
     },

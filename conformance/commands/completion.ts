@@ -10,15 +10,17 @@ import { UsageError } from '../sources/usageError.ts';
 
 export const completionCommand = buildCommand<Record<never, never>, [Shell?], CommandContext>({
   docs: {
-    brief: 'A script that completes the command line: bash, zsh or fish',
-    fullDescription: 'Example: eval "$(bisim completion bash)"',
+    brief: 'Print a shell completion script for bash, zsh or fish',
+    fullDescription:
+      'Prints a script that enables tab completion of subcommands and flags.\n\n' +
+      'Example: eval "$(bisim completion bash)"',
   },
   parameters: {
     positional: {
       kind: 'tuple',
       parameters: [
         {
-          brief: 'bash, zsh or fish; bash if not given',
+          brief: 'bash, zsh or fish (default: bash)',
           parse: shellNamed,
           proposeCompletions: (partial: string) =>
             shells.filter((name) => name.startsWith(partial)),

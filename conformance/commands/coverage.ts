@@ -1,18 +1,18 @@
 /** `bisim coverage BINDING…` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { CoverageFlags } from './coverage/coverageVerb.ts';
-import { jarFlags, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
+import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & CoverageFlags;
 
 export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
   docs: {
-    brief: 'Which actions, edges and guards the code reached, and which it never did',
+    brief: 'Report which actions, transitions and guards of a spec the code exercises',
     fullDescription:
-      'What of a spec its implementation reaches: by a replay, or by traces of what ran ' +
-      '(recordings, ITF, NDJSON). Lists the actions, by arguments too, that nothing ever did, ' +
-      'and the guards that nothing ever tried.\n\n' +
+      'Measures spec coverage by replaying the model against the code, or from recorded ' +
+      'traces. Lists the actions and argument combinations that were never taken and the ' +
+      'guards that were never exercised.\n\n' +
       'Example: bisim coverage test/twoPhase.ts --trace run1.itf.json --trace run2.itf.json',
   },
   parameters: {
@@ -25,44 +25,50 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A .cfg other than the binding’s own model',
+        brief: 'TLC model configuration (.cfg) file (default: the binding’s model)',
         optional: true,
       },
       mode: {
         kind: 'enum',
         values: ['edges', 'tours', 'simulation', 'walk', 'trace'],
-        brief: 'What is replayed where no trace is named: edges, tours or walk',
+        brief:
+          'Replay strategy when there is no --trace: edges, tours or walk, as in bisim replay ' +
+          '(default: edges for a pure binding, tours for a running one)',
         optional: true,
       },
       trace: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'What ran: a recording, ITF or NDJSON; may be repeated',
+        brief: 'Measure this recording, ITF or NDJSON trace instead of a replay. Repeatable',
         variadic: true,
         optional: true,
       },
       steps: {
         kind: 'parsed',
         parse: wholeNumber(1, 1e9),
-        brief: 'Steps of all walks together (10000)',
+        brief: 'Total number of steps across all random walks (default: 10000)',
         optional: true,
       },
       seed: {
         kind: 'parsed',
         parse: wholeNumber(0, 2 ** 31 - 1),
-        brief: 'Of tours and walks',
+        brief: 'Random seed for tours and walks',
         default: '1',
       },
       parallel: {
         kind: 'parsed',
         parse: wholeNumber(1, 256),
-        brief: 'Worker threads side by side',
+        brief: 'Number of worker threads that replay in parallel',
         default: '1',
       },
-      timeout: tlcFlags.timeout,
-      memory: tlcFlags.memory,
+      timeout: timeoutFlag(600),
+      memory: memoryFlag('2048'),
       ...jarFlags,
-      cache: { kind: 'boolean', brief: 'Take results of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
     },
   },
   loader: async () => {

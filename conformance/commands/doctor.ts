@@ -13,18 +13,28 @@ const text = (input: string): string => input;
 
 export const doctorCommand = buildCommand<Flags, [], CommandContext>({
   docs: {
-    brief: 'What is there, what is missing, and how to get it',
+    brief: 'Diagnose problems with the installation and the project',
     fullDescription:
-      'Looks at Node, Java, the jar of TLC (fetched where it is not there yet), folders to write in, ' +
-      'the config, the specs and generated types. Exit 3: the machine lacks something; 2: the ' +
-      'project is wrong; 1: types are stale.\n\n' +
+      'Checks Node, Java, the TLC jar (downloading it if needed), writable directories, the' +
+      ' project configuration, the specs and the generated types, and suggests a fix for ' +
+      'each problem. Exit codes: 1 generated types are out of date, 2 the project is ' +
+      'invalid, 3 a prerequisite is missing.\n\n' +
       'Example: bisim doctor --offline',
   },
   parameters: {
     flags: {
       ...verbFlags,
-      offline: { kind: 'boolean', brief: 'Fetch nothing', default: false },
-      config: { kind: 'parsed', parse: text, brief: 'The config file', optional: true },
+      offline: {
+        kind: 'boolean',
+        brief: 'Do not download the TLC jar if it is missing',
+        default: false,
+      },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Project configuration file (default: bisim.config.ts)',
+        optional: true,
+      },
       ...jarFlags,
     },
   },

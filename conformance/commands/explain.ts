@@ -4,10 +4,11 @@ import { verbFlags, type VerbFlags } from './verb.ts';
 
 export const explainCommand = buildCommand<VerbFlags, [string], CommandContext>({
   docs: {
-    brief: 'A failure in plain words, with the command that reproduces it',
+    brief: 'Explain a saved --json result and show how to reproduce it',
     fullDescription:
-      'Reads what a verb printed with --json, and says what failed, where, what each step up to it ' +
-      'changed, and how to see it again. Exits with 0 once it has explained, whatever it explained.\n\n' +
+      'Reads the --json output of another subcommand and describes what failed, what each ' +
+      'preceding step changed, and the command that reproduces the failure. Exits with 0 ' +
+      'even if the result it explains is a failure.\n\n' +
       'Example: bisim check specs/TwoPhase.tla --json > result.json; bisim explain result.json',
   },
   parameters: {
@@ -16,7 +17,7 @@ export const explainCommand = buildCommand<VerbFlags, [string], CommandContext>(
       parameters: [
         {
           parse: String,
-          brief: 'A file that --json was written to; - is stdin',
+          brief: 'File containing --json output, or - for standard input',
           placeholder: 'RESULT',
         },
       ],

@@ -9,10 +9,11 @@ interface Flags extends VerbFlags {
 
 export const fetchCommand = buildCommand<Flags, [], CommandContext>({
   docs: {
-    brief: 'Get the TLC jar, verify it, and say where it is from',
+    brief: 'Download and verify the TLC jar, and print its source',
     fullDescription:
-      'Looks at --jar or TLA2TOOLS_JAR, the cache, the official release, and Maven, in that order; ' +
-      'the jar is held to its SHA-256.\n\nExample: bisim fetch --json',
+      'Tries --jar or $TLA2TOOLS_JAR, the cache, the official release and Maven, in that ' +
+      'order, and verifies the jar’s SHA-256 checksum.\n\n' +
+      'Example: bisim fetch --json',
   },
   parameters: { flags: { ...verbFlags, ...jarFlags } },
   loader: async () => {

@@ -8,33 +8,42 @@ type Flags = VerbFlags & GraphFlags;
 
 export const graphCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'The state graph of a model: cached, summarised, exported',
+    brief: 'Compute, summarize and export the state graph of a model',
     fullDescription:
-      'Explores the model and reads its whole graph, edges with their arguments. Under SYMMETRY, VIEW ' +
-      'or CONSTRAINT it is a graph to look at: no code can be held to it, and that is said.\n\n' +
+      'Explores the model and builds its full state graph, with the action and arguments of' +
+      ' each transition. A graph reduced by SYMMETRY, VIEW or CONSTRAINT can be exported ' +
+      'but not used to test code; the report says when this applies.\n\n' +
       'Example: bisim graph specs/TwoPhase.tla --out twophase.dot',
   },
   parameters: {
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: plainText, brief: 'The root .tla file', placeholder: 'SPEC' }],
+      parameters: [
+        { parse: plainText, brief: 'Root module of the spec (.tla file)', placeholder: 'SPEC' },
+      ],
     },
     flags: {
       ...verbFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'The .cfg; the one of the spec’s name if not given',
+        brief: 'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)',
         optional: true,
       },
       out: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'Write it to FILE.dot, .json, .ndjson or .bisim',
+        brief:
+          'Write the graph to this file; the extension selects the format: .dot, .json, .ndjson' +
+          ' or .bisim',
         optional: true,
       },
       ...tlcFlags,
-      cache: { kind: 'boolean', brief: 'Take the graph of an earlier run', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse the cached graph when the inputs are unchanged',
+        default: true,
+      },
     },
   },
   loader: async () => {

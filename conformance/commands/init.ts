@@ -8,10 +8,11 @@ interface Flags extends VerbFlags {
 
 export const initCommand = buildCommand<Flags, [string?], CommandContext>({
   docs: {
-    brief: 'Write a project that works: spec, code, binding, test, CI',
+    brief: 'Create an example project with a spec, code, binding, test and CI workflow',
     fullDescription:
-      'Writes a small lock as TLA+ spec, TypeScript code, binding, vitest test, mutants, ' +
-      'bisim.config.ts and a CI workflow, to be replaced by your own. Changes no file that is there.\n\n' +
+      'Creates a working example of a lock to adapt: a TLA+ spec, TypeScript code, a ' +
+      'binding, a vitest test, mutants, bisim.config.ts and a CI workflow. Existing files ' +
+      'are never overwritten.\n\n' +
       'Example: bisim init my-protocol',
   },
   parameters: {
@@ -19,7 +20,7 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
       ...verbFlags,
       pluscal: {
         kind: 'boolean',
-        brief: 'The spec as a PlusCal algorithm, whose labels the code is bound to',
+        brief: 'Write the spec as a PlusCal algorithm and bind the code to its labels',
         default: false,
       },
     },
@@ -27,7 +28,7 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
       kind: 'tuple',
       parameters: [
         {
-          brief: 'The folder; the current one if not given',
+          brief: 'Target directory (default: the current directory)',
           parse: (input: string) => input,
           placeholder: 'DIR',
           optional: true,

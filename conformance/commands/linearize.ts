@@ -27,21 +27,26 @@ const whole = (input: string): number => {
 
 export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
   docs: {
-    brief: 'Check client histories: linearizability, or another consistency model',
+    brief: 'Check client histories for linearizability or another consistency model',
     fullDescription:
       'Reads histories of client operations and decides whether some order of them is legal. ' +
-      'Known by their content: JSON lines, CSV, histories of Jepsen, Elle and Maelstrom (EDN, ' +
-      'JSON, logs), of Porcupine and of etcd; gzip too. Exit codes: 0 ok, 1 violation, ' +
-      '2 bad input, 4 undecided within the limit.\n\n' +
+      'The format is detected from the content: JSON Lines, CSV, Jepsen, Elle and Maelstrom (EDN, ' +
+      'JSON, logs), Porcupine and etcd, optionally gzipped. Exit codes: 0 ok, 1 violation, ' +
+      '2 bad input, 4 inconclusive.\n\n' +
       `Consistency models: ${consistencyNames.join(', ')}. The last ` +
-      `${isolationLevels.length} are of transactions. A GUARANTEE is one of ` +
+      `${isolationLevels.length} are transaction isolation levels. N is in the history’s time unit. ` +
+      'GUARANTEE is one of ' +
       `${sessionGuarantees.join(', ')}.\n\n` +
       'Example: bisim linearize run.jsonl --limit 10s --html run.html',
   },
   parameters: {
     positional: {
       kind: 'array',
-      parameter: { parse: text, brief: 'History files; - is standard input', placeholder: 'FILE' },
+      parameter: {
+        parse: text,
+        brief: 'History files, or - for standard input',
+        placeholder: 'FILE',
+      },
       minimum: 1,
     },
     flags: {
@@ -50,49 +55,62 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
         kind: 'parsed',
         parse: text,
         brief:
-          'kv, register, set, queue, stack, counter, numbers, bank, mutex, etcd, or a file that exports `model`; ' +
-          'else the one that has the operations',
+          'Data type to check against: kv, register, set, queue, stack, counter, numbers, bank,' +
+          ' mutex, etcd, or a file that exports `model` (default: inferred from the operations)',
         optional: true,
       },
       init: {
         kind: 'parsed',
         parse: text,
-        brief: 'What every key, or the model, begins with, as JSON: 0, "", {"a":10}',
+        brief:
+          'Initial value of every key, or initial state of the model, as JSON: 0, "", {"a":10} ' +
+          '(default: the model’s own; null for keys)',
         optional: true,
       },
       consistency: {
         kind: 'parsed',
         parse: text,
-        brief: 'What the histories are held to',
+        brief: 'Consistency model or isolation level to check, from the list above',
         default: 'linearizable',
       },
       limit: {
         kind: 'parsed',
         parse: text,
-        brief: 'Time for each file, as 10s or 500ms',
+        brief:
+          'Time limit per file, such as 500ms, 10s or 2m; exceeding it makes the result ' +
+          'inconclusive (default: none; 10s for transactions and session guarantees)',
         optional: true,
       },
       recover: {
         kind: 'boolean',
-        brief: 'Drop a cut-off last line; what was open is of unknown outcome',
+        brief:
+          'Ignore a truncated last line instead of rejecting the file; pending operations get ' +
+          'an unknown outcome',
         default: false,
       },
       order: {
         kind: 'boolean',
-        brief: 'With --json: the order found, where there is one',
+        brief: 'Include the valid order of operations, if one is found, in the --json output',
         default: false,
       },
-      html: { kind: 'parsed', parse: text, brief: 'Write a timeline here', optional: true },
+      html: {
+        kind: 'parsed',
+        parse: text,
+        brief:
+          'Write an HTML timeline of the first failing history (or the first history) to this ' +
+          'file',
+        optional: true,
+      },
       faults: {
         kind: 'parsed',
         parse: text,
-        brief: 'Spans to mark in the timeline: JSON lines of from, to, label',
+        brief: 'JSON Lines file of {from, to, label} intervals to highlight in the timeline',
         optional: true,
       },
       workers: {
         kind: 'parsed',
         parse: whole,
-        brief: 'Threads, where there are several files',
+        brief: 'Number of threads for checking several files (default: one per CPU core)',
         optional: true,
       },
     },

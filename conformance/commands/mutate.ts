@@ -8,18 +8,23 @@ type Flags = VerbFlags & MutateFlags;
 
 export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'Does the suite catch seeded bugs? Mutants of the spec and of the code',
+    brief: 'Mutation testing: check that bugs injected into the spec and the code are detected',
     fullDescription:
-      'Changes the spec and the code in one place at a time, and tells what kills each mutant: a ' +
-      'property in TLC, or the replay of the graph on the code. Survivors are explained: ' +
-      "equivalent, outside the model's bounds, or a hole. Exit 1 while there are holes.\n\n" +
+      'Makes one small change at a time to the spec or the code and reports what kills each' +
+      ' mutant: a violated property, or a replay of the state graph against the code. Each ' +
+      'survivor is classified as equivalent, outside the model’s bounds, or a hole (a gap ' +
+      'in the checks). Exits with 1 if there are holes.\n\n' +
       'Example: bisim mutate test/twoPhase.ts --config specs/TwoPhase-3RM.cfg --max 100',
   },
   parameters: {
     positional: {
       kind: 'tuple',
       parameters: [
-        { parse: plainText, brief: 'The file that exports the binding', placeholder: 'BINDING' },
+        {
+          parse: plainText,
+          brief: 'File that exports the binding, which maps the spec’s actions to code',
+          placeholder: 'BINDING',
+        },
       ],
     },
     flags: {
@@ -27,44 +32,56 @@ export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A .cfg other than the binding’s own model; small ones judge faster',
+        brief:
+          'TLC model configuration (.cfg) file (default: the binding’s model); smaller models ' +
+          'run faster',
         optional: true,
       },
-      spec: { kind: 'boolean', brief: 'Mutants of the spec alone', default: false },
-      code: { kind: 'boolean', brief: 'Mutants of the code alone', default: false },
+      spec: { kind: 'boolean', brief: 'Mutate only the spec', default: false },
+      code: { kind: 'boolean', brief: 'Mutate only the code', default: false },
       only: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'An operator, a part of a file’s path, or a mutant’s id; may be repeated',
+        brief:
+          'Run only mutants with this mutation operator, file path substring or ID. Repeatable',
         variadic: true,
         optional: true,
       },
       max: {
         kind: 'parsed',
         parse: wholeNumber(1, 1_000_000),
-        brief: 'At most so many, chosen by the seed',
+        brief: 'Maximum number of mutants, sampled using --seed (default: all)',
         optional: true,
       },
       seed: {
         kind: 'parsed',
         parse: wholeNumber(0, 2 ** 31 - 1),
-        brief: 'Of the choice',
+        brief: 'Random seed for the sample taken by --max',
         default: '1',
       },
       parallel: {
         kind: 'parsed',
         parse: wholeNumber(1, 64),
-        brief: 'Mutants judged at once; as many as there are processors, at most 4',
+        brief: 'Number of mutants to test in parallel (default: one per CPU core, at most 4)',
         optional: true,
       },
-      timeout: { kind: 'parsed', parse: seconds, brief: 'Seconds for one mutant', default: '60' },
+      timeout: {
+        kind: 'parsed',
+        parse: seconds,
+        brief: 'Time limit per mutant in seconds',
+        default: '60',
+      },
       memory: {
         kind: 'parsed',
         parse: megabytes,
-        brief: 'Heap of one mutant in MB',
+        brief: 'Maximum heap size per mutant in MB',
         default: '1024',
       },
-      cache: { kind: 'boolean', brief: 'Take results of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
       ...jarFlags,
     },
   },

@@ -3,7 +3,7 @@ import { buildCommand, type CommandContext } from '@stricli/core';
 import type { ReplayFlags } from '../replay/replayVerb.ts';
 import type { Shard } from '../replay/shares/share.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { jarFlags, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
+import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & ReplayFlags;
@@ -22,18 +22,24 @@ const number = (brief: string, max: number, min = 1) =>
 
 export const replayCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'Run graph edges, tours, simulations, walks or trace files on the implementation',
+    brief: 'Model-based testing: run the model’s transitions against the implementation',
     fullDescription:
-      'Holds code to its model: pure code runs every edge of the state graph, in both ' +
-      'directions; code that runs is led along tours that take every edge. What fails is ' +
-      'shrunk, and kept by --save as a trace that replays alone.\n\n' +
+      'Checks that the code can take every step the model allows, and no others. A pure ' +
+      'binding (functions from state to state) is tested on every edge of the state graph. ' +
+      'A running binding (stateful or asynchronous code) is driven along tours: paths from ' +
+      'an initial state that together cover the graph. Failing traces are shrunk and can be' +
+      ' saved with --save.\n\n' +
       'Example: bisim replay test/twoPhase.ts --config specs/TwoPhase-3RM.cfg --save failures',
   },
   parameters: {
     positional: {
       kind: 'tuple',
       parameters: [
-        { parse: plainText, brief: 'The file that exports the binding', placeholder: 'BINDING' },
+        {
+          parse: plainText,
+          brief: 'File that exports the binding, which maps the spec’s actions to code',
+          placeholder: 'BINDING',
+        },
       ],
     },
     flags: {
@@ -41,65 +47,85 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A .cfg other than the binding’s own model',
+        brief: 'TLC model configuration (.cfg) file (default: the binding’s model)',
         optional: true,
       },
       mode: {
         kind: 'enum',
         values: ['edges', 'tours', 'simulation', 'walk', 'trace'],
-        brief: 'edges (pure code), tours (code that runs), simulation, walk or trace',
+        brief:
+          'What to run: edges (each transition; default for a pure binding), tours (covering ' +
+          'paths; default for a running binding), simulation (random behaviours from TLC), walk' +
+          ' (random walks of the graph) or trace (the --trace files)',
         optional: true,
       },
       coverage: {
         kind: 'enum',
         values: ['edge', 'state', 'path'],
-        brief: 'What tours take: every edge, every state, every path of --in-row edges',
+        brief:
+          'What the tours must cover: every edge, every state, or every path of --in-row edges',
         default: 'edge',
       },
       inRow: {
         kind: 'parsed',
         parse: wholeNumber(2, 6),
-        brief: 'Edges in a row that --coverage path takes',
+        brief: 'With --coverage path: number of consecutive edges per path, from 2 to 6',
         default: '2',
       },
       trace: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A trace to run alone: ITF, NDJSON, or TLC’s simulation file; may be repeated',
+        brief: 'Replay only this trace file (ITF, NDJSON or TLC simulation output). Repeatable',
         variadic: true,
         optional: true,
       },
-      num: number('Behaviours that a simulation makes (1000)', 1e9),
-      depth: number('Steps of a behaviour (100), or of the longest walk (200)', 1e6),
-      steps: number('Steps of all walks together (10000)', 1e9),
+      num: number('Number of behaviours in simulation mode (default: 1000)', 1e9),
+      depth: number(
+        'Maximum steps per simulated behaviour (default: 100) or walk (default: 200)',
+        1e6,
+      ),
+      steps: number('Total number of steps across all random walks (default: 10000)', 1e9),
       seed: {
         kind: 'parsed',
         parse: wholeNumber(0, 2 ** 31 - 1),
-        brief: 'Of tours, simulations and walks',
+        brief: 'Random seed for tours, simulations and walks',
         default: '1',
       },
-      shard: { kind: 'parsed', parse: parseShard, brief: 'This share of all: 2/4', optional: true },
+      shard: {
+        kind: 'parsed',
+        parse: parseShard,
+        brief:
+          'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: ' +
+          'all)',
+        optional: true,
+      },
       parallel: {
         kind: 'parsed',
         parse: wholeNumber(1, 256),
-        brief: 'Worker threads side by side',
+        brief: 'Number of worker threads that replay in parallel',
         default: '1',
       },
       offers: {
         kind: 'boolean',
-        brief: 'Also ask code that runs for what the model does not allow',
+        brief:
+          'With a running binding: also call actions that the model disables, and check that ' +
+          'the code refuses them',
         default: true,
       },
       save: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'Keep failing traces in this folder',
+        brief: 'Write failing traces to this directory, for use with --trace',
         optional: true,
       },
-      timeout: tlcFlags.timeout,
-      memory: tlcFlags.memory,
+      timeout: timeoutFlag(600),
+      memory: memoryFlag('2048'),
       ...jarFlags,
-      cache: { kind: 'boolean', brief: 'Take results of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
     },
   },
   loader: async () => {

@@ -25,7 +25,14 @@ export async function runCommandLine(typed: readonly string[]): Promise<void> {
   const application = buildApplication(
     buildRouteMap({
       routes: await verbsFor(typed[0]),
-      docs: { brief: 'Holds protocols in TLA+ and their code in TypeScript to each other' },
+      docs: {
+        brief: 'Check code against TLA+ specifications',
+        fullDescription:
+          'Checks code against TLA+ specifications: model checking, model-based testing, ' +
+          'trace validation, mutation testing and consistency checking. Start with bisim init.\n\n' +
+          'Exit codes: 0 success, 1 violation, 2 invalid input, 3 environment problem, ' +
+          '4 inconclusive, 130 interrupted.',
+      },
     }),
     {
       name: 'bisim',

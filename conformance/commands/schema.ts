@@ -6,20 +6,27 @@ type Flags = VerbFlags & { readonly list: boolean };
 
 export const schemaCommand = buildCommand<Flags, [string?], CommandContext>({
   docs: {
-    brief: 'The JSON schema of what a verb prints with --json',
+    brief: 'Print the JSON Schema of a subcommand’s --json output',
     fullDescription:
-      'Prints the JSON schema of a verb’s --json output, that of verify where none is named. ' +
-      '`error` is what every verb prints where it could not work; --list names all.\n\n' +
+      'Prints the JSON Schema of a subcommand’s --json output. The schema named `error` ' +
+      'describes what any subcommand prints when it cannot run.\n\n' +
       'Example: bisim schema check > check.schema.json',
   },
   parameters: {
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: String, brief: 'The verb', placeholder: 'VERB', optional: true }],
+      parameters: [
+        {
+          parse: String,
+          brief: 'Subcommand name (default: verify)',
+          placeholder: 'COMMAND',
+          optional: true,
+        },
+      ],
     },
     flags: {
       ...verbFlags,
-      list: { kind: 'boolean', brief: 'Name the verbs that have a schema', default: false },
+      list: { kind: 'boolean', brief: 'List the available schemas', default: false },
     },
   },
   loader: async () => {

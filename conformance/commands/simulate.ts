@@ -8,47 +8,52 @@ type Flags = VerbFlags & SimulateFlags;
 
 export const simulateCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'Random behaviours of a model, as trace files',
+    brief: 'Generate random behaviours of a model as traces',
     fullDescription:
-      'Writes behaviours with their actions and arguments: ITF files with --out, else JSON lines ' +
-      'on stdout. The same seed gives the same behaviours.\n\n' +
+      'Generates random behaviours with the action and arguments of each step. Writes ITF ' +
+      '(Informal Trace Format) files with --out, otherwise JSON Lines to standard output. ' +
+      'The output is deterministic for a given seed.\n\n' +
       'Example: bisim simulate specs/TwoPhase.tla --num 20 --depth 30 --out traces',
   },
   parameters: {
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: plainText, brief: 'The root .tla file', placeholder: 'SPEC' }],
+      parameters: [
+        { parse: plainText, brief: 'Root module of the spec (.tla file)', placeholder: 'SPEC' },
+      ],
     },
     flags: {
       ...verbFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'The .cfg; the one of the spec’s name if not given',
+        brief: 'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)',
         optional: true,
       },
       num: {
         kind: 'parsed',
         parse: wholeNumber(1, 1_000_000),
-        brief: 'How many behaviours',
+        brief: 'Number of behaviours to generate',
         default: '10',
       },
       depth: {
         kind: 'parsed',
         parse: wholeNumber(1, 1_000_000),
-        brief: 'States of a behaviour at most',
+        brief: 'Maximum number of states per behaviour',
         default: '100',
       },
       seed: {
         kind: 'parsed',
         parse: wholeNumber(0, 2 ** 31 - 1),
-        brief: 'Of the random choices',
+        brief: 'Random seed',
         default: '1',
       },
       out: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A folder for ITF files, one a behaviour',
+        brief:
+          'Write one ITF file per behaviour to this directory (default: JSON Lines on standard ' +
+          'output)',
         optional: true,
       },
       ...tlcFlags,

@@ -17,11 +17,11 @@ const text = (input: string): string => input;
 
 export const typesCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
-    brief: 'TypeScript types and zod schemas of a spec’s variables, constants and arguments',
+    brief: 'Generate TypeScript types and zod schemas from a spec',
     fullDescription:
-      'Writes <Module>.types.ts beside the spec, from TypeOK (else Init and the actions), from the ' +
-      'quantifiers of Next and the constants of the cfg. A binding of these types does not compile ' +
-      'while it lacks an action.\n\n' +
+      'Infers the types of variables from TypeOK (or from Init and the actions), of action ' +
+      'arguments from the quantifiers in Next, and of constants from the cfg. A binding ' +
+      'that uses these types does not compile if it omits an action.\n\n' +
       'Example: bisim types specs/TwoPhase.tla --config TwoPhase.cfg',
   },
   parameters: {
@@ -30,24 +30,26 @@ export const typesCommand = buildCommand<Flags, [string], CommandContext>({
       config: {
         kind: 'parsed',
         parse: text,
-        brief: 'The cfg that gives the constants',
+        brief:
+          'TLC model configuration (.cfg) file that defines the constants (default: SPEC with ' +
+          'the extension .cfg)',
         optional: true,
       },
       out: {
         kind: 'parsed',
         parse: text,
-        brief: 'Another file than <Module>.types.ts',
+        brief: 'Output file (default: <Module>.types.ts next to the spec)',
         optional: true,
       },
       from: {
         kind: 'parsed',
         parse: text,
-        brief: 'What the file imports the toolkit from, "bisim" if not given',
+        brief: 'Module specifier from which the generated file imports Bisim (default: bisim)',
         optional: true,
       },
       check: {
         kind: 'boolean',
-        brief: 'Write nothing; exit 1 if the file no longer is what the spec makes',
+        brief: 'Write nothing; exit with 1 if the generated file is out of date',
         default: false,
       },
       library: tlcFlags.library,
@@ -56,7 +58,9 @@ export const typesCommand = buildCommand<Flags, [string], CommandContext>({
     },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'The root .tla file', parse: text, placeholder: 'SPEC' }],
+      parameters: [
+        { brief: 'Root module of the spec (.tla file)', parse: text, placeholder: 'SPEC' },
+      ],
     },
   },
   loader: async () => {

@@ -1,23 +1,25 @@
 /** `bisim validate SPEC|BINDING TRACE…` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { ValidateFlags } from '../validate/validateVerb.ts';
-import { plainText, tlcFlags } from './tlcFlags.ts';
+import { memoryFlag, plainText, timeoutFlag, tlcFlags } from './tlcFlags.ts';
 import { verbFlags, type JarHashFlag, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & JarHashFlag & ValidateFlags;
 
-const { library, community, timeout, memory, jar, jarSha256 } = tlcFlags;
+const { library, community, jar, jarSha256 } = tlcFlags;
 
 export const validateCommand = buildCommand<Flags, [string, ...string[]], CommandContext>({
   docs: {
-    brief: 'Did recorded runs obey the spec? No trace spec to write',
+    brief: 'Trace validation: check recorded runs of a program against a spec',
     fullDescription:
-      'Holds recordings of running code, in any language (docs/bisim/recordings.md), to a spec: events ' +
-      'bear the names of its actions. A binding in its place may rename, hide and compose. ' +
-      'Recordings of one run are put in an order that the messages and the times of their events ' +
-      'allow; a last line that a crash tore is passed over, and that is said. ITF traces are ' +
-      'taken as recordings of states. Of a rejected trace: the last matched event, what was ' +
-      'enabled there, the guard that is false, and what differs.\n\n' +
+      'Checks that each recording is a behaviour of the spec; no trace spec is needed. A ' +
+      'recording is a JSON Lines file of events named after the spec’s actions, written ' +
+      'from any language, or an ITF trace of states. Pass a binding instead of a spec to ' +
+      'rename or compose actions or to hide variables. Files of the same run are merged in ' +
+      'an order consistent with their messages and timestamps. A truncated last line is ' +
+      'skipped and reported. For a rejected trace, the report shows the last matched event, ' +
+      'the enabled actions, the false guard and the state differences. The recording format ' +
+      'is described in docs/bisim/recordings.md.\n\n' +
       'Example: bisim validate specs/TwoPhase.tla runs/*.ndjson --config specs/TwoPhase-5RM.cfg',
   },
   parameters: {
@@ -25,7 +27,7 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
       kind: 'array',
       parameter: {
         parse: plainText,
-        brief: 'The spec (.tla) or a binding, then the recordings',
+        brief: 'Spec (.tla) or binding file, followed by the recordings',
         placeholder: 'SPEC TRACE',
       },
       minimum: 1,
@@ -35,24 +37,34 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
       config: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'A .cfg; that of the spec’s name or the binding’s model if not given',
+        brief:
+          'TLC model configuration (.cfg) file (default: the binding’s model, or SPEC with the ' +
+          'extension .cfg)',
         optional: true,
       },
       silent: {
         kind: 'parsed',
         parse: plainText,
-        brief: 'An action that happens without being recorded; may be repeated',
+        brief: 'Name of an action that may occur between events without being recorded. Repeatable',
         variadic: true,
         optional: true,
       },
-      merge: { kind: 'boolean', brief: 'All files are one run, whatever they say', default: false },
+      merge: {
+        kind: 'boolean',
+        brief: 'Treat all files as one run, regardless of their run fields',
+        default: false,
+      },
       library,
       community,
-      timeout,
-      memory,
+      timeout: timeoutFlag(600),
+      memory: memoryFlag('768'),
       jar,
       jarSha256,
-      cache: { kind: 'boolean', brief: 'Take verdicts of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
     },
   },
   loader: async () => {

@@ -16,32 +16,45 @@ const text = (input: string): string => input;
 
 export const verifyCommand = buildCommand<Flags, [], CommandContext>({
   docs: {
-    brief: 'The main job: check, replay, histories and mutants, as the config names them',
+    brief: 'Run all checks configured in bisim.config.ts',
     fullDescription:
-      'Everything bisim.config.ts names: models checked by TLC, every edge of their graphs run ' +
-      'on the code, client histories checked for linearizability, seeded bugs caught.\n\n' +
+      'Model-checks each configured model with TLC, replays every edge of its state graph ' +
+      'against the code, checks client histories for linearizability, and runs the mutation' +
+      ' tests.\n\n' +
       'Example: bisim verify --reporter html=report.html --reporter junit=junit.xml',
   },
   parameters: {
     flags: {
       ...verbFlags,
-      cache: { kind: 'boolean', brief: 'Take results of earlier runs', default: true },
+      cache: {
+        kind: 'boolean',
+        brief: 'Reuse cached results when the inputs are unchanged',
+        default: true,
+      },
       record: {
         kind: 'boolean',
-        brief: 'Write graphs of small models to recorded/, for machines without Java',
+        brief:
+          'Save the state graphs of small models to recorded/, so that verify can run without ' +
+          'Java',
         default: false,
       },
       tier: {
         kind: 'enum',
         values: ['fast', 'long'],
-        brief: 'long also runs the models too large for every day',
+        brief: 'Which models to check: long adds the large models that fast skips',
         default: 'fast',
       },
-      config: { kind: 'parsed', parse: text, brief: 'The config file', optional: true },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Project configuration file (default: bisim.config.ts)',
+        optional: true,
+      },
       only: {
         kind: 'parsed',
         parse: text,
-        brief: 'Models whose room or name holds this text, and their mutants',
+        brief:
+          'Check only models whose name or spec directory contains this text, and their mutants',
         optional: true,
       },
       ...jarFlags,
