@@ -157,7 +157,7 @@ describe.skipIf(process.platform === 'win32')('the watchdog', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  const module = new URL('../../../dist/conformance/tlc/watchdog.js', import.meta.url).pathname;
+  const module = new URL('../../../dist/conformance/tlc/watchdog.js', import.meta.url).href;
   /** Stands for bisim: starts a child of its own group, watches it, says its id, and waits. */
   const script = `import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';

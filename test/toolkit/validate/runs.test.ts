@@ -3,6 +3,7 @@
  * from other tools; and the verb, with its exit codes and its report.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../conformance/recorder.ts';
 import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
@@ -39,7 +40,7 @@ function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
 }
 
 const flags: ValidateFlags = { merge: false, cache: false };
-const bindingPath = new URL('./voting.ts', import.meta.url).pathname;
+const bindingPath = fileURLToPath(new URL('./voting.ts', import.meta.url));
 
 async function verb(files: readonly string[], change: Partial<ValidateFlags> = {}) {
   const said: string[] = [];

@@ -5,12 +5,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { boundModel, type BoundModel } from '../../../conformance/model/bindingFiles.ts';
 import { createRecorder, modelValue } from '../../../conformance/recorder.ts';
 import type { TlaValue } from '../../../conformance/recorder.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 
-const specs = new URL('../specs/', import.meta.url).pathname;
+const specs = fileURLToPath(new URL('../specs/', import.meta.url));
 const none = modelValue('None');
 const servers = ['s1', 's2'].map(modelValue);
 
@@ -27,7 +28,7 @@ export const votingBinding: Binding<unknown> = {
 };
 
 export function votingModel(change: Partial<Binding<unknown>> = {}): Promise<BoundModel> {
-  const path = new URL(import.meta.url).pathname;
+  const path = fileURLToPath(import.meta.url);
   return boundModel({ ...votingBinding, ...change }, { path, from: specs });
 }
 
