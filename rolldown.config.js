@@ -29,6 +29,8 @@ export default defineConfig({
   platform: 'node',
   plugins: [placesKept],
   external: (id, importer) => {
+    // The bundler's own helpers must be inlined: their package is not a dependency.
+    if (id.includes('@oxc-project')) return false;
     const isFile = id.startsWith('.') || isAbsolute(id);
     const isOtherVerb = importer?.endsWith('verbs.js') === true && !id.endsWith('linearize.js');
     return !isFile || isOtherVerb;
