@@ -12,7 +12,7 @@ import type { TlaValue } from '../../value/value.ts';
 import { parseExactJson, type Json } from './exactJson.ts';
 import type { Trace } from './simulation.ts';
 import { encodedLoop, isAddedVariable } from './temporalEncoding.ts';
-import { ItfValueError, ItfValueReader, ItfValueWriter } from './itfValue.ts';
+import { ItfValueError, ItfValueReader, ItfValueWriter, type IntegerForm } from './itfValue.ts';
 import {
   columnsOf,
   labelOf,
@@ -33,7 +33,7 @@ type Fields = { readonly [name: string]: Json };
 
 /** The file's text, a state a line; the same text for equal traces. */
 export function writeItf(trace: Trace, o: TraceFacts = {}): string {
-  const steps = stepsWriter(trace, o);
+  const steps = stepsWriter(trace, o, 'bigint');
   const { modelValues } = steps;
   const meta = {
     format: 'ITF',
@@ -66,10 +66,14 @@ interface StepsWriter {
   step(k: number): string | undefined;
 }
 
-export function stepsWriter(trace: Trace, { parameterNames }: TraceFacts): StepsWriter {
+export function stepsWriter(
+  trace: Trace,
+  { parameterNames }: TraceFacts,
+  integers: IntegerForm,
+): StepsWriter {
   const { values, variables, states } = trace;
   const args = trace.labels.map((label) => label?.args.map((arg) => values.intern(arg)) ?? []);
-  const writer = new ItfValueWriter(values, [...states, ...args.flat()]);
+  const writer = new ItfValueWriter(values, [...states, ...args.flat()], integers);
   const width = variables.length;
   return {
     modelValues: writer.modelValues,

@@ -38,16 +38,21 @@ export class ItfValueError extends Error {
 /** An identifier of TLA+. */
 const fieldName = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 
+/** ITF requires `#bigint` for every integer. NDJSON traces use JSON numbers where those are exact. */
+export type IntegerForm = 'bigint' | 'number';
+
 /** Writes the values of one table. */
 export class ItfValueWriter {
   /** The model values that are written as strings. */
   readonly modelValues: readonly string[];
   private readonly store: ValueStore;
+  private readonly integers: IntegerForm;
   private readonly texts = new Map<number, string>();
   private readonly asStrings: ReadonlySet<string>;
 
   /** `ids`: all values that will be written. */
-  constructor(values: ValueTable, ids: Iterable<number>) {
+  constructor(values: ValueTable, ids: Iterable<number>, integers: IntegerForm) {
+    this.integers = integers;
     this.store = values.store;
     const { strings, models } = namesIn(this.store, ids);
     this.modelValues = [...models].filter((name) => !strings.has(name)).sort();
@@ -68,7 +73,7 @@ export class ItfValueWriter {
     const kind = store.kinds[id];
     const form = store.forms[id];
     if (kind === BOOLEAN) return id === store.trueId ? 'true' : 'false';
-    if (kind === INTEGER) return typeof form === 'bigint' ? `{"#bigint":"${form}"}` : String(form);
+    if (kind === INTEGER) return this.integer(form as number | bigint);
     if (kind === STRING) return JSON.stringify(form);
     if (kind === MODEL) {
       const { name } = form as ModelValue;
@@ -80,6 +85,11 @@ export class ItfValueWriter {
     if (kind === FUNCTION) return this.map(pairsOf(parts));
     parts.sort((a, b) => compareValues(store, a, b));
     return `{"#set":[${this.list(parts)}]}`;
+  }
+
+  private integer(value: number | bigint): string {
+    const isPlain = this.integers === 'number' && typeof value === 'number';
+    return isPlain ? String(value) : `{"#bigint":"${value}"}`;
   }
 
   private list(parts: readonly number[]): string {

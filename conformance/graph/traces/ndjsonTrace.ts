@@ -19,7 +19,7 @@ const formatName = 'bisim.trace.1';
 
 /** One trace; the texts of several may be joined. */
 export function writeNdjsonTrace(trace: Trace, o: TraceFacts = {}): string {
-  const steps = stepsWriter(trace, o);
+  const steps = stepsWriter(trace, o, 'number');
   const { modelValues } = steps;
   const head = {
     format: formatName,

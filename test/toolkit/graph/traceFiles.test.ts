@@ -186,16 +186,26 @@ describe('ITF that other tools read', () => {
     return first?.x;
   };
 
+  it('has every integer as #bigint, while NDJSON keeps JSON numbers', () => {
+    expect(written('<<0, -7>>')).toEqual([{ '#bigint': '0' }, { '#bigint': '-7' }]);
+    expect(writeNdjsonTrace(traceOf({ x: 7 }), {})).toContain('"x":7');
+  });
+
   it('has a function of strings as a map unless each could name a field', () => {
-    expect(written('[a |-> 1, b_2 |-> 2]')).toEqual({ a: 1, b_2: 2 });
+    expect(written('[a |-> 1, b_2 |-> 2]')).toEqual({
+      a: { '#bigint': '1' },
+      b_2: { '#bigint': '2' },
+    });
     expect(written('("node-1" :> 1 @@ "node-2" :> 2)')).toEqual({
       '#map': [
-        ['node-1', 1],
-        ['node-2', 2],
+        ['node-1', { '#bigint': '1' }],
+        ['node-2', { '#bigint': '2' }],
       ],
     });
     for (const name of ['', '#set', '1', 'é', 'a b', '__proto__ ']) {
-      expect(written(`(${JSON.stringify(name)} :> 1)`)).toEqual({ '#map': [[name, 1]] });
+      expect(written(`(${JSON.stringify(name)} :> 1)`)).toEqual({
+        '#map': [[name, { '#bigint': '1' }]],
+      });
     }
   });
 
