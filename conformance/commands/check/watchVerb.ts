@@ -26,8 +26,9 @@ import { fileChange, type FileChange } from './fileChange.ts';
  * V8 compiles a function a second time, for speed, once it has run for so many bytes. At its own tenth of that most of a
  * short search went into code that hardly ran again. It holds for the whole process, so it is set in that of this command
  * alone, and before anything is compiled: V8 takes what it compiled before under the same flags.
+ * The V8 of later Node versions has no such flag and would print an error.
  */
-setFlagsFromString('--interrupt-budget=1000000');
+if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000');
 
 interface WatchSurroundings extends VerbSurroundings {
   readonly print: (text: string) => void;
