@@ -13,3 +13,15 @@ interface TlcFeatures {
 export function featuresOf({ rolling }: Pick<Jar, 'rolling'>): TlcFeatures {
   return { alias: rolling, postcondition: rolling };
 }
+
+/**
+ * Whether several workers can check temporal properties without missing violations (tlaplus/tlaplus#971). Release
+ * 2.19 has the fix; a pre-release with that number may predate it.
+ */
+export function hasParallelLiveness({
+  version,
+  rolling,
+}: Pick<Jar, 'version' | 'rolling'>): boolean {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major > 2 || (major === 2 && minor >= (rolling ? 20 : 19));
+}

@@ -41,15 +41,16 @@ Switches == [][lit' # lit]_lit`;
 describe.skipIf(!hasJava)('a search by several workers', () => {
   beforeAll(presentJar);
 
-  it('leaves temporal properties to one, for TLC passes violated ones otherwise', async () => {
+  it('checks temporal properties with one worker on TLC 2.18, which otherwise misses violations', async () => {
+    const isAffected = (await presentJar()).version === '2.18';
     const cfg = 'SPECIFICATION Spec\nPROPERTY AtMostOnce\n';
     const found = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
     expect([found.verdict, found.property, found.tlc.workers]).toEqual([
       'violation',
       'AtMostOnce',
-      1,
+      isAffected ? 1 : 2,
     ]);
-    expect(found.notes.join()).toContain('one worker searched');
+    expect(found.notes.join().includes('one worker searched')).toBe(isAffected);
   });
 
   it('goes on where a property speaks of single steps', async () => {

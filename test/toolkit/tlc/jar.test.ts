@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { download, downloadBytesMax } from '../../../conformance/tlc/download.ts';
-import { featuresOf } from '../../../conformance/tlc/features.ts';
+import { featuresOf, hasParallelLiveness } from '../../../conformance/tlc/features.ts';
 import { getJar } from '../../../conformance/tlc/jar.ts';
 import { readJarVersion } from '../../../conformance/tlc/jarVersion.ts';
 import { mavenPin, releasePin } from '../../../conformance/tlc/pins.ts';
@@ -289,4 +289,15 @@ describe('readJarVersion', () => {
   it('is undefined for what is no TLC', () => {
     expect(readJarVersion('Error: Could not find or load main class tlc2.TLC')).toBeUndefined();
   });
+});
+
+it.each([
+  ['2.16', false, false],
+  ['2.18', false, false],
+  ['2.19', true, false],
+  ['2.19', false, true],
+  ['2.20', true, true],
+  ['2026.02.24.164202', true, true],
+])('TLC %s (pre-release: %s) checks liveness in parallel: %s', (version, rolling, expected) => {
+  expect(hasParallelLiveness({ version, rolling })).toBe(expected);
 });
