@@ -19,7 +19,9 @@ export function killGroup(pid: number | undefined): void {
   try {
     process.kill(process.platform === 'win32' ? pid : -pid, 'SIGKILL');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    // macOS reports EPERM for a group whose processes have exited but are not yet reaped.
+    if (code !== 'ESRCH' && code !== 'EPERM') throw error;
   }
 }
 

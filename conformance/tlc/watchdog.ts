@@ -1,24 +1,67 @@
-// Ends a JVM whose bisim was killed by SIGKILL, which no program can answer itself: a shell that waits on a pipe from
-// this process. What must hold: it costs one small process a run, ends with it, and touches nothing but that run.
+// Cleans up after a SIGKILL, which bisim cannot handle itself. A second Node process receives the list of running
+// JVMs on stdin; when stdin closes, it kills those that remain and removes their folders.
 
 import { spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
 
-/** Reads one line; the end of the pipe without one means that nobody is left to look after the run. */
-const script = 'read -r line || { kill -s KILL -- "-$1"; rm -rf -- "$2"; }';
+/** Inline, because Node 20 cannot run a file of the toolkit when that is loaded from its TypeScript sources. */
+const script = `// bisim-watchdog
+let runs = [];
+let partial = '';
+process.stdin.setEncoding('utf8').on('data', (text) => {
+  const lines = (partial + text).split('\\n');
+  partial = lines.pop();
+  if (lines.length > 0) runs = JSON.parse(lines.at(-1));
+});
+process.on('exit', () => {
+  for (const { pid } of runs) {
+    try {
+      process.kill(process.platform === 'win32' ? pid : -pid, 'SIGKILL');
+    } catch {
+      // It has already exited.
+    }
+  }
+  for (const { folder } of runs) {
+    require('node:fs').rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+});`;
 
-/** Watches the process group `pid`; the answer ends the watch. Where there is no shell there is no watch. */
-export function watch(pid: number | undefined, folder: string): () => void {
-  if (pid === undefined || process.platform === 'win32') return () => undefined;
-  const dog = spawn('/bin/sh', ['-c', script, 'bisim-watchdog', `${pid}`, folder], {
-    // Its own group: a Ctrl-C in the terminal is not meant for it.
+const runs = new Set<{ readonly pid: number; readonly folder: string }>();
+/** One watchdog serves all runs of this thread, so Node's startup cost is paid once. */
+let input: Socket | undefined;
+
+function startWatchdog(): Socket | undefined {
+  const child = spawn(process.execPath, ['-e', script], {
+    // Its own process group keeps a Ctrl-C in the terminal from reaching it.
     detached: true,
+    windowsHide: true,
     stdio: ['pipe', 'ignore', 'ignore'],
     cwd: '/',
+    // Preloaded modules and extra certificates would only slow its start.
+    env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
   });
-  dog.on('error', () => undefined);
-  dog.stdin.on('error', () => undefined);
-  dog.unref();
+  const forget = (): void => {
+    input = undefined;
+  };
+  child.on('error', forget).on('exit', forget).unref();
+  // There is no stdin if this process has run out of file descriptors.
+  const stdin = child.stdin as Socket | undefined;
+  return stdin?.on('error', () => undefined).unref();
+}
+
+function sendRuns(): void {
+  input?.write(`${JSON.stringify([...runs])}\n`);
+}
+
+/** Watches the process group `pid` until the returned function is called. */
+export function watch(pid: number | undefined, folder: string): () => void {
+  if (pid === undefined) return () => undefined;
+  const run = { pid, folder };
+  input ??= startWatchdog();
+  runs.add(run);
+  sendRuns();
   return () => {
-    dog.stdin.end('done\n');
+    runs.delete(run);
+    sendRuns();
   };
 }

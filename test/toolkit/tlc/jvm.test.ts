@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { killGroup } from '../../../conformance/tlc/children.ts';
 import { runJvm } from '../../../conformance/tlc/jvm.ts';
 
 const lingering = "process.stdout.write('last word\\n'); setInterval(() => {}, 1_000);";
@@ -22,4 +23,13 @@ describe('runJvm', () => {
     await rm(folder, { recursive: true });
     expect(run).toMatchObject(expected);
   });
+});
+
+it('treats the EPERM that macOS reports for a group of zombies as already exited', () => {
+  const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
+  });
+  onTestFinished(() => kill.mockRestore());
+  expect(() => killGroup(2 ** 30)).not.toThrow();
+  expect(kill).toHaveBeenCalledOnce();
 });
