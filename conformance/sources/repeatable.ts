@@ -28,6 +28,13 @@ const known = new Set([
   'TLCExt',
   'Toolbox',
   'TLAPS',
+  'NaturalsInduction',
+  'WellFoundedInduction',
+  'Folds',
+  'Functions',
+  'FunctionTheorems',
+  'FiniteSetTheorems',
+  'SequenceTheorems',
 ]);
 
 // A comment ends in one way alone: else as many ways are tried as there are ends of comments behind it.

@@ -2,11 +2,13 @@
 // .cfg files are copied, into a fresh directory that has its own tmpdir and metadir and is removed afterwards.
 
 import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
+import { zipEntries } from '../sources/zipEntries.ts';
 import { EnvironmentError } from './environmentError.ts';
-import { proofModule } from './proofModule.ts';
+import { proofStandIns } from './proofLibrary/standIns.ts';
 
 export interface GeneratedModule {
   /** Without .tla. */
@@ -47,6 +49,30 @@ function foldersOf(module: string, libraryPaths: readonly string[]): string[] {
   return [...new Set([dirname(resolve(module)), ...libraryPaths.map((path) => resolve(path))])];
 }
 
+/** TLC also finds modules in a jar of overrides. Like Java, this skips a jar that it cannot read. */
+function modulesInJar(path: string): [string, Buffer][] {
+  try {
+    return [...zipEntries(readFileSync(path), (name) => name.endsWith('.tla'))];
+  } catch {
+    return [];
+  }
+}
+
+async function addStandIns(specs: string, roots: readonly string[]): Promise<void> {
+  const files = new Set(await readdir(specs));
+  const jars = [...files].filter((name) => extname(name) === '.jar');
+  const inJars = new Map(jars.flatMap((name) => modulesInJar(join(specs, name))));
+  const standIns = proofStandIns(roots, (name) => {
+    const file = `${name}.tla`;
+    return files.has(file) ? readFileSync(join(specs, file), 'utf8') : inJars.get(file)?.toString();
+  });
+  for (const [name, text] of standIns) {
+    const path = join(specs, `${name}.tla`);
+    // On a case-insensitive file system this may be the user's `functions.tla`.
+    if (!existsSync(path)) await writeFile(path, text);
+  }
+}
+
 export async function makeStage(o: {
   /** Absent: nothing is staged. */
   module?: string;
@@ -68,11 +94,11 @@ export async function makeStage(o: {
     for (const from of sources.reverse()) {
       await copySpecs(from, specs, types);
     }
-    const given = await readdir(specs);
-    const own = given.includes(`${proofModule.name}.tla`) ? [] : [proofModule];
-    for (const { name, text } of [...own, ...(o.modules ?? [])]) {
+    const { module = '', modules = [] } = o;
+    for (const { name, text } of modules) {
       await writeFile(join(specs, `${name}.tla`), text);
     }
+    await addStandIns(specs, [basename(module, '.tla'), ...modules.map(({ name }) => name)]);
     if (o.allowOverrides) {
       const names = (await readdir(specs)).filter((name) => extname(name) === '.jar');
       jars.push(specs, ...names.sort().map((name) => join(specs, name)));

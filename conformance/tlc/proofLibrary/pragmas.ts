@@ -1,5 +1,4 @@
-// Module TLAPS for specs that carry proofs: it comes with the proof system, which who checks a model need not have.
-// What must hold: every name that a proof may cite is there, and none means anything, as TLC evaluates no proof.
+// The definitions of module TLAPS: pragmas that select a prover or tactic. Their values are those of the real module.
 
 const provers = [
   'SMT',
@@ -43,15 +42,9 @@ const names = [
   'IsaMT(X, Y)',
   ...others,
 ];
-const theorems = ['SetExtensionality', 'NoSetContainsEverything'];
 
-export const proofModule = {
-  name: 'TLAPS',
-  text: [
-    '---- MODULE TLAPS ----',
-    ...names.map((name) => `${name} == TRUE`),
-    ...theorems.map((name) => `THEOREM ${name} == TRUE`),
-    '====',
-    '',
-  ].join('\n'),
-};
+export const pragmas: readonly string[] = [
+  ...names.map((name) => `${name} == TRUE`),
+  'EnabledWrapper(Op(_)) == FALSE',
+  'CdotWrapper(Op(_)) == FALSE',
+];

@@ -1,0 +1,92 @@
+// Generates stand-ins for the proof library modules that a spec imports, so that it can be model-checked without TLAPS
+// installed. A module that the user provides always takes precedence.
+
+import { withoutComments } from '../../sources/specText.ts';
+import { libraryModules, type LibraryModule } from './modules.ts';
+
+/** The text of a module that the user provides, or undefined if there is none of that name. */
+type ReadModule = (name: string) => string | undefined;
+
+const words = (text: string): string[] => text.match(/\w+/g) ?? [];
+
+function reachable(
+  roots: Iterable<string>,
+  next: (name: string) => readonly string[],
+): Set<string> {
+  const found = new Set(roots);
+  for (const name of found) for (const other of next(name)) found.add(other);
+  return found;
+}
+
+/** The modules whose definitions enter this one's namespace. Those of `Name == INSTANCE M` do not. */
+function unqualifiedImports(code: string): string[] {
+  const clauses = code.matchAll(/(==\s*)?\b(?:EXTENDS|INSTANCE)\s+(\w+(?:\s*,\s*\w+)*)/g);
+  return [...clauses].flatMap(([, named, list = '']) => (named ? [] : words(list)));
+}
+
+function definedNames(code: string): string[] {
+  const heads = code.matchAll(
+    /\b(\w+)\s*(?:\((?:[^()]|\([^()]*\))*\)\s*|\[[^[\]=]*\]\s*)?(?:==(?!=)|≜)/g,
+  );
+  return [...heads].map(([, name = '']) => name);
+}
+
+/**
+ * By module, the names that the user defines in a namespace shared with it. A stand-in must omit them: releases of
+ * the library differ in what they export, and SANY resolves a duplicate in favor of the first with only a warning.
+ */
+function clashingNames(sources: ReadonlyMap<string, string>): Map<string, Set<string>> {
+  const parsed = new Map(
+    [...sources].map(([name, text]) => {
+      // The parser ignores what follows the end of the module.
+      const code = withoutComments(/^[^]*====/.exec(text)?.[0] ?? text);
+      return [name, { imports: unqualifiedImports(code), defined: definedNames(code) }];
+    }),
+  );
+  const importsOf = (name: string): readonly string[] =>
+    parsed.get(name)?.imports ?? libraryModules.get(name)?.extends ?? [];
+  const clashes = new Map<string, Set<string>>();
+  for (const source of sources.keys()) {
+    const visible = [...reachable([source], importsOf)];
+    const defined = visible.flatMap((name) => parsed.get(name)?.defined ?? []);
+    for (const name of visible)
+      clashes.set(name, new Set([...(clashes.get(name) ?? []), ...defined]));
+  }
+  return clashes;
+}
+
+function moduleText(name: string, module: LibraryModule, omitted?: ReadonlySet<string>): string {
+  const { uses = [], operators = [], theorems = [] } = module;
+  const isIncluded = (definition: string): boolean => !omitted?.has(words(definition)[0] ?? '');
+  return [
+    `---- MODULE ${name} ----`,
+    ...(module.extends ? [`EXTENDS ${module.extends.join(', ')}`] : []),
+    ...uses.map((used) => `LOCAL INSTANCE ${used}`),
+    ...operators.filter(isIncluded),
+    ...theorems.filter(isIncluded).map((theorem) => `THEOREM ${theorem} == TRUE`),
+    '====\n',
+  ].join('\n');
+}
+
+/** The text of each stand-in that the modules `roots` need, by module name. */
+export function proofStandIns(roots: readonly string[], read: ReadModule): Map<string, string> {
+  const sources = new Map<string, string>();
+  const missing = new Map<string, LibraryModule>();
+  // Any word may be an import: an unused stand-in is harmless.
+  reachable(roots, (name) => {
+    const text = read(name);
+    const module = libraryModules.get(name);
+    if (text !== undefined) sources.set(name, text);
+    else if (module) missing.set(name, module);
+    return text === undefined ? (module?.extends ?? []) : words(text);
+  });
+  // Imported on its own, SequencesExt means the much larger module of the CommunityModules.
+  if (![...missing.values()].some((module) => module.extends?.includes('SequencesExt'))) {
+    missing.delete('SequencesExt');
+  }
+  if (missing.size === 0) return new Map();
+  const clashes = clashingNames(sources);
+  return new Map(
+    [...missing].map(([name, module]) => [name, moduleText(name, module, clashes.get(name))]),
+  );
+}

@@ -1,0 +1,104 @@
+// The names of the proof library's theorems, by module. Proofs cite them, so the parser must know them; their
+// statements are not needed, because model checking skips proofs.
+
+const names = (text: string): string[] => text.trim().split(/\s+/);
+
+export const setTheory = names(`
+  NoSetContainsEverything SetExtensionality`);
+
+export const folds = names(`
+  MapThenFoldSetAC MapThenFoldSetACAddElement MapThenFoldSetBijection MapThenFoldSetDef
+  MapThenFoldSetDisjointUnion MapThenFoldSetEmpty MapThenFoldSetEqual MapThenFoldSetNonempty
+  MapThenFoldSetType`);
+
+export const functions = names(`
+  FoldFunctionAC FoldFunctionACExcept FoldFunctionEmpty FoldFunctionNonempty FoldFunctionOnSetAC
+  FoldFunctionOnSetACAddIndex FoldFunctionOnSetACExcept FoldFunctionOnSetDisjointUnion
+  FoldFunctionOnSetEmpty FoldFunctionOnSetEqual FoldFunctionOnSetNonempty FoldFunctionOnSetType
+  FoldFunctionType Fun_BijInverse Fun_BijRestrict Fun_BijTransitive Fun_BijectionProperties
+  Fun_CantorBernsteinSchroeder Fun_CantorBernsteinSchroeder_Lemma Fun_ExistInjAndSurjThenBij
+  Fun_ExistSurjAndSurjThenBij Fun_ExistsBij Fun_ExistsBijEquiv Fun_ExistsBijInterval
+  Fun_ExistsBijReflexive Fun_ExistsBijSymmetric Fun_ExistsBijTransitive Fun_ExistsInj
+  Fun_ExistsInjReflexive Fun_ExistsInjTransitive Fun_ExistsSurj Fun_ExistsSurjMeansExistsRevInj
+  Fun_ExistsSurjReflexive Fun_ExistsSurjSubset Fun_ExistsSurjTransitive Fun_InjInverse
+  Fun_InjMeansBijImage Fun_InjTransitive Fun_InjectionProperties Fun_InverseProperties Fun_IsBij
+  Fun_IsInj Fun_IsSurj Fun_NatBijAddElem Fun_NatBijEmpty Fun_NatBijSame Fun_NatBijSingleton
+  Fun_NatBijSubElem Fun_NatBijSubset Fun_NatInjLeq Fun_NatSurjEquivNatBij Fun_NatSurjImpliesNatBij
+  Fun_RangeProperties Fun_RestrictProperties Fun_SmallestSurjectionIsBijection Fun_SurjInverse
+  Fun_SurjTransitive Fun_SurjectionProperties SumFunctionConst SumFunctionEmpty SumFunctionExcept
+  SumFunctionInt SumFunctionMonotonic SumFunctionNat SumFunctionNatOnSubset SumFunctionNonempty
+  SumFunctionOnSetAddIndex SumFunctionOnSetConst SumFunctionOnSetDisjointUnion SumFunctionOnSetEmpty
+  SumFunctionOnSetEqual SumFunctionOnSetExcept SumFunctionOnSetInt SumFunctionOnSetMonotonic
+  SumFunctionOnSetNat SumFunctionOnSetNonempty SumFunctionOnSetRemoveIndex
+  SumFunctionOnSetStrictlyMonotonic SumFunctionOnSetZero SumFunctionStrictlyMonotonic
+  SumFunctionZero`);
+
+export const naturalsInduction = names(`
+  DownwardNatInduction FiniteNatInductiveDef FiniteNatInductiveDefType FiniteNatInductiveUnique
+  GeneralNatInduction NatInduction NatInductiveDef NatInductiveDefType NatInductiveUnique
+  RecursiveFcnOfNat RecursiveFcnOfNatType RecursiveFcnOfNatUnique SmallestNatural`);
+
+export const wellFoundedInduction = names(`
+  EmptyIsWellFounded IsWellFoundedOnSubrelation IsWellFoundedOnSubset MinWF NatLessThanWellFounded
+  PreImageWellFounded RTCTC SetLessTransitive TCRTC TCTCTC TransitiveClosureChopLast
+  TransitiveClosureMinimal TransitiveClosureThm TransitiveClosureWF WFDefOnUnique WFInduction
+  WFInductiveDef WFInductiveDefLemma WFInductiveDefType WFLexPairOrdering WFLexProductOrdering WFMin
+  WFSetLessThanIrreflexive WellFoundedIsAsymmetric WellFoundedIsIrreflexive`);
+
+export const finiteSets = names(`
+  FS_AddElement FS_Bijection FS_BoundedSetOfNaturals FS_CardinalityType FS_CountingElements
+  FS_Difference FS_EmptySet FS_FiniteSubsetsOfFinite FS_Image FS_Induction FS_Injection
+  FS_Intersection FS_Interval FS_MajoritiesIntersect FS_NatBijection FS_NatSurjection FS_PigeonHole
+  FS_Product FS_RemoveElement FS_SUBSET FS_SameCardinalityBij FS_Singleton
+  FS_StrictSubsetOrderingWellFounded FS_Subset FS_SurjCardinalityBound
+  FS_SurjSameCardinalityImpliesInj FS_Surjection FS_UNION FS_Union FS_WFInduction`);
+
+export const finiteSetsExt = names(`
+  FoldSetAC FoldSetACAddElement FoldSetDisjointUnion FoldSetEmpty FoldSetNonempty FoldSetType
+  MapThenSumSetAddElement MapThenSumSetDisjointUnion MapThenSumSetEmpty MapThenSumSetInt
+  MapThenSumSetMonotonic MapThenSumSetNat MapThenSumSetNatSubset MapThenSumSetNonempty
+  MapThenSumSetStrictlyMonotonic MapThenSumSetZero MaxInt MaxIntBounded MaxIntFinite MaxInterval
+  MinInt MinIntBounded MinIntFinite MinInterval MinNat ProductSetAddElement ProductSetDisjointUnion
+  ProductSetEmpty ProductSetInt ProductSetNat ProductSetNatOne ProductSetNatSubset
+  ProductSetNonempty ProductSetZero SumSetAddElement SumSetDisjointUnion SumSetEmpty SumSetInt
+  SumSetNat SumSetNatSubset SumSetNatZero SumSetNonempty SupersetOfMajorityIsMajority`);
+
+export const sequences = names(`
+  AppendInjective AppendInjectiveSeq AppendIsConcat AppendProperties ConcatAdjacentSubSeq
+  ConcatAssociative ConcatEmptySeq ConcatEqualIffEmpty ConcatInjectiveSeq ConcatProperties
+  ConcatSimplifications ElementOfSeq EmptySeq EmptySingletonIsInjective ExceptSeq HeadTailAppend
+  HeadTailOfSubSeq HeadTailProperties IsASeq LenProperties RangeConcatenation RangeEquality
+  RangeOfSeq SeqDef SeqEqual SeqMonotonic SeqOfRange SequenceEmptyOrAppend SequencesInductionAppend
+  SequencesInductionTail SubSeqEmpty SubSeqFull SubSeqOfConcat1 SubSeqOfConcat2 SubSeqOfSubSeq
+  SubSeqProperties SubSeqRange SubSeqRecursive SubSeqRecursiveFirst SubSeqRecursiveSecond
+  SubSeqRestrict TailInjectiveSeq TailIsSubSeq`);
+
+export const sequencesExt = names(`
+  AppendIsSuffix AppendIsSuffixCancel ConcatIsPrefix ConcatIsPrefixCancel ConcatIsSuffix
+  ConcatIsSuffixCancel ConsAppend ConsConcat ConsEmpty ConsHeadTail ConsInjective ConsIsPrefix
+  ConsIsPrefixCancel ConsProperties ContainsAppend ContainsConcat ContainsCons ContainsEmpty
+  ContainsRange ContainsSingleton ContainsTail ContainsTailExceptHead EmptyIsPrefix EmptyIsSuffix
+  FoldLeftAppend FoldLeftConcat FoldLeftDomainIsMFS FoldLeftEmpty FoldLeftNonempty FoldLeftRecursion
+  FoldLeftType FoldRightConcat FoldRightCons FoldRightDomainIsMFS FoldRightEmpty FoldRightNonempty
+  FoldRightRecursion FoldRightType FrontInductiveDef FrontInductiveDefType FrontInjectiveSeq
+  FrontIsPrefix FrontLastAppend FrontLastOfSubSeq FrontOfEmpty FrontProperties InsertAtProperties
+  IsPrefixConcat IsPrefixElts IsPrefixPartialOrder IsPrefixProperties IsStrictPrefixAppend
+  IsStrictPrefixProperties IsStrictPrefixStrictPartialOrder IsStrictPrefixWellFounded
+  IsStrictSuffixCons IsStrictSuffixProperties IsStrictSuffixStrictPartialOrder
+  IsStrictSuffixWellFounded IsSuffixConcat IsSuffixElts IsSuffixPartialOrder IsSuffixProperties
+  LastEqualsHeadReverse LastProperties PrefixRecursiveSequenceFunctionDef
+  PrefixRecursiveSequenceFunctionType PrefixRecursiveSequenceFunctionUnique RangeReverse
+  RemoveAtProperties ReverseAppend ReverseConcat ReverseCons ReverseEmpty ReverseEmptyIffEmpty
+  ReverseEqual ReverseFrontEqualsTailReverse ReversePalindrome ReverseProperties ReverseSingleton
+  ReverseSubSeq SeqOfSeq SeqStrictPrefixInduction SeqStrictSuffixInduction SequencesInductionCons
+  SequencesInductionFront SortedAppend SortedConcat SortedEmpty SortedInjective SortedSingleton
+  SortedSubSeq StrictPrefixesDetermineDef_WFDefOn StrictSuffixesDetermineDef_WFDefOn
+  SuffixRecursiveSequenceFunctionDef SuffixRecursiveSequenceFunctionType
+  SuffixRecursiveSequenceFunctionUnique TailInductiveDef TailInductiveDefType TailIsSuffix`);
+
+export const bags = names(`
+  Bags_CopiesInBagsInMonotone Bags_CopiesInScaling Bags_CopiesInSetToBag Bags_Difference
+  Bags_DifferenceSqsubset Bags_EmptyBag Bags_EmptyBagOperations Bags_Inverse Bags_Inverse1
+  Bags_IsABagSeqToBag Bags_Scaling Bags_ScalingMonotonic Bags_SetToBagEquality Bags_SetToBagIsABag
+  Bags_SqsubsetPO_Reflexivity Bags_SqsubseteqPO_AntiSymmetry Bags_SqsubseteqPO_Transitivity
+  Bags_Union Bags_UnionAssociative Bags_UnionCommutative Bags_UnionSqSubset`);
