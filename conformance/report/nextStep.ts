@@ -1,4 +1,6 @@
 import { valueNext } from '../sources/pluscal.ts';
+import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
+import { missingModule } from '../tlc/missingModule.ts';
 
 /** What to do where TLC came to no verdict, by the kind of what stopped it, and its message. */
 export function nextStep(kind: string, message = ''): string {
@@ -14,7 +16,12 @@ export function nextStep(kind: string, message = ''): string {
     memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',
     disk: 'Free space on the disk, or point TMPDIR elsewhere.',
     doubtful: 'Search all states, without SYMMETRY and VIEW in the cfg.',
+    crash: javaFailureAdvice,
     interrupted: 'Run again.',
   };
-  return steps[kind] ?? 'Correct the spec: TLC could not evaluate it.';
+  // These kinds also cover valid TLA+ that this TLC cannot run.
+  const advice = ['parse', 'config', 'evaluation'].includes(kind)
+    ? (missingModule(message) ?? limitAdvice(message))
+    : undefined;
+  return advice ?? steps[kind] ?? 'Check the expression named above: TLC could not evaluate it.';
 }

@@ -6,6 +6,7 @@ import { classArchive } from '../tlc/classArchive.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
 import { findJava, type Java } from '../tlc/java.ts';
 import { runJvm, textFlags, type JvmRun } from '../tlc/jvm.ts';
+import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
 import { missingModule } from '../tlc/missingModule.ts';
 import { SanyMessages } from '../tlc/sanyMessages.ts';
 import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
@@ -75,7 +76,10 @@ async function explain(s: Setting, name: string, exported: string): Promise<Spec
   return new SpecError(
     'parse',
     words,
-    missingModule(words) ?? translateNext(s.o.module) ?? mend,
+    missingModule(words) ??
+      limitAdvice(words) ??
+      translateNext(s.o.module) ??
+      (problem ? mend : javaFailureAdvice),
     problem?.location,
   );
 }
@@ -91,7 +95,7 @@ export async function exportXml(o: SpecSource): Promise<string> {
     const [run, xml] = await runClass(setting, 'tla2sany.xml.XMLExporter', ['-I', '.', '-o', name]);
     const start = xml.indexOf('<?xml');
     if (run.end === 'aborted')
-      throw new SpecError('parse', 'reading the spec was interrupted', mend);
+      throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
     // The exporter goes on after semantic errors, with levels that mean nothing (measured).
     const refused = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
     if (run.exitCode !== 0 || start < 0 || refused) throw await explain(setting, name, run.stderr);

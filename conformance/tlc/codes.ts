@@ -96,6 +96,8 @@ export function meaningOf(
   if (text.includes('No space left on device')) return unknown('disk');
   if (/OutOfMemoryError|Java heap space|GC overhead limit/.test(text)) return unknown('memory');
   if (text.includes('ConfigFileException')) return error('config');
+  // TLC also reports this when many fairness conditions overflow a counter, so it decides nothing.
+  if (text.includes('Temporal formula is a tautology')) return unknown('evaluation');
   const known = byCode.get(messageCode);
   if (known) return known;
   return error(configCodes.has(messageCode) ? 'config' : 'evaluation');

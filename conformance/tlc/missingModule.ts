@@ -1,31 +1,31 @@
-// What to do where a spec extends a module that is not there. What must hold: a module that comes with one of the known
-// collections is named with it, so that nobody looks for it in the spec.
+// The next step when a spec imports a module that is missing. A module of a known collection is named with it.
 
 import { isCommunityModule } from './communityModules.ts';
+import { useNewerTlc } from './limitAdvice.ts';
 
-const ofProofSystem = new Set([
-  'NaturalsInduction',
-  'SequenceTheorems',
-  'SequencesTheorems',
-  'FiniteSetTheorems',
-  'FunctionTheorems',
-  'WellFoundedInduction',
-  'BagsTheorems',
-  'SequenceOpTheorems',
-]);
+const ofNewerTlc = new Set(['TLCExt', 'Json']);
 const ofApalache = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
 
-const byLibrary =
-  'name the folder that has it by --library FOLDER, or by `libraries` in the config';
+/** Common operators of SequencesExt that its stand-in for the proof library lacks. */
+const sequenceOperator =
+  /Unknown operator: `(SetTo(?:Seqs?|SortSeq)|Fold(?:Seq|Left|Right)|FlattenSeq|Select(?:Last)?In(?:Sub)?Seq|RemoveFirst|LongestCommonPrefix|(?:All)?SubSeqs)'/;
 
-/** Undefined where `message` speaks of no missing module. */
+const byLibrary =
+  'pass its folder with --library FOLDER, or list it under `libraries` in the config';
+const byCommunity = 'add --community (or `community: true` to the config), which downloads them';
+
+/** Undefined if `message` is not about a missing module. */
 export function missingModule(message: string): string | undefined {
+  const [, operator] = sequenceOperator.exec(message) ?? [];
+  if (operator !== undefined) {
+    return `${operator} is defined in SequencesExt of the CommunityModules: extend that module and ${byCommunity}.`;
+  }
   const [, name] = /Cannot find source file for module (\w+)/.exec(message) ?? [];
   if (name === undefined) return undefined;
-  if (isCommunityModule(name)) {
-    return `${name} is one of the CommunityModules: add --community (or \`community: true\` to the config), which fetches them; or ${byLibrary}.`;
-  }
-  if (ofProofSystem.has(name)) return `${name} comes with the TLA+ proof system: ${byLibrary}.`;
+  if (ofNewerTlc.has(name))
+    return `${name} is a standard module of newer TLC versions: ${useNewerTlc}.`;
+  if (isCommunityModule(name))
+    return `${name} is one of the CommunityModules: ${byCommunity}; or ${byLibrary}.`;
   if (ofApalache.has(name)) return `${name} comes with Apalache: ${byLibrary}.`;
   return `Put ${name}.tla beside the spec; or ${byLibrary}.`;
 }

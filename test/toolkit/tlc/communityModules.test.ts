@@ -65,7 +65,8 @@ describe('communityModules', () => {
 describe('missingModule', () => {
   it.each([
     ['SequencesExt', /CommunityModules: add --community/],
-    ['NaturalsInduction', /TLA\+ proof system: .*--library/],
+    ['TLCExt', /TLC 1\.8/],
+    ['Json', /TLC 1\.8/],
     ['Apalache', /comes with Apalache/],
     ['Mine', /Put Mine.tla beside the spec/],
   ])('knows where %s is to be had', (name, next) => {
