@@ -51,8 +51,6 @@ export class WorkerPool<Job, Answer, Told = never> {
       filename: path,
       name: 'run',
       atomics: 'disabled',
-      // Pipes to TLC are opened and closed by number; Node's own count of them warns for nothing.
-      trackUnmanagedFds: false,
       minThreads: 0,
       maxThreads: threads,
       idleTimeout: Infinity,

@@ -1,26 +1,35 @@
-// An AppCDS archive of TLC's classes: it saves about 0.15 s of every JVM start (measured). The first run writes it as
-// it ends, at a cost of 0.3 s once. What must hold: a broken or missing archive never fails a run.
+// An AppCDS archive of TLC's classes saves about 0.15 s per JVM start. The first run writes it on exit. It must never
+// fail a run: a damaged archive is replaced, and a Java that cannot write one runs without.
 
 import { createHash, randomUUID } from 'node:crypto';
-import { copyFile, rename, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { delimiter, dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { makeFolder } from '../sources/makeFolder.ts';
 import type { Jar } from './jar.ts';
 import type { Java } from './java.ts';
-import { makeFolder } from '../sources/makeFolder.ts';
 
 /** Java writes dynamic archives from 13 on; before 17 not with every collector. */
 const majorMin = 17;
 
 export interface ClassArchive {
   readonly flags: readonly string[];
-  /** The run writes the archive as it ends. */
+  /** The run writes the archive on exit. */
   readonly writes: boolean;
-  /** Keeps the archive the run wrote, if it wrote one. */
+  /** Caches the archive that the run wrote, if any. */
   keep(): Promise<void>;
+  /** Records that this Java cannot write an archive, so that later runs do not try. */
+  disable(): Promise<void>;
 }
 
-const none: ClassArchive = { flags: [], writes: false, keep: () => Promise.resolve() };
+export const noArchive: ClassArchive = {
+  flags: [],
+  writes: false,
+  keep: () => Promise.resolve(),
+  disable: () => Promise.resolve(),
+};
 
 /** Java itself checks the jar's time and size against the archive; the key spares it the futile attempt. */
 async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
@@ -28,6 +37,27 @@ async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv)
   const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version].join('\n');
   const name = createHash('sha256').update(key).digest('hex').slice(0, 32);
   return join(cacheFolder('classes', environment), `${name}.jsa`);
+}
+
+/** Java crashes on a truncated archive, even with -XX:+VerifySharedSpaces. */
+async function isIntact(path: string): Promise<boolean> {
+  try {
+    return (await readFile(`${path}.crc`, 'utf8')) === String(crc32(await readFile(path)));
+  } catch {
+    return false;
+  }
+}
+
+/** Replaces the file atomically. A full or read-only cache only costs later runs the speedup. */
+async function store(path: string, content: string | Buffer): Promise<void> {
+  const temporary = `${path}.${randomUUID()}.part`;
+  try {
+    makeFolder(dirname(path));
+    await writeFile(temporary, content);
+    await rename(temporary, path);
+  } catch {
+    await rm(temporary, { force: true }).catch(() => undefined);
+  }
 }
 
 /** The JVM flags for this run: use the archive, or write it into `folder`. */
@@ -39,30 +69,26 @@ export async function classArchive(o: {
   write: boolean;
   environment?: NodeJS.ProcessEnv;
 }): Promise<ClassArchive> {
-  if (o.java.major < majorMin) return none;
-  const kept = await archivePath(o.jar, o.java, o.environment ?? process.env);
+  if (o.java.major < majorMin) return noArchive;
+  const cached = await archivePath(o.jar, o.java, o.environment ?? process.env);
+  // Java would take such a path for a list of archives.
+  if (cached.includes(delimiter)) return noArchive;
   const quiet = '-Xlog:disable';
-  const exists = await stat(kept).then(
-    (found) => found.size > 0,
-    () => false,
-  );
-  if (exists) return { ...none, flags: [`-XX:SharedArchiveFile=${kept}`, '-Xshare:auto', quiet] };
-  if (!o.write) return none;
+  if (await isIntact(cached)) {
+    return { ...noArchive, flags: [`-XX:SharedArchiveFile=${cached}`, '-Xshare:auto', quiet] };
+  }
+  const disabled = `${cached}.disabled`;
+  if (!o.write || existsSync(disabled)) return noArchive;
   const written = join(o.folder, 'classes.jsa');
   return {
     flags: [`-XX:ArchiveClassesAtExit=${written}`, quiet],
     writes: true,
     keep: async (): Promise<void> => {
-      try {
-        makeFolder(dirname(kept));
-        // Copied, then renamed: the working folder may stand on another file system.
-        const temporary = `${kept}.${randomUUID()}.part`;
-        await copyFile(written, temporary);
-        await rename(temporary, kept);
-      } catch {
-        // No space, or no archive written: the next run is as slow as this one, no more.
-        return;
-      }
+      const bytes = await readFile(written).catch(() => undefined);
+      if (bytes === undefined) return;
+      await store(cached, bytes);
+      await store(`${cached}.crc`, String(crc32(bytes)));
     },
+    disable: () => store(disabled, ''),
   };
 }

@@ -11,6 +11,8 @@ type JvmEnd = 'exited' | 'timeout' | 'aborted' | 'stopped';
 export interface JvmRun {
   readonly end: JvmEnd;
   readonly exitCode: number | undefined;
+  /** The signal that terminated it, if any. */
+  readonly signal?: NodeJS.Signals | null;
   readonly seconds: number;
   /** The last stderrCharsMax characters of the error output. */
   readonly stderr: string;
@@ -58,6 +60,7 @@ export async function runJvm(o: JvmOptions): Promise<JvmRun> {
     cwd: o.cwd,
     env: cleanEnvironment(),
     detached: true,
+    windowsHide: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const ended = endOf(child);
@@ -87,7 +90,7 @@ export async function runJvm(o: JvmOptions): Promise<JvmRun> {
     const exitCode = await ended;
     if (exitCode instanceof Error) throw cannotStart(o.java, exitCode.message);
     const seconds = (performance.now() - started) / 1000;
-    return { end, exitCode: done ? 0 : exitCode, seconds, stderr };
+    return { end, exitCode: done ? 0 : exitCode, signal: child.signalCode, seconds, stderr };
   } finally {
     clearTimeout(timer);
     o.signal?.removeEventListener('abort', onAbort);

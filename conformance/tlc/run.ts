@@ -4,15 +4,15 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { cfgText } from './cfgText.ts';
-import { classArchive, type ClassArchive } from './classArchive.ts';
+import { classArchive, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
+import { runWithDump, type DumpedRun } from './dump.ts';
 import { FrameReader } from './frames.ts';
 import { tlcFlags, jvmFlags, type Checkpoints, type DepthFirstMode } from './flags.ts';
 import type { SimulateMode } from './flags.ts';
 import { getJar, type Jar, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
-import { openPipe, type NamedPipe } from './pipe.ts';
 import { TlcReader } from './reading.ts';
 import type { TlcProgress, TlcReading, TlcResult } from './result.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
@@ -29,7 +29,7 @@ export interface TlcOptions {
   readonly root?: string;
   readonly libraryPaths?: readonly string[];
   readonly mode?: 'check' | SimulateMode | DepthFirstMode;
-  /** Gets the state graph as TLC writes it. TLC runs as fast as this reads. */
+  /** Reads the state graph while TLC writes it. Called again, from the start, if the JVM has to be restarted. */
   readonly dump?: (stream: AsyncIterable<Uint8Array>) => Promise<void>;
   /** Threads of TLC. One is canonical: with more, counterexamples may be a step longer. */
   readonly workers?: number | 'auto';
@@ -53,37 +53,6 @@ export interface TlcOptions {
   /** Told before the search where a property is a temporal formula, not a matter of single steps. */
   readonly onTemporal?: () => void;
   readonly jar?: JarOptions;
-}
-
-interface Dumped {
-  readonly ended: JvmRun;
-  readonly failure?: { readonly error: unknown };
-}
-
-/** Runs the dump's reader beside TLC; a reader that fails while TLC runs ends TLC. */
-async function withDump(
-  dump: NonNullable<TlcOptions['dump']>,
-  pipe: NamedPipe,
-  run: (onStart: (stop: () => void) => void) => Promise<JvmRun>,
-): Promise<Dumped> {
-  let stop = (): void => undefined;
-  let failure: { error: unknown } | undefined;
-  const read = dump(pipe.stream).catch((error: unknown) => {
-    failure = { error };
-    pipe.stream.destroy();
-    stop();
-  });
-  try {
-    const ended = await run((given) => {
-      stop = given;
-      if (failure) stop();
-    });
-    await pipe.close();
-    await read;
-    return failure ? { ended, failure } : { ended };
-  } finally {
-    await pipe.destroy();
-  }
 }
 
 /** What the end of the process says beyond what TLC said. */
@@ -137,7 +106,10 @@ export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   try {
     const root = o.root ?? basename(o.module, '.tla');
     await writeFile(join(stage.specs, `${root}.cfg`), cfg);
-    const archive = await classArchive({ jar, java, folder: stage.folder, write: true });
+    // Java cannot archive a class path that includes a folder, as that of overrides does.
+    const archive = o.allowOverrides
+      ? noArchive
+      : await classArchive({ jar, java, folder: stage.folder, write: true });
     return await runStaged(o, { jar, java: java.path, stage, root, archive });
   } finally {
     await stage.remove();
@@ -165,8 +137,25 @@ function needsItsEnd({ allowOverrides }: TlcOptions, { archive, jar }: Staged): 
   return archive.writes || allowOverrides === true || jar.rolling;
 }
 
+/** The JVM failed by itself, as opposed to being killed: it exits with 1 or aborts. */
+function hasJvmFailed({ end, exitCode, signal }: JvmRun): boolean {
+  return end === 'exited' && (exitCode === 1 || signal === 'SIGABRT');
+}
+
+async function retryWithoutArchive(o: TlcOptions, s: Staged): Promise<TlcResult> {
+  const result = await runStaged(o, { ...s, archive: noArchive });
+  if (result.verdict === 'ok' || result.verdict === 'violation') await s.archive.disable();
+  return result;
+}
+
 async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
-  const pipe = o.dump ? await openPipe(join(s.stage.folder, 'graph.dot')) : undefined;
+  const { timeoutMs, signal } = o;
+  const dump = o.dump && {
+    path: join(s.stage.folder, 'graph.dot'),
+    read: o.dump,
+    timeoutMs,
+    signal,
+  };
   const reader = new TlcReader(o.onProgress);
   const frames = new FrameReader((event) => {
     reader.take(event);
@@ -178,7 +167,7 @@ async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
     '-cp',
     classPath(s),
     'tlc2.TLC',
-    ...tlcFlags(o, s.stage, s.root, pipe?.path),
+    ...tlcFlags(o, s.stage, s.root, dump?.path),
   ];
   const run = (onStart?: (stop: () => void) => void): Promise<JvmRun> =>
     runJvm({
@@ -186,16 +175,19 @@ async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
       args,
       cwd: s.stage.specs,
       folder: s.stage.folder,
-      timeoutMs: o.timeoutMs,
-      signal: o.signal,
+      timeoutMs,
+      signal,
       onStdout: (chunk) => frames.push(chunk),
       isDone: () => reader.concluded && !needsItsEnd(o, s),
       ...(onStart ? { onStart } : {}),
     });
-  const { ended, failure }: Dumped =
-    pipe && o.dump ? await withDump(o.dump, pipe, run) : { ended: await run() };
+  const { ended, failure }: DumpedRun = dump
+    ? await runWithDump(dump, run)
+    : { ended: await run() };
   frames.end();
-  if (ended.end === 'exited') await s.archive.keep();
+  if (s.archive.flags.length > 0 && hasJvmFailed(ended)) return retryWithoutArchive(o, s);
+  // A JVM that was killed may have written only part of the archive.
+  if (ended.end === 'exited' && ended.exitCode !== undefined) await s.archive.keep();
   const reading = afterEnd(reader.finish(ended.exitCode), ended, o);
   // Where TLC itself has something to say, its graph is a partial one and the reader may well refuse it.
   if (failure && (ended.end === 'stopped' || reading.verdict === 'ok')) throw failure.error;

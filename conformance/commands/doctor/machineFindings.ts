@@ -1,6 +1,6 @@
-/** What the machine must have: Node, Java, the jar of TLC, folders to write in, named pipes. */
+/** What the machine must have: Node, Java, the jar of TLC, folders to write in. */
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../sources/usageError.ts';
@@ -8,7 +8,6 @@ import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { getJar } from '../../tlc/jar.ts';
 import { askJar } from '../../tlc/jarVersion.ts';
 import { findJava, javaMajorMin } from '../../tlc/java.ts';
-import { openPipe } from '../../tlc/pipe.ts';
 import { finding, type Finding } from './findings.ts';
 import { makeFolder } from '../../sources/makeFolder.ts';
 
@@ -34,7 +33,6 @@ export async function machineFindings(o: MachineOptions): Promise<Finding[]> {
     await finding('cache', 'missing', () => writable(cacheFolder('results', o.environment))),
   );
   found.push(await finding('temporary files', 'missing', () => writable(tmpdir())));
-  found.push(await finding('named pipe', 'missing', namedPipe));
   return found;
 }
 
@@ -83,16 +81,5 @@ function writable(folder: string): string {
     throw new UsageError('not-writable', `${folder} cannot be written: ${reason}`, next, cause);
   } finally {
     rmSync(file, { force: true });
-  }
-}
-
-async function namedPipe(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'bisim-doctor-'));
-  try {
-    const pipe = await openPipe(join(folder, 'pipe'));
-    await pipe.destroy();
-    return 'can be made';
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
   }
 }

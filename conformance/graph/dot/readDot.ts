@@ -1,5 +1,5 @@
 /**
- * The state graph from a stream of TLC's dot dump: a file, or the named pipe TLC is writing to.
+ * The state graph from a stream of TLC's dot dump, which TLC may still be writing.
  * Throws GraphError, and never returns part of a graph.
  */
 import { DotReader, type DotReaderOptions } from './dotReader.ts';

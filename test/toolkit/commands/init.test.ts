@@ -166,7 +166,6 @@ describe('doctor', () => {
     expect(exit).toBe(3);
     expect(out).toMatch(/MISSING +Java +No Java[^\n]*\n +Install Java 11 or newer/);
     expect(out).toMatch(/MISSING +TLC jar[^]*release: not asked[^]*Download https:/);
-    expect(out).toMatch(/MISSING +named pipe/);
   });
 
   it('says that a cache that is a file cannot be written', () => {

@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { findJava } from '../../../conformance/tlc/java.ts';
-import { openPipe } from '../../../conformance/tlc/pipe.ts';
 import type { TlcResult } from '../../../conformance/tlc/result.ts';
 import { runTlc, type TlcOptions } from '../../../conformance/tlc/run.ts';
 import { hasJava, presentJar, specs } from '../tlcPresent.ts';
@@ -227,8 +227,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
       await count(stream);
     };
     await runTlc({ ...limits, module, cfg: 'INIT Init\nNEXT Next\n', dump });
-    // The last one is made, for specs with proofs.
-    expect(staged.sort()).toEqual(['Look.cfg', 'Look.tla', 'TLAPS.tla']);
+    expect(staged.sort()).toEqual(['Look.cfg', 'Look.tla']);
   });
 
   it('ends a run over its time', async () => {
@@ -284,7 +283,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
 
   it('dies of Ctrl-C with its JVM and leaves nothing', async () => {
     const script = join(folder, 'script.ts');
-    const run = new URL('../../../conformance/tlc/run.ts', import.meta.url).pathname;
+    const run = fileURLToPath(new URL('../../../conformance/tlc/run.ts', import.meta.url));
     await writeFile(
       script,
       `import { runTlc } from '${run}';
@@ -307,13 +306,5 @@ await runTlc({
     // It killed its JVM and waited for nothing more.
     await expect.poll(processesHere, { timeout: 20_000 }).toEqual([]);
     expect((await readdir(folder)).filter((name) => name.startsWith('bisim-'))).toEqual([]);
-  });
-});
-
-describe('openPipe', () => {
-  it('says what is missing where no named pipe can be made', async () => {
-    await expect(openPipe(join(folder, 'no', 'such', 'folder'))).rejects.toMatchObject({
-      code: 'no-named-pipe',
-    });
   });
 });

@@ -1,0 +1,64 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { classArchive } from '../../../conformance/tlc/classArchive.ts';
+import { findJava } from '../../../conformance/tlc/java.ts';
+import { runTlc, type TlcOptions } from '../../../conformance/tlc/run.ts';
+import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+
+const model: TlcOptions = {
+  module: join(specs, 'Kinds.tla'),
+  cfg: 'CONSTANT Limit = 3\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n',
+  timeoutMs: 120_000,
+  memoryMb: 256,
+  tiny: true,
+};
+
+describe.skipIf(!hasJava)('the class archive, with an empty cache', () => {
+  let folder: string;
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'bisim-archive-'));
+    vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+    vi.stubEnv('BISIM_CACHE', join(folder, 'cache'));
+  });
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('is tried only once with a Java that cannot write it', async () => {
+    const script = `#!/bin/sh
+case "$*" in *ArchiveClassesAtExit*) echo refused >> '${folder}/log'; exit 1;; esac
+exec '${(await findJava()).path}' "$@"`;
+    mkdirSync(join(folder, 'bin'));
+    writeFileSync(join(folder, 'bin/java'), script, { mode: 0o755 });
+    writeFileSync(join(folder, 'release'), 'JAVA_VERSION="17.0.1"');
+    vi.stubEnv('JAVA_HOME', folder);
+    expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
+    expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('refused\n');
+    const next = await classArchive({
+      jar: await presentJar(),
+      java: await findJava(),
+      folder,
+      write: true,
+    });
+    expect(next.flags).toEqual([]);
+  });
+
+  it('does not fail a run with overrides', async () => {
+    expect(await runTlc({ ...model, allowOverrides: true })).toMatchObject({ verdict: 'ok' });
+  });
+
+  it('is used while intact and rewritten once damaged', async () => {
+    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const options = { jar: await presentJar(), java, folder, write: true };
+    writeFileSync(join(folder, 'classes.jsa'), 'classes');
+    await (await classArchive(options)).keep();
+    const [flag = ''] = (await classArchive(options)).flags;
+    expect(flag).toContain('-XX:SharedArchiveFile=');
+    truncateSync(flag.replace('-XX:SharedArchiveFile=', ''), 3);
+    expect((await classArchive({ ...options, write: false })).flags).toEqual([]);
+    expect((await classArchive(options)).writes).toBe(true);
+  });
+});
