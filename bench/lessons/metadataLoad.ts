@@ -98,7 +98,7 @@ export async function metadataLoadChart(): Promise<Figure> {
       `${measures.errors} requests fail`,
       `${timesOf(few, p99Ms).toFixed(2)} times as long`,
       `${Math.round(timesOf(few, read, pointMs))} times as often`,
-      `With ${manyTables} tables the 99th of a hundred takes ${timesOf(many, p99Ms).toFixed(1)} times`,
+      `With ${manyTables} tables the p99 request takes ${timesOf(many, p99Ms).toFixed(1)} times`,
     ],
   };
 }

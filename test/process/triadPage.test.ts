@@ -1,5 +1,5 @@
 /**
- * What docs/triad/operating/deploy.md shows is true: its configs are taken, and its client runs against a region of
+ * What docs/triad shows is true: its configs are taken, and its client runs against a region of
  * nodes that the first of them describes, here on this machine and in memory. What is too large for
  * that region is refused, and harms nobody.
  */
@@ -22,7 +22,9 @@ import { realClock } from '../../src/world/clock.ts';
 import { realWire } from '../../src/world/wire.ts';
 
 const repository = join(import.meta.dirname, '../..');
-const page = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
+const page = ['operating/region-config.md', 'client.md']
+  .map((name) => readFileSync(join(repository, 'docs/triad', name), 'utf8'))
+  .join('\n');
 const limitMs = 60_000;
 
 function blocks(language: string): string[] {
@@ -53,7 +55,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('docs/triad/operating/deploy.md', () => {
+describe('docs/triad', () => {
   it('shows configs that are taken', () => {
     const [whole, archive, ...more] = blocks('json').map((text): unknown => JSON.parse(text));
     expect(more).toEqual([]);

@@ -8,7 +8,7 @@ const page = 'docs/internals/hard-rules.md';
 const rulesCount = 9;
 
 export function hardRulesNameTests(files: FileSet): Violation[] {
-  const [, list = ''] = (files.get(page) ?? '').split('## Held by');
+  const [, list = ''] = (files.get(page) ?? '').split('## Tests');
   const sections = list.split(/^(?=\d+\. )/m).slice(1);
   const numbers = sections.map((text) => Number.parseInt(text, 10));
   const wanted = Array.from({ length: rulesCount }, (_, at) => at + 1);

@@ -1,5 +1,5 @@
 /** Links of the manual lead somewhere: to a file of the repository, and to a heading of that page. */
-import { dirname, extname, join } from 'node:path/posix';
+import { dirname, extname, join, relative } from 'node:path/posix';
 import type { FileSet, Violation } from './fileSet.ts';
 
 /** Of other kinds of files the rules are not told. */
@@ -7,15 +7,31 @@ const known = ['.ts', '.js', '.tla', '.cfg', '.json', '.md'];
 
 const withoutCode = (page: string): string => page.replace(/^```[^]*?^```/gm, '');
 
-/** As GitHub names them. */
-function anchorsOf(page: string): readonly string[] {
-  const headings = [...withoutCode(page).matchAll(/^#+ (.+)$/gm)];
-  return headings.map(([, heading = '']) =>
+/** Headings as GitHub names them, and explicit anchors. */
+export function anchorsOf(page: string): readonly string[] {
+  const prose = withoutCode(page);
+  const headings = [...prose.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading
       .toLowerCase()
       .replace(/[^\w\- ]/g, '')
       .replaceAll(' ', '-'),
   );
+  return [...headings, ...[...prose.matchAll(/<a id="([^"]+)"/g)].map(([, id = '']) => id)];
+}
+
+export function relativeLinksOf(page: string): readonly string[] {
+  const prose = withoutCode(page).replace(/`[^`\n]*`/g, '');
+  return [...prose.matchAll(/\]\(([^):\s]+)\)/g)].map(([, link = '']) => link);
+}
+
+/**
+ * The package ships no sources, so pages cite them in code spans instead of links. The toolkit's
+ * guides are exempt because their paths are those of the reader's project.
+ */
+function citedSourcesOf(path: string, page: string): readonly string[] {
+  if (path.startsWith('docs/bisim/')) return [];
+  const spans = withoutCode(page).matchAll(/`((?:src|conformance|test|bench|specs)\/[\w./-]*)`/g);
+  return [...spans].map(([, source = '']) => relative(dirname(path), source));
 }
 
 function whyBroken(files: FileSet, from: string, link: string): string | undefined {
@@ -39,8 +55,7 @@ export function linksLeadSomewhere(files: FileSet): Violation[] {
     /^(README|CONTRIBUTING|CHANGELOG|docs\/.+)\.md$/.test(path),
   );
   return pages.flatMap(([path, text]) => {
-    const prose = withoutCode(text).replace(/`[^`\n]*`/g, '');
-    return [...prose.matchAll(/\]\(([^):\s]+)\)/g)].flatMap(([, link = '']) => {
+    return [...relativeLinksOf(text), ...citedSourcesOf(path, text)].flatMap((link) => {
       const why = whyBroken(files, path, link);
       return why === undefined ? [] : [{ path, message: `links to ${link}: ${why}` }];
     });

@@ -170,6 +170,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     linksLeadSomewhere,
     {
       'a file that is gone': repository({ 'docs/x.md': '[it](../src/protocol/key.ts)\n' }),
+      'a cited source that is gone': repository({ 'docs/x.md': '`src/protocol/key.ts`\n' }),
       'a folder that is gone': repository({ 'docs/x.md': '[it](../specs/key)\n' }),
       'a heading that is gone': repository({ 'docs/x.md': '# Locks\n\n[it](#keys)\n' }),
     },
@@ -329,7 +330,7 @@ describe('the tidy rules', () => {
     const rows = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `${at}. Rule.\n   - \`a.test.ts\`: holds\n`);
     const files = (more: string): FileSet =>
       new Map([
-        ['docs/internals/hard-rules.md', `## Held by\n\n${rows.join('')}${more}`],
+        ['docs/internals/hard-rules.md', `## Tests\n\n${rows.join('')}${more}`],
         ['a.test.ts', "it('holds', check);"],
       ]);
     const said = (more: string): string[] => hardRulesNameTests(files(more)).map((v) => v.message);

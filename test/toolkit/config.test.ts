@@ -168,17 +168,17 @@ describe('docs/bisim/reference/config.md', () => {
   };
 
   it.each([
-    ['field', configSchema, { rooms: [{ specs: 'specs' }] }],
-    ['field of a room', configSchema.shape.rooms.element, { specs: 'specs' }],
-    ['field of a model', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
+    ['Field', configSchema, { rooms: [{ specs: 'specs' }] }],
+    ['Entry field', configSchema.shape.rooms.element, { specs: 'specs' }],
+    ['Model field', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
   ])('has each %s, and what it is where it is left out', (head, schema, needed) => {
     const told = rows(head);
     expect(Object.keys(told).sort()).toEqual(Object.keys(schema.shape).sort());
     const read = schema.parse(needed) as Record<string, unknown>;
     for (const [name, left] of Object.entries(told)) {
-      if (name in needed) expect(left, name).toBe('refused');
+      if (name in needed) expect(left, name).toBe('required');
       else if (name in read) expect(left, name).toBe(`\`${JSON.stringify(read[name])}\``);
-      else expect(left, name).not.toBe('refused');
+      else expect(left, name).not.toBe('required');
     }
   });
 

@@ -102,7 +102,7 @@ describe('the packed package', () => {
     expect(megabytes(join(production, 'node_modules'))).toBeLessThanOrEqual(60);
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const meant = [
-      /^(package\.json|README\.md|LICENSE|specs\/README\.md)$/,
+      /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(conformance|quick|src)\/.*\.(js|d\.ts)$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,

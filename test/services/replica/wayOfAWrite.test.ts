@@ -1,4 +1,4 @@
-/** docs/triad/operating/deploy.md names the files that a write crosses on its way from the client to the log. */
+/** docs/ARCHITECTURE.md names the files that a write crosses on its way from the client to the log. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -6,7 +6,7 @@ import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { SteppedRegion } from './steppedRegion.ts';
 
 const repository = join(import.meta.dirname, '../../..');
-const page = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
+const page = readFileSync(join(repository, 'docs/ARCHITECTURE.md'), 'utf8');
 const section = /## How a write reaches the log\n([^]*?)\n## /.exec(page)?.[1] ?? '';
 const listed = [...section.matchAll(/^\| `(src\/[^`]+)`/gm)].map(([, path = '']) => path);
 

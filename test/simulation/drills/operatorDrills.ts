@@ -1,4 +1,4 @@
-/** What docs/triad/operating/deploy.md lets an operator do, and what it says that he may count on when things break. */
+/** What docs/triad/operating/troubleshooting.md lets an operator do, and what it says that he may count on when things break. */
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { stalledMs } from '../../../src/storage/archive/watchedStore.ts';
 import { segmentEnding } from '../../../src/storage/log/segment.ts';
@@ -153,7 +153,7 @@ const fullDisks: Drill = async (ground) => {
       const puts = ground.keys.map((key) => client.put(`${key} more`, node, { timeoutMs: 300 }));
       await ground.done(Promise.allSettled(puts), 'a write to a full disk');
     });
-    // Reads stop where the next one is full at once: see the limits in docs/triad/operating/deploy.md.
+    // Reads stop where the next one is full at once: see the limits in docs/triad/operating/troubleshooting.md.
     await ground.pass(ground.leaseUs + perSecond);
     await ground.holds(values);
   }

@@ -3,7 +3,7 @@ import { FolderBehind } from './otherLogs.ts';
 
 /**
  * A node whose disk has failed under it. What must hold: nobody starts it again on that disk of
- * himself; see docs/internals/decisions/026.
+ * himself; see decision 026 in docs/internals/decisions.
  */
 export class DiskFailed extends Error {
   override readonly name = 'DiskFailed';
