@@ -22,7 +22,7 @@ import { connect } from '../../src/services/requests/client.ts';
 import { realClock } from '../../src/world/clock.ts';
 import { startWorkload } from '../process/workload.ts';
 import { ids, threeNodes } from '../services/region/threeNodes.ts';
-import { programOf, released, today, unpinned, versions } from './programs.ts';
+import { isAvailable, programOf, released, today, unpinned, versions } from './programs.ts';
 import { eachAssignment, eachStep, roll } from './rolling.ts';
 import type { Rolling } from './rolling.ts';
 
@@ -51,7 +51,8 @@ it('has a walk with every step that one node can take', () => {
 it.for(isLong ? everyPair : [[released, today] as const])(
   '%s and %s serve keys together: no error, and nothing lost',
   { timeout },
-  async ([earlier, later]) => {
+  async ([earlier, later], { skip }) => {
+    skip(![earlier, later].every(isAvailable), 'needs the Git history');
     const programs = [await programOf(earlier), await programOf(later)] as const;
     const ports = await freePorts(7, '127.0.0.1');
     const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
@@ -176,7 +177,7 @@ async function withTables(
   }
 }
 
-it.runIf(isLong)(
+it.runIf(isLong && isAvailable(unpinned))(
   `${unpinned} and ${today} serve tables together: no error, and nothing lost`,
   { timeout },
   () =>
@@ -189,7 +190,7 @@ it.runIf(isLong)(
     ),
 );
 
-it.runIf(isLong)(
+it.runIf(isLong && isAvailable(unpinned))(
   `a whole region goes from ${unpinned} to ${today} in the order of the manual, and back`,
   { timeout },
   () =>

@@ -1,5 +1,5 @@
 /** The programs that are mixed in tests: the first release, the first of later formats, and today's. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -10,6 +10,12 @@ export const today = 'today';
 export const unpinned = 'bf46e92';
 /** In their order. Between the first and `unpinned`: one of format 1, and one of format 3. */
 export const versions = [released, '2426dc2', '1b712dc', unpinned, today];
+
+/** False for a version that must be built from Git history, in a shallow clone or a source archive. */
+export function isAvailable(version: string): boolean {
+  if (version === released || version === today) return true;
+  return spawnSync('git', ['cat-file', '-e', `${version}:src`], { cwd: repository }).status === 0;
+}
 
 /**
  * Builds a version from Git history. The first release is committed as `program/triad.mjs` instead, so

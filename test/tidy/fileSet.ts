@@ -3,7 +3,7 @@
  * test can plant a violation in a set that exists only in memory.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path/posix';
 import ts from 'typescript';
 
@@ -18,14 +18,31 @@ export interface Violation {
 
 export type Rule = (files: FileSet) => Violation[];
 
+function listWithGit(root: string): string[] {
+  return execFileSync('git', ['ls-files', '-z', '-co', '--exclude-standard'], {
+    cwd: root,
+    encoding: 'utf8',
+    maxBuffer: 64 * 1024 * 1024,
+  }).split('\0');
+}
+
+/** For a source archive: every file outside the folders that .gitignore names. */
+function listWithoutGit(root: string): string[] {
+  const ignored = new Set(readFileSync(join(root, '.gitignore'), 'utf8').split(/\/?\r?\n/));
+  const list = (folder: string): string[] =>
+    readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (ignored.has(entry.name) || ignored.has(path)) return [];
+      return entry.isDirectory() ? list(path) : [path];
+    });
+  return list('');
+}
+
 /** Every tracked or new text file that git does not ignore. */
 export function readRepository(root: string): FileSet {
-  const listed = execFileSync('git', ['ls-files', '-z', '-co', '--exclude-standard'], {
-    cwd: root,
-    maxBuffer: 64 * 1024 * 1024,
-  });
+  const paths = existsSync(join(root, '.git')) ? listWithGit(root) : listWithoutGit(root);
   const files = new Map<string, string>();
-  for (const path of listed.toString('utf8').split('\0').sort()) {
+  for (const path of paths.sort()) {
     if (!/\.(ts|js|tla|cfg|json|md|txt)$/.test(path)) continue;
     const text = readOrNothing(join(root, path));
     if (text !== undefined) files.set(path, text);
