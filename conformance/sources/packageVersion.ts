@@ -1,15 +1,22 @@
-/** The version of the toolkit that runs, from its own package.json. */
+/** The folder and version of the running toolkit, from its own package.json. */
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 
-export function packageVersion(): string {
-  for (const place of ['../../../package.json', '../../package.json']) {
+export function ownPackage(): { folder: string; version: string } | undefined {
+  for (const place of ['../../../', '../../']) {
     try {
-      const manifest: unknown = JSON.parse(readFileSync(new URL(place, import.meta.url), 'utf8'));
+      const folder = new URL(place, import.meta.url);
+      const manifest: unknown = JSON.parse(readFileSync(new URL('package.json', folder), 'utf8'));
       const { name, version } = manifest as { name?: string; version?: string };
-      if (name === 'bisim' && version !== undefined) return version;
+      if (name === 'bisim' && version !== undefined)
+        return { folder: fileURLToPath(folder), version };
     } catch {
       continue;
     }
   }
-  return 'unknown';
+  return undefined;
+}
+
+export function packageVersion(): string {
+  return ownPackage()?.version ?? 'unknown';
 }

@@ -197,42 +197,6 @@ const tsconfig = {
   include: ['src', 'test', '*.ts', '*.mts'],
 };
 
-const workflow = `name: conformance
-on: [push, pull_request]
-jobs:
-  verify:
-    runs-on: ubuntu-latest
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-          cache: npm
-      - uses: actions/setup-java@v4
-        with:
-          distribution: temurin
-          java-version: 21
-      - uses: actions/cache@v4
-        with:
-          path: .bisim-cache
-          key: bisim-\${{ github.sha }}
-          restore-keys: bisim-
-      - run: npm ci
-      - run: npm test
-        env:
-          BISIM_CACHE: .bisim-cache
-      # Annotations and the summary of the job come by themselves here.
-      - run: npx bisim verify --reporter text --reporter html=reports/bisim.html
-        env:
-          BISIM_CACHE: .bisim-cache
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: conformance
-          path: reports/
-          if-no-files-found: ignore
-`;
-
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
 /** The example itself, by path from the project's folder. */
@@ -245,7 +209,6 @@ export const exampleFiles: Readonly<Record<string, string>> = {
   'test/lockBinding.ts': binding,
   'test/lock.test.ts': test,
   'bisim.config.ts': config,
-  '.github/workflows/conformance.yml': workflow,
 };
 
 export interface SurroundingFile {

@@ -12,7 +12,11 @@ import { UsageError } from '../../sources/usageError.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 import { exampleFiles, surroundingFiles } from './exampleFiles.ts';
 import { pluscalFiles } from './pluscalExample.ts';
-import { missingParts, newManifest, toolkitRange } from './manifest.ts';
+import { missingParts, needsToolkit, newManifest } from './manifest.ts';
+import { packageManagerOf } from './packageManager.ts';
+import { packTarball } from './tarball.ts';
+import { workflow, workflowPath } from './workflow.ts';
+import { ownPackage } from '../../sources/packageVersion.ts';
 import { makeFolder } from '../../sources/makeFolder.ts';
 
 export interface InitOptions {
@@ -25,20 +29,20 @@ export interface InitOptions {
 }
 
 export function init({ folder: given, cwd, version, pluscal = false }: InitOptions): Outcome {
-  const example = pluscal ? pluscalFiles : exampleFiles;
   const folder = resolve(cwd, given);
   requireFolder(folder);
-  const inTheWay = Object.keys(example).filter((path) => exists(join(folder, path)));
-  if (inTheWay.length > 0) {
-    throw new UsageError(
-      'exists',
-      `${folder} has ${inTheWay.join(', ')}: nothing was written`,
-      'Give another folder (bisim init DIR), or move these files away.',
-    );
-  }
   const manifest = join(folder, 'package.json');
   const fresh = !exists(manifest);
-  const toolkit = toolkitRange(folder, version);
+  const manager = packageManagerOf(folder);
+  const tarball = `vendor/bisim-${version}.tgz`;
+  const toolkit = `file:${tarball}`;
+  const example = {
+    ...(pluscal ? pluscalFiles : exampleFiles),
+    [workflowPath]: workflow(manager),
+    ...(fresh && manager.files),
+    ...(needsToolkit(manifest) && { [tarball]: packToolkit() }),
+  };
+  refuseExisting(folder, Object.keys(example));
   const kept = surroundingFiles.filter(({ instead }) =>
     instead.some((path) => exists(join(folder, path))),
   );
@@ -52,19 +56,36 @@ export function init({ folder: given, cwd, version, pluscal = false }: InitOptio
   writeAll(folder, files);
   const next = [
     ...entering(folder, cwd),
-    ...(fresh ? ['npm install'] : missingParts(manifest, toolkit)),
-    'npm test',
-    'npx bisim verify',
+    ...(fresh ? [`${manager.name} install`] : missingParts(manifest, toolkit, manager)),
+    `${manager.name} test`,
+    `${manager.exec} bisim verify`,
   ];
   const notes = kept.map(({ instead, note }) => {
     const there = instead.find((path) => exists(join(folder, path))) ?? '';
     return `${there} is kept: ${note}`;
   });
+  if (tarball in files) notes.push(`Commit ${tarball} and the lockfile: CI installs from them.`);
   return outcomeOf({ folder, written: Object.keys(files), notes, next });
 }
 
-/** Of a folder that cannot be written or fills up nothing is left half done. */
-function writeAll(folder: string, files: Readonly<Record<string, string>>): void {
+function packToolkit(): Buffer {
+  const toolkit = ownPackage();
+  if (toolkit) return packTarball(toolkit.folder);
+  throw new UsageError('no-package', 'this copy of bisim has no package.json', 'Reinstall bisim.');
+}
+
+function refuseExisting(folder: string, paths: readonly string[]): void {
+  const existing = paths.filter((path) => exists(join(folder, path)));
+  if (existing.length === 0) return;
+  throw new UsageError(
+    'exists',
+    `${folder} has ${existing.join(', ')}: nothing was written`,
+    'Give another folder (bisim init DIR), or move these files away.',
+  );
+}
+
+/** If a write fails, everything written so far is removed. */
+function writeAll(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
   const written: string[] = [];
   const folders: string[] = [];
   for (const [name, text] of Object.entries(files)) {

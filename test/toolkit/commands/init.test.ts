@@ -12,19 +12,21 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctorReportSchema } from '../../../conformance/report/schemas/doctorReport.ts';
 import { exampleFiles, surroundingFiles } from '../../../conformance/commands/init/exampleFiles.ts';
 import { exitOf } from '../../../conformance/commands/doctor/doctor.ts';
 import { nodeVersion } from '../../../conformance/commands/doctor/machineFindings.ts';
-import { toolkitRange } from '../../../conformance/commands/init/manifest.ts';
+import { packageVersion } from '../../../conformance/sources/packageVersion.ts';
 import { shells } from '../../../conformance/commands/completionScript.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { refuseOldBuild } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
+const workflow = '.github/workflows/conformance.yml';
+const tarball = `vendor/bisim-${packageVersion()}.tgz`;
 let folder = '';
 
 beforeAll(() => {
@@ -34,7 +36,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
 function bisim(cwd: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
-  const env = { ...process.env, NO_COLOR: '1', ...environment };
+  const env = { ...process.env, NO_COLOR: '1', npm_config_user_agent: '', ...environment };
   const { status, stdout, stderr } = spawnSync(process.execPath, [cli, ...args], {
     cwd,
     env,
@@ -55,7 +57,13 @@ describe('init', () => {
     const report = JSON.parse(out) as { written: string[]; next: string[] };
     expect(exit).toBe(0);
     const around = surroundingFiles.map(({ path }) => path);
-    expect(report.written).toEqual(['package.json', ...Object.keys(exampleFiles), ...around]);
+    expect(report.written).toEqual([
+      'package.json',
+      ...Object.keys(exampleFiles),
+      workflow,
+      tarball,
+      ...around,
+    ]);
     expect(report.next).toEqual([
       'cd "my protocol"',
       'npm install',
@@ -67,7 +75,12 @@ describe('init', () => {
     const manifest: unknown = JSON.parse(
       readFileSync(join(folder, 'a/my protocol/package.json'), 'utf8'),
     );
-    expect(manifest).toMatchObject({ name: 'my-protocol', private: true, type: 'module' });
+    expect(manifest).toMatchObject({
+      name: 'my-protocol',
+      private: true,
+      type: 'module',
+      devDependencies: { bisim: `file:${tarball}` },
+    });
   });
 
   it('leaves a package.json as it is, and says which commands complete it', () => {
@@ -108,16 +121,24 @@ describe('init', () => {
     expect(existsSync(join(at, '.gitignore'))).toBe(true);
   });
 
-  it('asks for the toolkit where this one came from: a tarball stays a tarball', () => {
-    const at = fresh('from');
-    mkdirSync(join(at, 'node_modules'));
-    const lock = { packages: { 'node_modules/bisim': { resolved: 'file:../bisim-0.1.0.tgz' } } };
-    writeFileSync(join(at, 'node_modules/.package-lock.json'), JSON.stringify(lock));
-    const installed = pathToFileURL(join(at, 'node_modules/bisim/dist/x.js')).href;
-    expect(toolkitRange(join(at, 'new'), '0.1.0', installed)).toBe('file:../../bisim-0.1.0.tgz');
-    writeFileSync(join(at, 'node_modules/.package-lock.json'), '{}');
-    expect(toolkitRange(join(at, 'new'), '0.1.0', installed)).toBe('^0.1.0');
-    expect(toolkitRange(at, '0.1.0')).toBe('^0.1.0');
+  it.each([
+    [undefined, true],
+    ['file:../bisim.tgz', true],
+    ['file:bisim.tgz', false],
+  ])('adds its own tarball to a project whose bisim is %s: %s', (source, isAdded) => {
+    const at = mkdtempSync(join(folder, 'existing-'));
+    writeFileSync(join(at, 'package.json'), JSON.stringify({ devDependencies: { bisim: source } }));
+    const { out } = bisim(at, ['init']);
+    expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
+    expect(existsSync(join(at, tarball))).toBe(isAdded);
+  });
+
+  it('writes commands, settings and a workflow for pnpm when run by pnpm', () => {
+    const at = fresh('pnpm');
+    const { out } = bisim(at, ['init'], { npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?' });
+    expect(out).toContain('pnpm install\n  pnpm test\n  pnpm exec bisim verify');
+    expect(readFileSync(join(at, 'pnpm-workspace.yaml'), 'utf8')).toContain('classic-level: false');
+    expect(readFileSync(join(at, workflow), 'utf8')).toMatch(/pnpm@12\n[^]*--frozen-lockfile/);
   });
 
   it('refuses a folder that is a file', () => {

@@ -1,0 +1,82 @@
+/**
+ * Packs the running copy of bisim, however it was installed. `npm pack` would rebuild a clone, and npm
+ * need not be present.
+ */
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+
+const blockBytes = 512;
+const alwaysPacked = ['package.json', 'README.md', 'LICENSE'];
+
+const globTokens: Readonly<Record<string, string>> = {
+  '**/': '(?:.*/)?',
+  '*': '[^/]*',
+  '.': '\\.',
+  '{': '(?:',
+  ',': '|',
+  '}': ')',
+};
+
+/** An entry of `files` in package.json also matches everything below a folder that it names. */
+function globPattern(glob: string): RegExp {
+  const source = glob.replaceAll(/\*\*\/|[*.{,}]/g, (token) => globTokens[token] ?? token);
+  return new RegExp(`^${source}(?:/|$)`);
+}
+
+function filesAt(root: string, path: string): string[] {
+  const full = join(root, path);
+  if (!existsSync(full)) return [];
+  if (!statSync(full).isDirectory()) return [path];
+  return readdirSync(full).flatMap((name) => filesAt(root, `${path}/${name}`));
+}
+
+function packedFiles(root: string): string[] {
+  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    files: string[];
+  };
+  const paths = new Set<string>();
+  for (const glob of [...alwaysPacked, ...files]) {
+    const pattern = globPattern(glob.replace(/^!/, ''));
+    if (glob.startsWith('!')) {
+      for (const path of paths) if (pattern.test(path)) paths.delete(path);
+    } else {
+      const base = glob.replace(/\/[^/]*[*{].*/, '');
+      for (const path of filesAt(root, base)) if (pattern.test(path)) paths.add(path);
+    }
+  }
+  return [...paths].sort();
+}
+
+/** A POSIX ustar entry. Its owner and time are fixed, so that equal files give an equal tarball. */
+function tarEntry(path: string, content: Buffer): Buffer[] {
+  const header = Buffer.alloc(blockBytes);
+  const octal = (value: number, digits: number): string => value.toString(8).padStart(digits, '0');
+  const slash = path.lastIndexOf('/');
+  const fields = {
+    name: [0, path.slice(slash + 1)],
+    mode: [100, octal(0o644, 7)],
+    user: [108, octal(0, 7)],
+    group: [116, octal(0, 7)],
+    size: [124, octal(content.length, 11)],
+    time: [136, octal(Date.UTC(2000, 0) / 1000, 11)],
+    checksum: [148, ' '.repeat(8)],
+    type: [156, '0'],
+    magic: [257, 'ustar'],
+    version: [263, '00'],
+    folder: [345, path.slice(0, slash)],
+  } as const;
+  for (const [offset, text] of Object.values(fields)) header.write(text, offset);
+  const checksum = header.reduce((sum, byte) => sum + byte, 0);
+  header.write(`${octal(checksum, 6)}\0`, fields.checksum[0]);
+  const padding = (blockBytes - (content.length % blockBytes)) % blockBytes;
+  return [header, content, Buffer.alloc(padding)];
+}
+
+/** An npm tarball of the package in the folder `root`. */
+export function packTarball(root: string): Buffer {
+  const entries = packedFiles(root).flatMap((path) =>
+    tarEntry(`package/${path}`, readFileSync(join(root, path))),
+  );
+  return gzipSync(Buffer.concat([...entries, Buffer.alloc(2 * blockBytes)]));
+}
