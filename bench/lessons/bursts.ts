@@ -33,19 +33,19 @@ export async function burstsChart(): Promise<Figure> {
   }
   const ticks = [0, 10, 20, 30, 40];
   const chart: Chart = {
-    title: 'Spikes on a partition of 100 writes a second',
+    title: 'Spikes on a partition of 100 writes per second',
     ...{ label: 'minutes', ticks },
     panels: [
       {
-        ...{ label: 'writes a second', top: 400, ticks: [0, 100, 200, 300, 400] },
+        ...{ label: 'writes per second', top: 400, ticks: [0, 100, 200, 300, 400] },
         series: [
-          { name: 'asked for', look: 'plain', points: demanded },
+          { name: 'requested', look: 'plain', points: demanded },
           { name: 'served', look: 'good', points: served },
         ],
       },
       {
         ...{ label: 'seconds of capacity', top: 300, ticks: [0, 100, 200, 300], height: 130 },
-        series: [{ name: 'kept for bursts', look: 'other', points: kept }],
+        series: [{ name: 'burst capacity', look: 'other', points: kept }],
       },
     ],
   };

@@ -1,4 +1,4 @@
-/** A table on demand, from nothing to 100,000 writes a second and back: its partitions split as it grows. */
+/** A table on demand, from zero to 100,000 writes per second and back: its partitions split as it grows. */
 import { isHot, splitPlace } from '../../src/services/admission/splitPlace.ts';
 import { init, owns, split } from '../../src/protocol/split.ts';
 import type { Range } from '../../src/protocol/split.ts';
@@ -100,14 +100,18 @@ export async function elasticityChart(): Promise<Figure> {
     counts!.push([second / 60, partitions.ranges.length]);
   }
   const chart: Chart = {
-    title: 'On demand: from nothing to 100,000 writes a second, down, and up again',
+    title: 'On demand: from zero to 100,000 writes per second, down, and up again',
     ...{ label: 'minutes', ticks: [0, 30, 60, 90, 120, 150, 180, 210, 240] },
     panels: [
       {
-        ...{ label: 'writes a second', top: 100_000, ticks: [0, 25_000, 50_000, 75_000, 100_000] },
+        ...{
+          label: 'writes per second',
+          top: 100_000,
+          ticks: [0, 25_000, 50_000, 75_000, 100_000],
+        },
         series: [
           { name: 'served', look: 'good', points: served! },
-          { name: 'asked for', look: 'plain', points: asked! },
+          { name: 'requested', look: 'plain', points: asked! },
         ],
       },
       {

@@ -68,7 +68,7 @@ export async function lagChart(): Promise<Figure> {
     panels: [
       {
         ...{
-          label: 'writes a second, whole table',
+          label: 'writes per second, whole table',
           top: 2_000,
           ticks: [0, 500, 1_000, 1_500, 2_000],
         },
@@ -81,7 +81,7 @@ export async function lagChart(): Promise<Figure> {
               [20, units],
             ],
           },
-          { name: 'asked for', look: 'plain', points: all },
+          { name: 'requested', look: 'plain', points: all },
           { name: 'served', look: 'bad', points: points(seconds, ({ served }) => served, 10) },
         ],
       },
@@ -103,7 +103,7 @@ export async function movingChart(): Promise<Figure> {
     ...{ label: 'minutes', ticks: [0, 5, 10, 15, 20] },
     panels: [
       {
-        ...{ label: 'throttled writes a second', top: 600, ticks: [0, 200, 400, 600] },
+        ...{ label: 'throttled writes per second', top: 600, ticks: [0, 200, 400, 600] },
         series: [
           { name: 'adaptive capacity', look: 'area', points: throttled(before) },
           { name: 'global admission', look: 'good', points: throttled(now) },

@@ -53,16 +53,16 @@ const timesOf = ({ warm, cold }: Run, of: Measure, ms = 1_000): number =>
 
 function chartOf(few: Run, many: Run): Chart {
   return {
-    title: 'All routers lose their caches at one moment',
-    ...{ label: 'milliseconds after it', ticks: [fromMs, 0, 200, untilMs] },
+    title: 'All routers lose their caches at once',
+    ...{ label: 'milliseconds after cache loss', ticks: [fromMs, 0, 200, untilMs] },
     panels: [
       {
-        label: 'questions a second',
+        label: 'lookups per second',
         ...{ top: 24_000, ticks: [0, 8_000, 16_000, 24_000] },
         series: [
-          { name: 'cache of old', look: 'area', points: points(few, old) },
-          { name: 'today: metadata service', look: 'good', points: points(few, asked) },
-          { name: 'today: records of tables', look: 'other', points: points(few, read) },
+          { name: 'conventional cache', look: 'area', points: points(few, old) },
+          { name: 'triad: metadata service', look: 'good', points: points(few, asked) },
+          { name: 'triad: table definitions', look: 'other', points: points(few, read) },
         ],
       },
       {

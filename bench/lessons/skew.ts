@@ -56,8 +56,8 @@ export async function skewChart(): Promise<Figure> {
   ];
   const [few, many, global] = series.map(({ points }) => `${points.at(-1)![1].toFixed(0)} %`);
   const chart: Chart = {
-    title: 'A load of 70 % of a table’s capacity, and what of it is throttled',
-    label: 'skew of the keys (Zipf exponent; 0: all alike)',
+    title: 'Throttling at 70 % of a table’s capacity',
+    label: 'key skew (Zipf exponent; 0 is uniform)',
     ticks: skews,
     panels: [
       {
