@@ -44,7 +44,10 @@ async function routesFor(named: string | undefined): Promise<Routes> {
 const application = buildApplication(
   buildRouteMap({
     routes: await routesFor(process.argv[2]),
-    docs: { brief: 'A replicated store whose protocols are held to their models' },
+    docs: {
+      brief:
+        'A DynamoDB-compatible database, replicated with Paxos and tested against its TLA+ specs',
+    },
   }),
   {
     name: 'triad',

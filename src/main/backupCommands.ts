@@ -16,17 +16,26 @@ interface BackupFlags {
 
 export const backupCommand = buildCommand<BackupFlags, [], CommandContext>({
   docs: {
-    brief: 'Copies a stopped region: all its nodes keep, and their archive',
+    brief: 'Back up a stopped region, including its archive',
     fullDescription:
-      'Takes what stands beside region.json: all nodes of a region on one machine, else those of ' +
-      'this machine. Stop all nodes first, everywhere, and start them when the last copy is made; ' +
-      'then put the copies of all machines together in one folder. No node starts on a folder ' +
-      'while it is copied.\n\nExample: triad backup --data ./region --to ./backup',
+      'Copies the data of every node whose folder is next to region.json. If the region spans ' +
+      'several machines, stop all nodes, run this on each machine, and merge the backups into ' +
+      'one folder. Restart the nodes only after the last copy has finished. A node cannot ' +
+      'start while its folder is being copied.\n\n' +
+      'Example: triad backup --data ./region --to ./backup',
   },
   parameters: {
     flags: {
-      data: { kind: 'parsed', parse: text, brief: "The region's data folder" },
-      to: { kind: 'parsed', parse: text, brief: 'A folder for the backup, empty or none yet' },
+      data: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Data folder of the region to back up (contains region.json)',
+      },
+      to: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Folder to write the backup to; must be new or empty',
+      },
     },
   },
   func: ({ data, to }: BackupFlags) =>
@@ -99,24 +108,38 @@ async function restoreAsOf({ from, data, to: atMs = 0, group }: RestoreFlags): P
 
 export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
   docs: {
-    brief: 'Makes a region anew from a backup',
+    brief: 'Restore a region from a backup, or to a point in time',
     fullDescription:
-      'Checks every byte, and writes a data folder with region.json and what each node kept. Where ' +
-      'nodes have machines of their own, each takes region.json and the folder of its name from ' +
-      'there. Start all of them, without --fresh, and none of the region that was backed up.\n\n' +
+      "Verifies the backup's checksums and writes a new data folder with region.json and one " +
+      "folder per node. If nodes run on separate machines, copy region.json and the node's " +
+      'folder to each. Start all restored nodes without --fresh, and keep the original ' +
+      "region's nodes stopped.\n\n" +
       'Example: triad restore --from ./backup --data ./restored',
   },
   parameters: {
     flags: {
-      from: { kind: 'parsed', parse: text, brief: 'The folder of the backup' },
-      data: { kind: 'parsed', parse: text, brief: 'A data folder, empty or none yet' },
+      from: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Backup folder to restore from; with --to, the source region's data folder",
+      },
+      data: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Data folder to restore into; must be new or empty',
+      },
       to: {
         kind: 'parsed',
         parse: time,
-        brief: "A time: as the region was then, from its archive; --from is the region's folder",
+        brief: 'Restore from the log archive to this point in time, such as 2026-03-01T09:30:00Z',
         optional: true,
       },
-      group: { kind: 'parsed', parse: whole, brief: 'With --to: this group alone', optional: true },
+      group: {
+        kind: 'parsed',
+        parse: whole,
+        brief: 'Restore only the replication group with this number (requires --to)',
+        optional: true,
+      },
     },
   },
   func: (flags: RestoreFlags) =>

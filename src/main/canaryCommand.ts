@@ -95,28 +95,36 @@ async function canary(flags: CanaryFlags): Promise<void> {
 
 export const canaryCommand = buildCommand<CanaryFlags, [], CommandContext>({
   docs: {
-    brief: 'Uses the endpoint like a customer, and reports how it is served',
+    brief: 'Probe an endpoint continuously and report its availability',
     fullDescription:
-      `Each second it writes an item of the table ${canaryTable}, which it makes, and reads it back, by signed ` +
-      'requests on new connections. It reports to the control plane, which raises an alarm when it fails or ' +
-      'falls silent. Run one in each zone.\n\n' +
+      `Creates the table ${canaryTable}, then writes an item and reads it back every second, ` +
+      'using signed requests on new connections. Results go to the control plane, which raises ' +
+      'an alarm if probes fail or reports stop. Run one canary in each zone.\n\n' +
       'Example: triad canary --config region/region.json --zone z1 --endpoint http://127.0.0.1:8000',
   },
   parameters: {
     flags: {
-      config: { kind: 'parsed', parse: text, brief: "The region's config file" },
-      zone: { kind: 'parsed', parse: text, brief: 'The zone in which it runs' },
-      endpoint: { kind: 'parsed', parse: text, brief: 'The URL that customers are given' },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Path to the region's config file (region.json)",
+      },
+      zone: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Availability zone that this canary runs in, as named in the config',
+      },
+      endpoint: { kind: 'parsed', parse: text, brief: 'URL of the DynamoDB endpoint to probe' },
       credentials: {
         kind: 'parsed',
         parse: text,
-        brief: 'Its key: a file of profiles like ~/.aws/credentials; else the key local',
+        brief: 'AWS credentials file to sign probes with (default: access key and secret "local")',
         optional: true,
       },
       profile: {
         kind: 'parsed',
         parse: text,
-        brief: 'Which of them; else the first',
+        brief: 'Profile to use from the --credentials file (default: the first)',
         optional: true,
       },
     },

@@ -25,18 +25,24 @@ async function control({ config, credentials }: ControlFlags): Promise<void> {
 
 export const controlCommand = buildCommand<ControlFlags, [], CommandContext>({
   docs: {
-    brief: 'The control plane of a region',
+    brief: "Run a region's control plane",
     fullDescription:
-      'Watches the nodes and answers for the region over HTTP: a page for operators at /, ' +
-      '/status, /region, /metrics, /health.\n\nExample: triad control --config region/region.json',
+      'Monitors the nodes, replaces failed replicas, and places, splits and scrubs partitions. ' +
+      'Serves the operator dashboard at /, and /status, /region, /metrics and /health.\n\n' +
+      'Example: triad control --config region/region.json',
   },
   parameters: {
     flags: {
-      config: { kind: 'parsed', parse: text, brief: "The region's config file" },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Path to the region's config file (region.json)",
+      },
       credentials: {
         kind: 'parsed',
         parse: text,
-        brief: 'The keys that endpoints with --authority serve: a file of profiles',
+        brief:
+          'AWS credentials file with the access keys that endpoints started with --authority accept',
         optional: true,
       },
     },

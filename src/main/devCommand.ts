@@ -134,67 +134,74 @@ const whereControl = ({ control: { host, port } }: RegionConfig): string =>
 
 export const devCommand = buildCommand<DevFlags, [], CommandContext>({
   docs: {
-    brief: 'A whole region on this machine',
+    brief: 'Run a complete region (a three-zone cluster) on this machine',
     fullDescription:
-      'Starts three zones, a storage node in each, a host for log replicas, and a control plane, as ' +
-      'separate processes on the loopback, and ends them on Ctrl-C. A folder that holds a region ' +
-      'is that region again: it keeps its groups, ports and archive, as its region.json says. ' +
-      'TRIAD_LOG sets the level of the logs on stderr, JSON lines: ' +
-      `${levels.join(', ')}.\n\nExample: triad dev --data ./region --port 8000`,
+      'Starts a storage node in each of three zones, a node for log replicas and a control ' +
+      'plane, as separate processes on 127.0.0.1. Add --port to serve the DynamoDB API. Ctrl-C ' +
+      'stops everything. If the data folder already contains a region, it restarts with the ' +
+      'groups, ports and archive in its region.json. Logs go to stderr as JSON lines; ' +
+      `TRIAD_LOG sets the level: ${levels.join(', ')}.\n\n` +
+      'Example: triad dev --data ./region --port 8000',
   },
   parameters: {
     flags: {
       data: {
         kind: 'parsed',
         parse: text,
-        brief: 'The data folder, kept; else a temporary one',
+        brief: 'Folder for persistent data (default: a temporary folder, deleted on exit)',
         optional: true,
       },
-      inMemory: { kind: 'boolean', brief: 'A new region keeps nothing on disk', default: false },
+      inMemory: {
+        kind: 'boolean',
+        brief: 'Keep data in memory only, so it is lost on exit (new regions only)',
+        default: false,
+      },
       groups: {
         kind: 'parsed',
         parse: within(1, groupsMax),
-        brief: 'Groups of a new region',
+        brief:
+          'Number of initial Paxos replication groups; tables add their own (new regions only)',
         default: '8',
       },
       control: {
         kind: 'parsed',
         parse: within(1, portMax),
-        brief: 'Port of the control plane of a new region',
+        brief: 'HTTP port of the control plane and its dashboard (new regions only)',
         default: String(controlPort),
       },
       port: {
         kind: 'parsed',
         parse: within(1, portMax),
-        brief: "Port for DynamoDB's clients; without it there is no endpoint",
+        brief: 'Serve the DynamoDB API on this port (default: no DynamoDB endpoint)',
         optional: true,
       },
       auth: {
         kind: 'boolean',
-        brief: 'The endpoint serves only who signs with its key',
+        brief: 'Require requests to be signed with access key "local" and secret "local"',
         default: true,
       },
       throttle: {
         kind: 'boolean',
-        brief: 'The endpoint holds tables to their capacity, as AWS does; else nobody is throttled',
+        brief: "Throttle requests that exceed a table's capacity, as DynamoDB does",
         default: false,
       },
       canaries: {
         kind: 'boolean',
-        brief: 'A canary for each zone uses the endpoint, and the table triad-canary',
+        brief:
+          'Run an availability probe in each zone, using the table triad-canary (requires --port)',
         default: false,
       },
       ...regionsFlags,
       record: {
         kind: 'parsed',
         parse: text,
-        brief: 'A folder: every node records there what it does',
+        brief: "Record every node's protocol steps in this folder, for triad validate",
         optional: true,
       },
       held: { kind: 'boolean', brief: heldBrief, default: false },
       inProcess: {
         kind: 'boolean',
-        brief: 'All of it in this one process, for tests and debuggers',
+        brief: 'Run all components in one process, for tests and debugging',
         default: false,
       },
     },

@@ -152,61 +152,68 @@ async function endpoint(flags: EndpointFlags): Promise<void> {
 
 export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
   docs: {
-    brief: "The endpoint for DynamoDB's clients, of a region that runs",
+    brief: 'Serve the DynamoDB API for a running region',
     fullDescription:
-      "Answers DynamoDB's clients from the tables of a region: over HTTP on this machine, over HTTPS where a " +
-      'certificate is given. Several may run for one region. Files of keys are read again as they change.\n\n' +
+      'Serves HTTP on a loopback address, or HTTPS if a certificate is given. A region can ' +
+      'have several endpoints. Credential and certificate files are reloaded when they ' +
+      'change.\n\n' +
       'Example: triad endpoint --config region/region.json --port 8000',
   },
   parameters: {
     flags: {
-      config: { kind: 'parsed', parse: text, brief: "The region's config file" },
-      port: { kind: 'parsed', parse: within(1, portMax), brief: 'Where it listens' },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Path to the region's config file (region.json)",
+      },
+      port: { kind: 'parsed', parse: within(1, portMax), brief: 'Port to listen on' },
       host: {
         kind: 'parsed',
         parse: text,
-        brief: 'The address where it listens',
+        brief: 'Address to listen on; a non-loopback address requires --certificate',
         default: loopback,
       },
       auth: {
         kind: 'boolean',
         brief:
-          'It serves only who signs, with the key local and the secret local if no others are given',
+          'Require signed requests (SigV4); access key and secret are "local" ' +
+          'unless --credentials or --authority is given',
         default: true,
       },
       throttle: {
         kind: 'boolean',
-        brief: 'Who consumes more capacity than a table has is told to wait, as AWS does',
+        brief: "Throttle requests that exceed a table's capacity, as DynamoDB does",
         default: true,
       },
       acceptSse: {
         kind: 'boolean',
         brief:
-          'Tables may ask for encryption at rest: you have encrypted the disks and the archive',
+          'Accept tables that request encryption at rest (SSESpecification). triad ' +
+          'encrypts nothing itself: encrypt the disks and archive first',
         default: false,
       },
       credentials: {
         kind: 'parsed',
         parse: text,
-        brief: 'The keys that it serves: a file of profiles like ~/.aws/credentials',
+        brief: 'File of access keys to accept, in the format of ~/.aws/credentials',
         optional: true,
       },
       authority: {
         kind: 'boolean',
-        brief: 'The keys that it serves are those that the control plane knows',
+        brief: 'Fetch the accepted access keys from the control plane instead of a local file',
         default: false,
       },
       ...regionsFlags,
       certificate: {
         kind: 'parsed',
         parse: text,
-        brief: 'Speaks HTTPS: a PEM file of its certificate, and of those between',
+        brief: 'Serve HTTPS with this PEM certificate chain (requires --certificate-key)',
         optional: true,
       },
       certificateKey: {
         kind: 'parsed',
         parse: text,
-        brief: 'The private key of the certificate',
+        brief: 'PEM file with the private key for --certificate',
         optional: true,
       },
     },

@@ -105,13 +105,13 @@ async function play(flags: GamedayFlags): Promise<void> {
 
 export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
   docs: {
-    brief:
-      'Cuts the power of nodes, racks and zones under traffic, then verifies all that is stored',
+    brief: 'Inject node, rack, zone and region power failures under load, then verify all data',
     fullDescription:
-      'Starts a region of real processes on this machine, and signals no others. Clients write to it while ' +
-      'parts of it lose power, round after round. Then it is stopped, and every item in its folders is ' +
-      'verified. Exit codes: 0 passed, 1 something was lost or is wrong, 2 wrong arguments, 3 the region did ' +
-      'not start or come back in time, 130 interrupted.\n\nExample: triad gameday --rounds 20 --html gameday.html',
+      'Starts a region on this machine and repeatedly kills parts of it while clients write. ' +
+      'It then stops the region and verifies every stored item. Only processes that it started ' +
+      'are killed. Exit codes: 0 passed, 1 data was lost or a check failed, 2 usage error, 3 ' +
+      'the region did not start or recover in time, 130 interrupted.\n\n' +
+      'Example: triad gameday --rounds 20 --html gameday.html',
   },
   parameters: {
     flags: {
@@ -119,48 +119,62 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
         kind: 'parsed',
         parse: text,
         brief:
-          'A new folder, or that of a stopped region, which gets two tables; else a temporary one',
+          "Data folder: a new one, or a stopped region's, to which two test " +
+          'tables are added (default: a temporary folder)',
         optional: true,
       },
-      rounds: { kind: 'parsed', parse: within(1, 10_000), brief: 'Power-offs', default: '10' },
+      rounds: {
+        kind: 'parsed',
+        parse: within(1, 10_000),
+        brief: 'Number of power failures to inject',
+        default: '10',
+      },
       minutes: {
         kind: 'parsed',
         parse: within(1, 1_440),
-        brief: 'No round begins after so many minutes',
+        brief: 'Start no new round after this many minutes (default: no limit)',
         optional: true,
       },
       seed: {
         kind: 'parsed',
         parse: whole,
-        brief: 'Repeats which power-offs come, and for how long; else a new one',
+        brief: 'Random seed, to repeat the same outages and durations (default: random)',
         optional: true,
       },
       nodes: {
         kind: 'parsed',
         parse: within(3, 30),
-        brief: `Of a new region, in three zones and racks of two; ${usualNodes} unless given`,
+        brief:
+          'Number of nodes in a new region, spread over three zones, ' +
+          `two per rack (default: ${usualNodes})`,
         optional: true,
       },
-      clients: { kind: 'parsed', parse: within(1, 256), brief: 'At once', default: '8' },
+      clients: {
+        kind: 'parsed',
+        parse: within(1, 256),
+        brief: 'Number of concurrent clients',
+        default: '8',
+      },
       disks: {
         kind: 'boolean',
         brief:
-          'Each node of a new region gets a file system that loses what was not synced; needs root',
+          'Give each node its own file system, which loses unsynced writes in an ' +
+          'outage (new regions only; requires root on Linux)',
         default: false,
       },
       patience: {
         kind: 'parsed',
         parse: within(1, 3_600),
-        brief: 'Seconds that the region may take to come back',
+        brief: 'Seconds to wait for the region to recover before giving up with exit code 3',
         default: '120',
       },
       html: {
         kind: 'parsed',
         parse: text,
-        brief: 'A file for the report as a page, with a timeline',
+        brief: 'Also write an HTML report with a timeline to this file',
         optional: true,
       },
-      json: { kind: 'boolean', brief: 'One JSON object', default: false },
+      json: { kind: 'boolean', brief: 'Print the result as one JSON object', default: false },
     },
   },
   func: (flags: GamedayFlags) => until('gameday', () => play(flags)),

@@ -56,10 +56,11 @@ async function insights(flags: RegionFlags, table: string | undefined): Promise<
 
 export const insightsCommand = buildCommand<RegionFlags, [string?], CommandContext>({
   docs: {
-    brief: 'The keys of tables that are accessed and throttled most',
+    brief: 'Show the most accessed and most throttled keys (Contributor Insights)',
     fullDescription:
-      'Shows what all endpoints have counted in this minute and the one before, of the tables and indexes that ' +
-      'have contributor insights. A unit of writes counts as three of reads.\n\n' +
+      'Shows counts from all endpoints for the current and previous minute, for tables and ' +
+      'indexes that have Contributor Insights enabled. One write unit counts as three read ' +
+      'units.\n\n' +
       'Example: triad insights music --data ./region',
   },
   parameters: {
@@ -67,7 +68,12 @@ export const insightsCommand = buildCommand<RegionFlags, [string?], CommandConte
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'The table; else all', parse: text, placeholder: 'TABLE', optional: true },
+        {
+          brief: 'Table to show (default: all tables)',
+          parse: text,
+          placeholder: 'TABLE',
+          optional: true,
+        },
       ],
     },
   },

@@ -49,20 +49,26 @@ async function keys({ config, changeAuthority }: KeysFlags): Promise<void> {
 
 export const keysCommand = buildCommand<KeysFlags, [], CommandContext>({
   docs: {
-    brief: 'Makes, and renews, the keys of a region',
+    brief: "Create or renew a region's mutual TLS (mTLS) certificates",
     fullDescription:
-      'Writes a file for each node, one for the control plane and one for clients: a private key, its ' +
-      'certificate, and whom it believes. Where they are, all links are encrypted and both ends prove ' +
-      'who they are. Run it again to renew them, before the 825 days of a certificate are over: files ' +
-      'are read again as they change, and no process is restarted.\n\n' +
+      'Writes a PEM file for each node, one for the control plane and one for clients. Each ' +
+      'contains a private key, a certificate and the trusted certificate authority (CA). With ' +
+      'these files, connections within the region are encrypted and mutually authenticated. ' +
+      'Certificates expire after 825 days: run this again to renew them. Processes reload the ' +
+      'files without a restart.\n\n' +
       'Example: triad keys --config region/region.json',
   },
   parameters: {
     flags: {
-      config: { kind: 'parsed', parse: text, brief: "The region's config file" },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Path to the region's config file (region.json)",
+      },
       changeAuthority: {
         kind: 'boolean',
-        brief: 'Also the next of three steps to another authority, without a pause',
+        brief:
+          'Rotate the certificate authority without downtime; each run performs the next of three steps',
         default: false,
       },
     },

@@ -25,17 +25,25 @@ async function metadata({ config, instance }: MetadataFlags): Promise<void> {
 
 export const metadataCommand = buildCommand<MetadataFlags, [], CommandContext>({
   docs: {
-    brief: 'An instance of the service that tells endpoints who has what',
+    brief: 'Run an instance of the metadata service, which maps partitions to nodes',
     fullDescription:
-      'Storage nodes tell it which places of which tables they lead, and endpoints ask it for each request. ' +
-      "The region's config lists its instances under `metadata`; each knows all, and keeps nothing on a disk. " +
-      'Reads and writes go on without any.\n\n' +
+      'Storage nodes report which partitions they lead, and endpoints look up a route for each ' +
+      'request. Instances are listed under `metadata` in the config. Each holds the whole map, ' +
+      'in memory only. Reads and writes continue even if all instances are down.\n\n' +
       'Example: triad metadata --config region/region.json --instance m1',
   },
   parameters: {
     flags: {
-      config: { kind: 'parsed', parse: text, brief: "The region's config file" },
-      instance: { kind: 'parsed', parse: text, brief: 'Its id in the config' },
+      config: {
+        kind: 'parsed',
+        parse: text,
+        brief: "Path to the region's config file (region.json)",
+      },
+      instance: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'ID of the instance to run, as listed under `metadata` in the config',
+      },
     },
   },
   func: (flags: MetadataFlags) => until('metadata', () => metadata(flags)),

@@ -13,7 +13,8 @@ import { nodeTrace } from './nodeTrace.ts';
 const ownerOnly = 0o077;
 
 export const heldBrief =
-  'Now and then a step is held to Membership.tla and Replication.tla; needs Java';
+  'Check a sample of live protocol steps against Membership.tla and ' +
+  'Replication.tla, and log violations (requires Java)';
 
 interface NodeFlags {
   readonly config: string;
@@ -55,26 +56,41 @@ async function node({ config, node: id, fresh, record, held }: NodeFlags): Promi
   if (failure !== undefined) throw failure;
 }
 
-const config = { kind: 'parsed', parse: text, brief: "The region's config file" } as const;
+const config = {
+  kind: 'parsed',
+  parse: text,
+  brief: "Path to the region's config file (region.json)",
+} as const;
 
 export const nodeCommand = buildCommand<NodeFlags, [], CommandContext>({
   docs: {
-    brief: 'One storage node of a region',
+    brief: 'Run one storage node of a region',
     fullDescription:
-      'Runs one node of a region until SIGTERM; its data lie beside the config file, in a folder ' +
-      'of its name. The first start of a new region takes --fresh: without it a node with nothing ' +
-      'on its disk has lost it, and waits until replicas are built on it anew.\n\n' +
+      'Runs until SIGTERM or Ctrl-C. Data is stored next to the config file, in a folder named ' +
+      'after the node. Pass --fresh on the first start of a new region only. Without it, a ' +
+      'node with an empty folder assumes that it lost its disk, and waits for its replicas to ' +
+      'be rebuilt from other nodes.\n\n' +
       'Example: triad node --config region/region.json --node n1',
   },
   parameters: {
     flags: {
       config,
-      node: { kind: 'parsed', parse: text, brief: "The node's id" },
-      fresh: { kind: 'boolean', brief: 'The region begins, and this node with it', default: false },
+      node: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'ID of the node to run, as listed in the config',
+      },
+      fresh: {
+        kind: 'boolean',
+        brief:
+          'Bootstrap a new region. First start only: using it after ' +
+          'disk loss can lose acknowledged writes',
+        default: false,
+      },
       record: {
         kind: 'parsed',
         parse: text,
-        brief: 'A file: what the node does is added to it',
+        brief: "Append the node's protocol steps to this .ndjson file, for triad validate",
         optional: true,
       },
       held: { kind: 'boolean', brief: heldBrief, default: false },

@@ -36,10 +36,11 @@ const { data, control, keys } = regionFlags;
 
 export const pageCommand = buildCommand<PageFlags, [], CommandContext>({
   docs: {
-    brief: "The operators' page of a region with keys, for a browser on this machine",
+    brief: 'Proxy the dashboard of an mTLS-protected region to a local browser',
     fullDescription:
-      'The control plane serves the page itself, but where a region has keys only to who shows one. This asks ' +
-      'it with a key, and shows the page to all users of this machine, until Ctrl-C.\n\n' +
+      'With mTLS, the control plane serves its dashboard only to clients that present a ' +
+      'certificate. This command fetches it with a certificate and serves it, without ' +
+      'authentication, to every user of this machine until Ctrl-C.\n\n' +
       'Example: triad page --control 10.0.0.9:7400 --keys region.keys/control.pem',
   },
   parameters: {
@@ -50,7 +51,7 @@ export const pageCommand = buildCommand<PageFlags, [], CommandContext>({
       port: {
         kind: 'parsed',
         parse: within(1, portMax),
-        brief: 'Where it listens, on the loopback',
+        brief: 'Port on 127.0.0.1 to serve the dashboard on',
         default: '7480',
       },
     },

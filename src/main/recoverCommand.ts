@@ -133,21 +133,29 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
 
 export const recoverCommand = buildCommand<RecoverFlags, [], CommandContext>({
   docs: {
-    brief: 'Has groups go on that lost members for good, and cannot by themselves',
+    brief: 'Force recovery after permanent quorum loss (may lose writes)',
     fullDescription:
-      'Without --lost it changes nothing: it says which groups can go on, from what, and what is lost. ' +
-      'Start the nodes that are to take the place of the lost ones first, with empty folders and ' +
-      'without --fresh. Exit codes: 0 nothing is to be recovered any more, 1 something is.\n\n' +
+      'Without --lost this is a dry run: it shows which replication groups can be recovered, ' +
+      'from which replica, and what may be lost. Start the replacement nodes first, with empty ' +
+      'folders and without --fresh. Exit codes: 0 nothing is left to recover, 1 some groups ' +
+      'still need recovery.\n\n' +
       'Example: triad recover --data ./region --lost n2,n3',
   },
   parameters: {
     flags: {
       ...regionFlags,
-      group: { kind: 'parsed', parse: whole, brief: 'This group alone', optional: true },
+      group: {
+        kind: 'parsed',
+        parse: whole,
+        brief: 'Recover only the replication group with this number (default: all)',
+        optional: true,
+      },
       lost: {
         kind: 'parsed',
         parse: text,
-        brief: 'The nodes whose data are lost for good, such as n2,n3',
+        brief:
+          'Confirm that these nodes (such as n2,n3) are permanently lost, and ' +
+          'recover without them. May lose acknowledged writes',
         optional: true,
       },
     },

@@ -16,13 +16,17 @@ export const regionsFlags = {
   regions: {
     kind: 'parsed',
     parse: text,
-    brief: 'For global tables: a file of all regions, their endpoints and their secret',
+    brief:
+      'Enable global tables with this JSON file of all regions, ' +
+      'their endpoints and their shared secret',
     optional: true,
   },
   region: {
     kind: 'parsed',
     parse: text,
-    brief: "This region's name in the file of --regions; else the one of its config",
+    brief:
+      "This region's name in the --regions file (required by triad dev; triad " +
+      'endpoint defaults to the name in the config)',
     optional: true,
   },
 } as const;

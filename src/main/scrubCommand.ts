@@ -75,21 +75,28 @@ async function scrubRegion(flags: ScrubFlags): Promise<void> {
 
 export const scrubCommand = buildCommand<ScrubFlags, [], CommandContext>({
   docs: {
-    brief: 'Compares the copies of every group, and one rebuilt from the archive',
+    brief: 'Detect corruption by comparing replicas with each other and with the archive',
     fullDescription:
-      'Reads the live copies of each group at one slot of its log, while writes go on, rebuilds one ' +
-      'from the archive alone, and verifies the archive. Exit codes: 0 all equal, 1 something ' +
-      'differs, 3 not all could be compared.\n\nExample: triad scrub --data ./region',
+      'For each replication group, reads all replicas at the same log position, compares them ' +
+      'with a copy rebuilt from the log archive, and verifies the archive. Writes continue ' +
+      'meanwhile. Exit codes: 0 all equal, 1 a difference was found, 3 the comparison was ' +
+      'incomplete.\n\n' +
+      'Example: triad scrub --data ./region',
   },
   parameters: {
     flags: {
       ...regionFlags,
       mend: {
         kind: 'boolean',
-        brief: 'What is wrong is put right where somebody has it right, and scrubbed again',
+        brief: 'Repair corrupt data from healthy copies, then scrub again',
         default: false,
       },
-      group: { kind: 'parsed', parse: whole, brief: 'This group alone', optional: true },
+      group: {
+        kind: 'parsed',
+        parse: whole,
+        brief: 'Scrub only the replication group with this number (default: all)',
+        optional: true,
+      },
     },
   },
   func: (flags: ScrubFlags) => until('scrub', () => scrubRegion(flags)),

@@ -64,11 +64,12 @@ const doneText = ({ table, group, child, at }: SplitDone): string =>
 
 export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
   docs: {
-    brief: 'Has a group of a table split, while clients go on',
+    brief: "Split a table's partition without downtime",
     fullDescription:
-      'Groups split by themselves once they have more than `splitBytes`. This one has the largest group of a ' +
-      'table split in its middle, or the one that has a place there. Nothing is copied, and no client ' +
-      'notices. Exit codes: 0 it has split, 1 nobody answers, 2 it cannot split, and why.\n\n' +
+      'Partitions split automatically once they exceed `splitBytes`. This command splits the ' +
+      "table's largest partition in half, or the partition that contains the key hash given by " +
+      '--at. No data is copied. Exit codes: 0 split, 1 the region did not respond, 2 the split ' +
+      'was refused.\n\n' +
       'Example: triad split music --data ./region',
   },
   parameters: {
@@ -77,13 +78,15 @@ export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
       at: {
         kind: 'parsed',
         parse: place,
-        brief: 'The first place of the new group, such as V; places follow from partition keys',
+        brief:
+          'Partition key hash, or a prefix such as V, at which the new partition ' +
+          'starts (default: the middle of the largest partition)',
         optional: true,
       },
     },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'The table', parse: text, placeholder: 'TABLE' }],
+      parameters: [{ brief: 'Table to split', parse: text, placeholder: 'TABLE' }],
     },
   },
   func: (flags: SplitFlags, table: string) =>

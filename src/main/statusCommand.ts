@@ -23,9 +23,9 @@ async function status(flags: RegionFlags): Promise<void> {
 
 export const statusCommand = buildCommand<RegionFlags, [], CommandContext>({
   docs: {
-    brief: 'How a region stands: nodes, groups, leaders, lag, the hottest tables',
+    brief: "Show a region's nodes, leaders, replication lag and busiest tables",
     fullDescription:
-      'Asks the control plane, at its default port unless told otherwise.\n\n' +
+      'Queries the control plane, found through --data or --control.\n\n' +
       'Example: triad status --data ./region',
   },
   parameters: { flags: regionFlags },

@@ -37,10 +37,11 @@ async function top(flags: RegionFlags): Promise<void> {
 
 export const topCommand = buildCommand<RegionFlags, [], CommandContext>({
   docs: {
-    brief: 'What tables consume now, the hottest first',
+    brief: 'Show live capacity consumption, busiest tables first',
     fullDescription:
-      'Shows capacity units and throttled requests a second, by table and partition, until Ctrl-C; once, where ' +
-      'it does not write to a terminal.\n\nExample: triad top --data ./region',
+      'Shows capacity units and throttled requests per second, by table and partition. ' +
+      'Refreshes until Ctrl-C, or prints once if the output is not a terminal.\n\n' +
+      'Example: triad top --data ./region',
   },
   parameters: { flags: regionFlags },
   func: (flags: RegionFlags) => until('top', () => top(flags)),

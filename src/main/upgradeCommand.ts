@@ -38,34 +38,40 @@ async function check(flags: UpgradeFlags): Promise<void> {
 
 export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
   docs: {
-    brief: 'Whether this program may take the place of those that a region runs, and who goes next',
+    brief: 'Check whether a rolling upgrade or rollback is safe, and what to restart next',
     fullDescription:
-      'Tells the version and formats of each process, how far the region can go back, and in which order to ' +
-      'restart. Of a node that is stopped it reads the folder. It changes nothing. Exit codes: 0 go on, or all ' +
-      'is done, 1 the program may not be started, 3 wait, and ask again.\n\n' +
+      'Run this with the version that you want to deploy. It shows the version and data ' +
+      'formats of each process, the oldest format you can roll back to, and the restart order. ' +
+      'For a stopped node it reads the data folder. It changes nothing. Exit codes: 0 proceed ' +
+      'or finished, 1 the target version is incompatible, 3 wait and check again.\n\n' +
       'Example: triad upgrade --check --data ./region',
   },
   parameters: {
     flags: {
-      check: { kind: 'boolean', brief: 'Needed: it only looks', default: false },
+      check: {
+        kind: 'boolean',
+        brief: 'Print the upgrade plan without changing anything (required)',
+        default: false,
+      },
       ...regionFlags,
       to: {
         kind: 'parsed',
         parse: within(0, newestFormat),
-        brief: 'Asks about an earlier program, by the newest format that it reads',
+        brief: 'Check a rollback to a version that reads data formats up to this number',
         optional: true,
       },
       next: {
         kind: 'parsed',
         parse: text,
-        brief: 'Asks whether this process may be stopped now, whatever it runs',
+        brief:
+          'Check whether this process (such as n2) can be stopped safely now, whatever its version',
         optional: true,
       },
       endpoint: {
         kind: 'parsed',
         parse: endpointAt,
         brief:
-          'The URL of an endpoint, or HOST:PORT for HTTP, as often as there are: no config lists them',
+          'DynamoDB endpoint to include in the plan, as a URL or HOST:PORT (HTTP); repeat for each',
         variadic: true,
         optional: true,
       },

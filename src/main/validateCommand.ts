@@ -39,17 +39,20 @@ async function validate(folder: string): Promise<void> {
 
 export const validateCommand = buildCommand<object, [string], CommandContext>({
   docs: {
-    brief: 'Is what a region recorded a behaviour of its spec?',
+    brief: "Check a region's recorded traces against its TLA+ spec",
     fullDescription:
-      'Holds what the nodes wrote under triad dev --record to Replication.tla, or to Membership.tla ' +
-      'where members changed. Needs Java. The steps of each group stay beside the recordings, in the ' +
-      "spec's values.\n\nExample: triad validate ./recorded",
+      'Validates the traces written by triad dev --record against Replication.tla, or against ' +
+      "Membership.tla if membership changed. Requires Java. Each group's trace, translated to " +
+      "the spec's values, is saved next to the recordings.\n\n" +
+      'Example: triad validate ./recorded',
   },
   parameters: {
     flags: {},
     positional: {
       kind: 'tuple',
-      parameters: [{ parse: text, brief: 'The folder of the recordings', placeholder: 'DIR' }],
+      parameters: [
+        { parse: text, brief: 'Folder that contains the .ndjson recordings', placeholder: 'DIR' },
+      ],
     },
   },
   func: (_flags: object, folder: string) => until('validate', () => validate(folder)),

@@ -74,20 +74,25 @@ export const regionFlags = {
   data: {
     kind: 'parsed',
     parse: text,
-    brief: 'The data folder of the region; else TRIAD_DATA, or a region.json here or in ./region',
+    brief:
+      'Data folder of the region (default: $TRIAD_DATA, or . or ./region if it contains region.json)',
     optional: true,
   },
   control: {
     kind: 'parsed',
     parse: text,
-    brief: `HOST:PORT of the control plane; else 127.0.0.1:${controlPort}`,
+    brief:
+      'HOST:PORT of the control plane, as an alternative to --data ' +
+      `(default: 127.0.0.1:${controlPort})`,
     optional: true,
   },
   keys: {
     kind: 'parsed',
     parse: text,
-    brief: 'A key file of the region, where it has keys; found by --data',
+    brief:
+      'PEM file from triad keys to authenticate with, if the region ' +
+      'uses mTLS (default: found through --data)',
     optional: true,
   },
-  json: { kind: 'boolean', brief: 'One JSON object', default: false },
+  json: { kind: 'boolean', brief: 'Print the result as one JSON object', default: false },
 } as const;
