@@ -214,7 +214,7 @@ export const unavailable = (): ApiError =>
 export const crowded = (): ApiError =>
   new ApiError(
     `${service}ServiceUnavailableException`,
-    'Too many large requests are under way, try again',
+    'Too many large requests are in progress, try again',
     { status: 503, isLast: true },
   );
 
@@ -275,7 +275,7 @@ export const publicPolicy = (): ApiError =>
 export const lockedOut = (): ApiError =>
   refusedAccess(
     'The new resource policy will not allow you to update the resource policy in the future. ' +
-      'Set ConfirmRemoveSelfResourceAccess to attach it all the same',
+      'Set ConfirmRemoveSelfResourceAccess to attach it anyway',
   );
 
 export const wrongSignature = (

@@ -115,7 +115,9 @@ function reportIn(json: Json): Report {
   try {
     return readReport(json);
   } catch (error) {
-    throw error instanceof BadReport ? validation(`The report is none: ${error.message}`) : error;
+    throw error instanceof BadReport
+      ? validation(`Invalid availability report: ${error.message}`)
+      : error;
   }
 }
 

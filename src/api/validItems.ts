@@ -86,8 +86,8 @@ function checkItem(stored: StoredRegion, table: Table, record: Stored, findings:
   const owner = stored.ownerOf(own);
   findings.expect('places', own === key && owner === group, () => {
     const where =
-      own === key ? `in group ${group}, and ${owner} owns it` : "under another one's key";
-    return `${nameOf(table, item)} stands ${where}`;
+      own === key ? `in group ${group}, but belongs to group ${owner}` : "under another item's key";
+    return `${nameOf(table, item)} is stored ${where}`;
   });
   for (const index of indexesOf(table).filter((index) => isWhole({ table, index }))) {
     const place = placeIn(table, index, item, key);
@@ -115,9 +115,9 @@ function checkEntry(
 ): void {
   const name = (): string => `entry ${JSON.stringify(entry.key)} of ${index.name} of ${table.name}`;
   const isRight = attempt(() => isEntryRight(stored, table, index, entry)) === true;
-  findings.expect('indexes', isRight, () => `no item makes ${name()} what it is`);
+  findings.expect('indexes', isRight, () => `no item corresponds to ${name()}`);
   const isOwn = stored.ownerOf(entry.key) === entry.group;
-  findings.expect('places', isOwn, () => `${name()} stands in group ${entry.group}`);
+  findings.expect('places', isOwn, () => `${name()} is stored in group ${entry.group}`);
 }
 
 async function itemsOf(stored: StoredRegion, table: Table | undefined): Promise<ItemJson[]> {

@@ -169,7 +169,7 @@ function isDeeper(expression: unknown, levels: number): boolean {
 
 function checkDepth({ condition, update }: Written): void {
   if (isDeeper([condition, update], depthMax))
-    throw new Error('no change of an item: it is too deep');
+    throw new Error('invalid item change: nested too deeply');
 }
 
 /** Throws where it is no text of `changeText`. */
@@ -184,7 +184,7 @@ function decisionOfSeveral({ expected, value, also }: Several): Decision {
     (each) =>
       typeof each.key === 'string' && [null, 'string'].includes(each.value && typeof each.value),
   );
-  if (!areTexts) throw new Error('no change of several items: what it writes is no text');
+  if (!areTexts) throw new Error('invalid multi-item change: a value is not a string');
   return (seen, _, fences) => {
     if (expected !== undefined && seen !== expected) return undefined;
     // Who writes entries of an index may not know yet that it is gone.

@@ -86,7 +86,7 @@ class Reader {
 
   #until(end: string): string {
     const at = this.#text.indexOf(end, this.#at);
-    if (at < 0) throw new Error('no stored item: it ends too soon');
+    if (at < 0) throw new Error('invalid stored item: truncated');
     const part = this.#text.slice(this.#at, at);
     this.#at = at + 1;
     return part;
@@ -94,7 +94,8 @@ class Reader {
 
   #count(): number {
     const count = parseInt(this.#until(':'), base);
-    if (!(count >= 0 && count <= this.#text.length)) throw new Error('no stored item: no count');
+    if (!(count >= 0 && count <= this.#text.length))
+      throw new Error('invalid stored item: missing count');
     return count;
   }
 
@@ -156,7 +157,7 @@ class Reader {
       case 'm':
         return { type: 'M', value: this.attributes() };
       default:
-        throw new Error(`no stored item: ${letter ?? 'it ends too soon'}`);
+        throw new Error(`invalid stored item: ${letter ?? 'truncated'}`);
     }
   }
 }
@@ -165,6 +166,6 @@ class Reader {
 export function readStored(text: string): Attributes {
   const reader = new Reader(text);
   const attributes = reader.attributes();
-  if (!reader.isDone) throw new Error('no stored item: it goes on');
+  if (!reader.isDone) throw new Error('invalid stored item: trailing data');
   return attributes;
 }

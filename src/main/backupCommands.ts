@@ -42,18 +42,23 @@ export const backupCommand = buildCommand<BackupFlags, [], CommandContext>({
     until('backup', async () => {
       const { nodes, missing } = await backUp({ data, backup: to });
       const others =
-        missing.length > 0 ? ` Not here, and to be copied too: ${missing.join(', ')}.` : '';
+        missing.length > 0
+          ? ` These nodes are not on this machine and still need a backup: ${missing.join(', ')}.`
+          : '';
       process.stdout.write(`Copied ${nodes.join(', ')} to ${to}.${others}\n`);
     }),
 });
 
 function missingText(missing: readonly string[]): string {
   if (missing.length === 0) return '';
-  const text = ` Not in the backup: ${missing.join(', ')}; start those that have not left with nothing, and they are built anew.`;
+  const text =
+    ` Not in the backup: ${missing.join(', ')}. Start those that are still ` +
+    'members with empty folders, and they will be rebuilt.';
   // Where replicas stand by now, and the groups of tables, only the nodes' own logs tell.
   return missing.length === 1
     ? text
-    : `${text} A group that had two of its copies there may lack acknowledged writes, and is not served: triad status tells of it.`;
+    : `${text} A group that had two replicas on those nodes may lack acknowledged ` +
+        'writes and stays unavailable: see triad status.';
 }
 
 interface RestoreFlags {
@@ -67,7 +72,9 @@ interface RestoreFlags {
 function time(input: string): number {
   const atMs = /(Z|[+-]\d\d:?\d\d)$/.test(input) ? Date.parse(input) : NaN;
   if (Number.isNaN(atMs)) {
-    throw new SyntaxError(`${input} is no time with its zone, such as 2026-03-01T09:30:00Z`);
+    throw new SyntaxError(
+      `${input} is not a timestamp with a time zone, such as 2026-03-01T09:30:00Z`,
+    );
   }
   return atMs;
 }
@@ -79,11 +86,11 @@ async function restoreAsOf({ from, data, to: atMs = 0, group }: RestoreFlags): P
   const time = new Date(atMs).toISOString();
   if (atMs > wallMs() - archivedMs) {
     throw new BadConfig(
-      `${time} is not archived yet: name a time ${archivedMs / 1000} s ago or earlier`,
+      `${time} is not archived yet: choose a time at least ${archivedMs / 1000} s ago`,
     );
   }
   const progress = (done: number): void => {
-    process.stderr.write(`triad restore: group ${done} is there\n`);
+    process.stderr.write(`triad restore: restored group ${done}\n`);
   };
   const groups = await restoreTo({
     from,
@@ -97,12 +104,15 @@ async function restoreAsOf({ from, data, to: atMs = 0, group }: RestoreFlags): P
   const newestMs = ends.reduce((newest, endMs) => Math.max(newest, endMs), -Infinity);
   // Nobody wrote since, or nothing was archived: the archive alone does not tell.
   const until = Number.isFinite(newestMs)
-    ? ` The newest that is archived is of ${new Date(newestMs).toISOString()}: nothing later is there.`
+    ? ' The newest archived write is from ' +
+      `${new Date(newestMs).toISOString()}; nothing later was ` +
+      'restored.'
     : '';
   const filled = groups.filter(({ slot }) => slot > 0).length;
   process.stdout.write(
-    `Restored ${filled} of ${groups.length} groups in ${data} as of ${time}.${until} Start all nodes, without ` +
-      '--fresh. On one machine it has ports of its own; else change the addresses in region.json.\n',
+    `Restored ${filled} of ${groups.length} groups in ${data} as of ${time}.${until} Start ` +
+      'all nodes without --fresh. A single-machine region has been given new ports; otherwise, ' +
+      'change the addresses in region.json.\n',
   );
 }
 
@@ -146,7 +156,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
     until('restore', async () => {
       const { from, data } = flags;
       if (flags.to !== undefined) return restoreAsOf(flags);
-      if (flags.group !== undefined) throw new BadConfig('--group goes with --to');
+      if (flags.group !== undefined) throw new BadConfig('--group requires --to');
       const { nodes, missing } = await restore({ data, backup: from });
       process.stdout.write(`Restored ${nodes.join(', ')} in ${data}.${missingText(missing)}\n`);
     }),

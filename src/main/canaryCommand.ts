@@ -27,13 +27,12 @@ interface CanaryFlags {
 function urlOf(endpoint: string): URL {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url;
-  throw new BadConfig(`${endpoint} is no URL of an endpoint, such as http://127.0.0.1:8000`);
+  throw new BadConfig(`${endpoint} is not an endpoint URL, such as http://127.0.0.1:8000`);
 }
 
 function keyOf({ credentials, profile }: CanaryFlags, warn: Warn): () => Key {
   if (credentials === undefined) {
-    if (profile !== undefined)
-      throw new BadConfig('--profile is one of a file: give --credentials.');
+    if (profile !== undefined) throw new BadConfig('--profile requires --credentials.');
     return () => ({ keyId: localKey, secret: localKey });
   }
   const file = clientKeyFile(credentials, warn);
@@ -50,7 +49,7 @@ async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
   const [url, key, region] = [urlOf(flags.endpoint), keyOf(flags, warn), await readRegion(config)];
   const zones = zonesOf(region);
   if (!zones.includes(zone))
-    throw new BadConfig(`The region has no zone ${zone}: name one of ${zones.join(', ')}.`);
+    throw new BadConfig(`The region has no zone ${zone}: choose one of ${zones.join(', ')}.`);
   const keys = keysFor({ region, config, role: 'client', name: 'client', warn });
   const send = sendReports(region, { keys }, (told, message) =>
     log.warn({ zone, ...told }, message),
@@ -86,8 +85,8 @@ async function canary(flags: CanaryFlags): Promise<void> {
   const ended = asked();
   const started = await startCanaryOf(flags, logger('canary'));
   process.stdout.write(
-    `The canary of ${flags.zone} uses the table ${canaryTable} at ${flags.endpoint}. ` +
-      'What it sees: triad status. End: Ctrl-C.\n',
+    `The canary in ${flags.zone} is probing the table ${canaryTable} at ` +
+      `${flags.endpoint}. Results: triad status. Stop: Ctrl-C.\n`,
   );
   await ended;
   await started.close();

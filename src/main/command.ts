@@ -40,7 +40,7 @@ export function asked(): Promise<void> {
 
 export const text = (input: string): string => input;
 export const whole = (input: string): number => {
-  if (!/^\d{1,9}$/.test(input)) throw new SyntaxError(`${input} is no whole number`);
+  if (!/^\d{1,9}$/.test(input)) throw new SyntaxError(`${input} is not a whole number`);
   return Number(input);
 };
 export const within =
@@ -48,7 +48,7 @@ export const within =
   (input: string): number => {
     const number = whole(input);
     if (number >= least && number <= most) return number;
-    throw new RangeError(`${input} is not within ${least} and ${most}`);
+    throw new RangeError(`${input} is not between ${least} and ${most}`);
   };
 
 /** Runs until it is asked to end, or fails. */
@@ -59,7 +59,8 @@ export async function until(name: string, work: () => Promise<void>): Promise<vo
     const isShort = isFilesShort(thrown) && !(thrown instanceof FilesShort);
     const error = isShort ? new FilesShort(thrown as Error) : thrown;
     const { message, code } = error as NodeJS.ErrnoException;
-    const next = code === 'EADDRINUSE' ? ' Stop what listens there, or change the config.' : '';
+    const next =
+      code === 'EADDRINUSE' ? ' Stop the process that uses the port, or change the config.' : '';
     process.stderr.write(`triad ${name}: ${message}${next}\n`);
     const failed = error instanceof DiskFailed ? diskFailedCode : 1;
     process.exitCode = error instanceof BadConfig ? 2 : failed;

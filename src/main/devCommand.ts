@@ -71,7 +71,7 @@ async function startInProcess(flags: DevFlags, o: Starting): Promise<RegionConfi
   const { port, auth, throttle, record, held } = flags;
   if (record !== undefined || held) {
     const flag = held ? '--held' : '--record';
-    throw new BadConfig(`${flag} is for processes of their own: leave out --in-process`);
+    throw new BadConfig(`${flag} cannot be combined with --in-process`);
   }
   // Before a new region is made for nothing.
   if (port !== undefined) await endpointFree({ host: loopback, port });
@@ -92,8 +92,7 @@ async function startInProcess(flags: DevFlags, o: Starting): Promise<RegionConfi
 
 async function dev(flags: DevFlags): Promise<void> {
   const { data, port } = flags;
-  if (flags.canaries && port === undefined)
-    throw new BadConfig('Canaries use the endpoint: give --port.');
+  if (flags.canaries && port === undefined) throw new BadConfig('--canaries requires --port.');
   const others = devRegions(flags);
   const broken = new AbortController();
   const ended = asked().then(() => broken.abort());
@@ -123,8 +122,8 @@ function greeting(region: RegionConfig, { data, port }: DevFlags): string {
   return (
     `A region of ${nodes.length} nodes is up: ${addresses}\n` +
     `Watch it in a browser: ${page}\n` +
-    `Data: ${data ?? 'temporary, removed at the end'}. ` +
-    `Status: triad status${whereControl(region)}. End: Ctrl-C.\n` +
+    `Data: ${data ?? 'temporary, deleted on exit'}. ` +
+    `Status: triad status${whereControl(region)}. Stop: Ctrl-C.\n` +
     (port === undefined ? '' : clientLine({ host: loopback, port }))
   );
 }

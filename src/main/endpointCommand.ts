@@ -132,7 +132,7 @@ async function keysAskedFor(
     ask: async () => (await fetchPage(region.control, accessPage, { keys, kept })) as ClientKey[],
     clock: realClock,
     nowMs: wallMs,
-    failed: (err) => log.warn({ err }, 'the control plane does not say who has a key'),
+    failed: (err) => log.warn({ err }, 'cannot fetch access keys from the control plane'),
   });
   await asked.ask();
   return asked;

@@ -75,7 +75,7 @@ async function play(flags: GamedayFlags): Promise<void> {
   const { data, html } = flags;
   if (html !== undefined) {
     await access(dirname(html), constants.W_OK).catch((cause: Error) => {
-      throw new BadConfig(`--html: ${dirname(html)} is no folder that can be written`, { cause });
+      throw new BadConfig(`--html: ${dirname(html)} is not a writable folder`, { cause });
     });
   }
   const broken = new AbortController();

@@ -31,7 +31,7 @@ function rankingText({ table, index, rule, top }: Ranking): string {
 }
 
 const nothingText = (table = 'TABLE'): string =>
-  'Nothing was counted in the last minute. Keys are counted where a client has asked for it:\n' +
+  'Nothing was counted in the last minute. To enable Contributor Insights for a table:\n' +
   `  aws dynamodb update-contributor-insights --table-name ${table} --contributor-insights-action ENABLE\n`;
 
 async function rankingsOf(flags: RegionFlags): Promise<readonly Ranking[]> {

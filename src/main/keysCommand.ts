@@ -16,12 +16,16 @@ interface KeysFlags {
 
 const nextOf: Record<Step, string> = {
   believed:
-    'The next authority is believed from now on, and signs nothing yet. When every machine and client ' +
-    'has had its new file for ten seconds, run this again.',
+    'Step 1 of 3: the new certificate authority is trusted, but does not sign yet. ' +
+    'Distribute the new files to every machine and client, wait ten seconds, then run this ' +
+    'again.',
   signs:
-    'The next authority signs from now on. When every machine and client has had its new file for ten ' +
-    'seconds, run this again: the last one is forgotten then.',
-  alone: 'The last authority is forgotten: give every machine and client its new file.',
+    'Step 2 of 3: certificates are now signed by the new authority. Distribute the new files ' +
+    'to every machine and client, wait ten seconds, then run this again to remove the old ' +
+    'authority.',
+  alone:
+    'Step 3 of 3: the old certificate authority is no longer trusted. ' +
+    'Distribute the new files to every machine and client.',
 };
 
 async function keys({ config, changeAuthority }: KeysFlags): Promise<void> {
@@ -36,14 +40,16 @@ async function keys({ config, changeAuthority }: KeysFlags): Promise<void> {
   const { files, step, authorityDaysLeft: days } = made;
   const next =
     step === undefined
-      ? `Give each machine the file of its node, in a folder of the same name beside its config, and ` +
-        `clients client.pem. Keep ${authorityFile} off all of them; the next run needs it here again.`
+      ? "Copy each node's file to its machine, into a folder of the same name next to the " +
+        `config, and give client.pem to clients. Do not distribute ${authorityFile}; the next ` +
+        'run needs it in this folder.'
       : nextOf[step];
-  process.stdout.write(`Made ${files.join(', ')} in ${folder}. ${next}\n`);
+  process.stdout.write(`Wrote ${files.join(', ')} in ${folder}. ${next}\n`);
   if (days === undefined || step !== undefined) return;
-  const ends = days < 0 ? 'has ended' : `ends in ${days} days`;
+  const ends = days < 0 ? 'has expired' : `expires in ${days} days`;
   process.stdout.write(
-    `The authority ${ends}, and these files with it: run this with --change-authority.\n`,
+    `The certificate authority ${ends}, and these certificates expire ` +
+      'with it: run this with --change-authority.\n',
   );
 }
 

@@ -24,7 +24,8 @@ interface NodeTrace {
 
 /** What the node does, as a trace that `bisim validate` understands. */
 function recorded({ node, log }: NodeTraceOptions, file: string): RegionTrace {
-  const onError = (error: Error): void => log.error({ err: error }, 'recording has ended');
+  const onError = (error: Error): void =>
+    log.error({ err: error }, 'recording stopped after an error');
   const recorder = createRecorder({ file: resolve(file), process: node, onError });
   return replicationTrace<Change>(recorder, change);
 }
@@ -35,8 +36,8 @@ export async function nodeTrace(o: NodeTraceOptions): Promise<NodeTrace> {
   // It loads the toolkit, which a node does without else.
   const { watchReplicas } = await import('../recorded/watchReplicas.ts');
   const watched = watchReplicas({
-    refused: (why) => o.log.error({ why }, 'a step is none of the spec'),
-    ended: (err) => o.log.warn({ err }, 'steps are no longer held to the spec'),
+    refused: (why) => o.log.error({ why }, 'a step violates the spec'),
+    ended: (err) => o.log.warn({ err }, 'runtime spec checking stopped'),
   });
   let hasBegun = false;
   const of: RegionTrace['of'] = (group, replica) => {
@@ -46,11 +47,11 @@ export async function nodeTrace(o: NodeTraceOptions): Promise<NodeTrace> {
       watched.trace(...(step as Parameters<typeof watched.trace>));
       if (hasBegun || watched.counts.judged === 0) return;
       hasBegun = true;
-      o.log.info('steps are held to the spec');
+      o.log.info('runtime spec checking started');
     };
   };
   const close = async (): Promise<void> => {
-    o.log.info(watched.counts, 'steps were held to the spec');
+    o.log.info(watched.counts, 'runtime spec checking finished');
     await watched.close();
   };
   return { trace: { ...recording, of }, close };

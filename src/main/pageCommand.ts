@@ -20,14 +20,14 @@ async function page({ port, ...flags }: PageFlags): Promise<void> {
   const overview = (): Promise<unknown> => controlPage(address, overviewPage, keys);
   await controlPage(address, '/region', keys);
   const own = { host: loopback, port };
-  const next = 'Stop what listens there, or name another port by --port.';
-  await portsFree([{ whose: 'the page', address: own }], next);
+  const next = 'Stop the process that uses the port, or choose another with --port.';
+  await portsFree([{ whose: 'the dashboard', address: own }], next);
   const ended = asked();
   const httpServer = await startHttpServer(own, {
     '/': async () => operatorsPage((await overview()) as Overview),
     [overviewPage]: async () => jsonPage(await overview()),
   });
-  process.stdout.write(`Watch it in a browser: http://${loopback}:${port}/ End: Ctrl-C.\n`);
+  process.stdout.write(`Watch it in a browser: http://${loopback}:${port}/ Stop: Ctrl-C.\n`);
   await ended;
   await httpServer.close();
 }

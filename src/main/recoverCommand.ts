@@ -25,7 +25,7 @@ interface RecoverFlags extends RegionFlags {
 const shownMax = 20;
 
 function listed<T>(all: readonly T[], line: (one: T) => string): string[] {
-  const more = all.length > shownMax ? [`  … and ${all.length - shownMax} groups more`] : [];
+  const more = all.length > shownMax ? [`  … and ${all.length - shownMax} more groups`] : [];
   return [...all.slice(0, shownMax).map((one) => `  ${line(one)}`), ...more];
 }
 
@@ -47,23 +47,24 @@ const lostIn = (plans: readonly { readonly lost: readonly string[] }[]): string[
 function plansText(plans: readonly Recovery[]): string[] {
   if (plans.length === 0) return [];
   return [
-    'These groups have lost most of their members, and go on from the copy that is left:',
+    'These groups have lost their quorum and would be recovered from the surviving replica:',
     ...listed(plans, ({ group, from, slot, to }) => {
-      return `group ${group}: ${from} has it up to slot ${slot}; ${to.id} copies that`;
+      return `group ${group}: ${from} has data up to slot ${slot}, which ${to.id} will copy`;
     }),
-    `What only ${lostIn(plans).join(' and ')} had is lost: writes that were acknowledged and reached neither the`,
-    'copy that is left nor the archive. A write that nobody acknowledged may be there.',
+    `Data that only ${lostIn(plans).join(' and ')} had will be lost: ` +
+      'acknowledged writes that reached neither the',
+    'surviving replica nor the archive. Unacknowledged writes may appear.',
   ];
 }
 
 function waitingText(waiting: readonly LostMembers[]): string[] {
   if (waiting.length === 0) return [];
   return [
-    'These groups need all their members, since a power failure has left a log without its end:',
+    'These groups are waiting for all their members, because a power failure truncated a log:',
     ...listed(waiting, ({ group, left, lost }) => {
-      return `group ${group}: ${left.join(' and ')} go on without ${lost.join(' and ')}`;
+      return `group ${group}: ${left.join(' and ')} would continue without ${lost.join(' and ')}`;
     }),
-    'Nothing is lost by that, unless a disk that is left has lost what it had synced.',
+    'This loses no data, unless a surviving disk has lost synced writes.',
   ];
 }
 
@@ -78,7 +79,7 @@ function foundText({ plans, waiting }: ToRecover, lost: readonly string[]): stri
 }
 
 function doneText(done: readonly Recovered[], failed: readonly Stuck[]): string {
-  if (done.length + failed.length === 0) return 'Every group has most of its members.';
+  if (done.length + failed.length === 0) return 'Every group has a quorum.';
   const count = done.filter(({ why }) => why === undefined).length;
   return [`${count} groups recovered.`, ...listed(failed, stuckText)].join('\n');
 }
@@ -116,7 +117,9 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   }
   const unnamed = lost.filter((node) => told?.includes(node) !== true);
   if (unnamed.length > 0) {
-    throw new BadConfig(`--lost does not name ${unnamed.join(', ')}, whose data are needed, too`);
+    throw new BadConfig(
+      `--lost must also name ${unnamed.join(', ')}, whose data is unavailable too`,
+    );
   }
   const recovered = [
     ...(await recover(region, plans, keys)),

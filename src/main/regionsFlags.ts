@@ -31,7 +31,7 @@ export const regionsFlags = {
   },
 } as const;
 
-const withoutFile = '--region names one of several regions: give their file by --regions.';
+const withoutFile = '--region requires --regions, the file that lists all regions.';
 
 /** `configured`: what the region's config calls it. Undefined: there are no others. Throws `BadConfig`. */
 export async function otherRegions(
@@ -56,9 +56,7 @@ export function devRegions({
   if (regions === undefined && region === undefined) return {};
   if (regions === undefined) throw new BadConfig(withoutFile);
   if (region === undefined || port === undefined)
-    throw new BadConfig(
-      "--regions needs this region's name by --region, and its endpoint's --port.",
-    );
+    throw new BadConfig("--regions requires --region (this region's name) and --port.");
   regionsFile(regions, region);
   return { regions: resolve(regions), region };
 }

@@ -58,7 +58,7 @@ async function scrubRegion(flags: ScrubFlags): Promise<void> {
       signal: broken.signal,
       unsaved: (number, error) =>
         process.stderr.write(
-          `triad scrub: the archive took no snapshot of group ${number}: ${String(error)}\n`,
+          `triad scrub: cannot archive a snapshot of group ${number}: ${String(error)}\n`,
         ),
       progress: (done, all) => (said = `${done} of ${all}`),
     });

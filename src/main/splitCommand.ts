@@ -20,7 +20,9 @@ interface SplitFlags extends RegionFlags {
 
 const place = (input: string): string => {
   if (isPlace(input)) return input;
-  throw new SyntaxError(`${input} is no place: up to 22 of the letters - 0-9 A-Z _ a-z`);
+  throw new SyntaxError(
+    `${input} is not a valid key hash: use up to 22 characters from - 0-9 A-Z _ a-z`,
+  );
 };
 
 /** Most groups have no leader while two storage nodes are down: nobody is made to wait long for that. */
@@ -30,8 +32,8 @@ const hopelessMs = 2_000;
 function explained(error: unknown, down: readonly string[]): unknown {
   if (error instanceof SplitRefused) return new BadConfig(error.message, { cause: error });
   if (!isUnanswered(error) || down.length === 0) return error;
-  const why = `a group that it needs has no leader while these nodes are down: ${down.join(', ')}`;
-  return new Error(`${why}. Start them; a split that has begun goes on then.`, { cause: error });
+  const why = `a required group has no leader while these nodes are down: ${down.join(', ')}`;
+  return new Error(`${why}. Start them; a split in progress will then resume.`, { cause: error });
 }
 
 async function split(flags: SplitFlags, table: string): Promise<SplitDone> {
@@ -60,7 +62,7 @@ async function split(flags: SplitFlags, table: string): Promise<SplitDone> {
 }
 
 const doneText = ({ table, group, child, at }: SplitDone): string =>
-  `Group ${group} of ${table} has split: group ${child} has its places from ${at} on.\n`;
+  `Group ${group} of ${table} has split: group ${child} now owns the key hashes from ${at} on.\n`;
 
 export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
   docs: {

@@ -23,14 +23,14 @@ async function check(flags: UpgradeFlags): Promise<void> {
   const { to, next, json, endpoint: endpoints = [] } = flags;
   if (!flags.check)
     throw new BadConfig(
-      'it restarts nothing by itself. With --check it says what to restart next.',
+      '--check is required. This command restarts nothing; it reports what to restart next.',
     );
   const { address, keys, folder, region: known } = await whereOf(flags);
   const region = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
   const seen = await survey({ region, keys, folder, endpoints });
   const names = seen.processes.map(({ name }) => name);
   if (next !== undefined && !names.includes(next))
-    throw new BadConfig(`${next} is none of the region's processes: ${names.join(', ')}`);
+    throw new BadConfig(`${next} is not one of the region's processes: ${names.join(', ')}`);
   const plan = upgradePlan(seen, to === undefined ? program : { reads: to }, next);
   process.stdout.write(json ? `${JSON.stringify(plan)}\n` : upgradeText(plan));
   process.exitCode = upgradeExitCodes[plan.verdict];

@@ -20,7 +20,9 @@ const interrupted = 130;
 function recordingsIn(folder: string): string[] {
   const files = readdirSync(folder).filter((name) => name.endsWith('.ndjson'));
   if (files.length > 0) return files.sort().map((name) => join(folder, name));
-  throw new BadConfig(`${folder} holds no recordings. Name the folder given to triad dev --record`);
+  throw new BadConfig(
+    `${folder} contains no recordings. Pass the folder given to triad dev --record`,
+  );
 }
 
 async function validate(folder: string): Promise<void> {

@@ -19,8 +19,8 @@ export interface RegionFlags {
 }
 
 const speaksPlainly =
-  'speaks plain HTTP, as a control plane does that has no keys, or was started while they were only ' +
-  'offered: name it by --control, and leave out --keys.';
+  'uses plain HTTP: the control plane has no certificates, or was started with `"keys": ' +
+  '"offered"`. Pass its address with --control and omit --keys.';
 
 /** A page of the control plane. */
 export function controlPage(address: Address, path: string, keys?: KeyRing): Promise<unknown> {
@@ -28,7 +28,7 @@ export function controlPage(address: Address, path: string, keys?: KeyRing): Pro
     const where = `${address.host}:${address.port}`;
     // Not tried again without: who gives keys wants to know whom he hears.
     if (isPlain(error as Error)) throw new Error(`${where} ${speaksPlainly}`, { cause: error });
-    const next = 'Start one by triad dev or triad control, or name its address by --control.';
+    const next = 'Start one with triad dev or triad control, or pass its address with --control.';
     const why = (error as Error).message;
     throw new Error(`no control plane answers at ${where} (${why}). ${next}`, { cause: error });
   });
@@ -66,7 +66,7 @@ interface Where {
 function addressOf(given: string | undefined): Address {
   if (given === undefined) return { host: '127.0.0.1', port: controlPort };
   const address = readAddress(given);
-  if (address === undefined) throw new BadConfig(`${given} is no HOST:PORT`);
+  if (address === undefined) throw new BadConfig(`${given} is not a valid HOST:PORT`);
   return address;
 }
 

@@ -14,7 +14,8 @@ export type Lower = (steps: readonly RawStep[]) => LoweredRun;
 /** A recording that cannot be said in the values of the spec. */
 class NotLowered extends Error {
   readonly next =
-    'Record a new region from its start, all its nodes; where members change, triad validate takes the spec of that.';
+    'Record all nodes of a new region from its first start. If membership ' +
+    'changes, triad validate uses Membership.tla.';
 }
 
 export function lowerGroups(name: string, lower: Lower) {

@@ -16,7 +16,8 @@ export class NewerFormat extends Error {
 
   constructor(file: string, format: number, supported: number) {
     super(
-      `${file} has format ${format}; this program reads up to ${supported}. Run a newer program, or name another data folder.`,
+      `${file} has format ${format}; this version only reads up to ${supported}. ` +
+        'Run a newer version, or use another data folder.',
     );
   }
 }

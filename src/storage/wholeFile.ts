@@ -17,7 +17,7 @@ export async function writeFully(
   let written = 0;
   while (written < bytes.length) {
     const taken = await file.write(bytes.subarray(written), position + written);
-    if (taken <= 0) throw new Error('the disk takes no more bytes');
+    if (taken <= 0) throw new Error('a disk write made no progress');
     written += taken;
   }
 }

@@ -76,7 +76,7 @@ export class ByteWriter {
 
   /** A whole number from 0 to the greatest safe one, seven bits a byte. */
   count(value: number): this {
-    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`no count: ${value}`);
+    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`invalid count: ${value}`);
     this.#room(8);
     let rest = value;
     while (rest >= 0x80) {
@@ -173,7 +173,7 @@ export class ByteReader {
 
   byte(): number {
     const value = this.#bytes[this.#at];
-    if (value === undefined) throw new Malformed('the bytes end too soon');
+    if (value === undefined) throw new Malformed('unexpected end of data');
     this.#at += 1;
     return value;
   }
@@ -188,12 +188,12 @@ export class ByteReader {
         return value;
       }
     }
-    throw new Malformed('a number is too great');
+    throw new Malformed('a number is too large');
   }
 
   flag(): boolean {
     const value = this.byte();
-    if (value > 1) throw new Malformed(`no flag: ${value}`);
+    if (value > 1) throw new Malformed(`invalid flag: ${value}`);
     return value === 1;
   }
 
@@ -208,13 +208,14 @@ export class ByteReader {
     const bytes = this.#bytes.subarray(this.#at - size, this.#at);
     const text = bytes.toString('utf8');
     // This sign stands in the place of such bytes, and may have been written itself.
-    if (text.includes('\ufffd') && !isUtf8(bytes)) throw new Malformed('a text is not in UTF-8');
+    if (text.includes('\ufffd') && !isUtf8(bytes))
+      throw new Malformed('a string is not valid UTF-8');
     return text;
   }
 
   #textBytes(): number {
     const size = this.count();
-    if (size > this.left) throw new Malformed('a text ends too soon');
+    if (size > this.left) throw new Malformed('a string is truncated');
     this.#at += size;
     return size;
   }
@@ -231,13 +232,13 @@ export class ByteReader {
   list<T>(each: (reader: this) => T): T[] {
     const size = this.count();
     // Every element takes a byte at least.
-    if (size > this.left) throw new Malformed('a list ends too soon');
+    if (size > this.left) throw new Malformed('a list is truncated');
     const values: T[] = [];
     for (let i = 0; i < size; i += 1) values.push(each(this));
     return values;
   }
 
   end(): void {
-    if (this.left > 0) throw new Malformed(`${this.left} bytes too many`);
+    if (this.left > 0) throw new Malformed(`${this.left} trailing bytes`);
   }
 }

@@ -69,7 +69,7 @@ export class FileAgain<T> {
     } catch (error) {
       // They may be written just now: the next look reads them again.
       const paths = this.#paths.join(' with ');
-      const why = `${paths} cannot be used, and what it said before stays in force: ${(error as Error).message}`;
+      const why = `${paths} cannot be used, so the previous contents stay in effect: ${(error as Error).message}`;
       if (why !== this.#unusable) this.#warn?.(why);
       this.#unusable = why;
     }

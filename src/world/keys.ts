@@ -71,12 +71,14 @@ export function readKeys(pem: string, isOffered = false): KeyRing {
   );
   if (key === undefined || own === undefined || authorities.length === 0) {
     throw new BadKeys(
-      'it holds no key, certificate and authority: give a file that `triad keys` made',
+      'it must contain a private key, a certificate and a CA ' +
+        'certificate: use a file from `triad keys`',
     );
   }
   const certificate = new X509Certificate(own);
   const identity = identityOf(subjectOf(certificate));
-  if (identity === undefined) throw new BadKeys('its certificate names no process of a region');
+  if (identity === undefined)
+    throw new BadKeys('its certificate does not identify a triad process');
   const secure = { key, cert: own, ca: authorities, minVersion: 'TLSv1.3' } as const;
   // Throws where they do not belong together.
   createSecureContext(secure);
@@ -108,7 +110,7 @@ export class KeyFile implements KeyRing {
     const read = ([pem = '']: readonly string[], last?: KeyRing): KeyRing => {
       const ring = readKeys(pem, isOffered);
       if (last === undefined || sameIdentity(ring.identity, last.identity)) return ring;
-      throw new BadKeys('it is the file of another process');
+      throw new BadKeys('it was issued to another process');
     };
     try {
       this.#file = new FileAgain([path], read);

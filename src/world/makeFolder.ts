@@ -17,7 +17,7 @@ export async function makeFolder(path: string): Promise<readonly string[]> {
       throw error;
     });
     if (found?.isDirectory() === false) {
-      throw Object.assign(new Error(`${at} is no folder`), { code: 'ENOTDIR' });
+      throw Object.assign(new Error(`${at} is not a folder`), { code: 'ENOTDIR' });
     }
     if (found !== undefined) break;
     missing.push(at);

@@ -37,8 +37,8 @@ export async function refuseNetworkFolder(folder: string): Promise<void> {
   const kind = networkKind(type, mounts, (await stat(folder)).dev);
   if (kind === undefined) return;
   throw new NetworkFolder(
-    `${folder} is on a network file system (${kind}), where no lock keeps another machine out. ` +
-      'Name a folder on a disk of this machine.',
+    `${folder} is on a network file system (${kind}), where locks cannot ` +
+      'exclude other machines. Use a folder on a local disk.',
   );
 }
 

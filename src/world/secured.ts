@@ -161,7 +161,7 @@ export const ofRegion =
     if (other === region && role !== undefined && roles.includes(role)) return undefined;
     const wanted = `${roles.join(' or ')} in '${region}'`;
     return new Error(
-      `its certificate is of ${role ?? 'nobody'} in '${other ?? ''}', not of ${wanted}`,
+      `its certificate was issued to ${role ?? 'an unknown role'} in '${other ?? ''}', not to ${wanted}`,
     );
   };
 

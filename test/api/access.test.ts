@@ -37,10 +37,14 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 it('refuses what would let others read on the way, or come in by a key that everybody knows', () => {
   expect(() => accessOf(open)).toThrow(/--certificate and --certificate-key/);
-  expect(() => accessOf({ ...open, certificate: files.certificate })).toThrow(/needs its key/);
+  expect(() => accessOf({ ...open, certificate: files.certificate })).toThrow(
+    /must be given together/,
+  );
   expect(() => accessOf({ ...open, ...files })).toThrow(/--credentials .* or --no-auth/);
   const credentials = write('some', profile('a', 'A', 'a'));
-  expect(() => accessOf({ ...open, ...files, auth: false, credentials })).toThrow(/leave out/);
+  expect(() => accessOf({ ...open, ...files, auth: false, credentials })).toThrow(
+    /omit --credentials/,
+  );
   expect(accessOf({ ...open, ...files, auth: false }).secrets).toBeUndefined();
   expect(accessOf({ host: '127.0.0.1', auth: true }).secrets?.get('local')).toBe('local');
 });
@@ -49,9 +53,11 @@ it('names the file that cannot be used, and why', () => {
   const given = (credentials: string) => () => accessOf({ host: '::1', auth: true, credentials });
   expect(given(file('none'))).toThrow(/none cannot be used: ENOENT/);
   expect(given(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
-  expect(given(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(/\[my\.app\] has not/);
+  expect(given(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(
+    /\[my\.app\] needs both/,
+  );
   const slip = `${profile('shop', 'A', 'a')}triad_reads = prices\n`;
-  expect(given(write('slip', slip))).toThrow(/slip cannot be used: it says triad_reads/);
+  expect(given(write('slip', slip))).toThrow(/slip cannot be used: unknown setting triad_reads/);
   const swapped = { certificate: files.certificateKey, certificateKey: files.certificate };
   expect(() => accessOf({ ...open, ...swapped })).toThrow(
     /key\.pem with .*own\.pem cannot be used/,
@@ -121,5 +127,5 @@ it('takes a secret whole, an empty one for no key, and no id for two keys', () =
   ]);
   const twice = profile('all', 'A', 'a') + profile('shop', 'A', 'a');
   expect(secretsOf(twice).get('A')).toBe('a');
-  expect(() => secretsOf(`${twice}triad_read = prices`)).toThrow(/have the same key id/);
+  expect(() => secretsOf(`${twice}triad_read = prices`)).toThrow(/have the same access key ID/);
 });

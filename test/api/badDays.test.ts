@@ -77,10 +77,10 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
   }
 
   it.each([
-    ['damaged', 'idle', flip, /written again|removed: the region/],
-    ['damaged', 'written', flip, /removed: the region cannot be brought back to times before/],
-    ['lost', 'idle', rm, /Later times have a snapshot/],
-    ['lost', 'written', rm, /Later times have a snapshot/],
+    ['damaged', 'idle', flip, /rewritten from|removed: the region/],
+    ['damaged', 'written', flip, /removed: the region cannot be restored to times before/],
+    ['lost', 'idle', rm, /Later times can be restored from a snapshot/],
+    ['lost', 'written', rm, /Later times can be restored from a snapshot/],
   ] as const)('is replaced where it is %s, and the child %s', async (how, use, harm, told) => {
     const name = `${how}-${use}`;
     await made(name);
@@ -157,7 +157,7 @@ it('tells of a group of a table that has no copy left', { timeout: limitMs }, as
     return [exitCode, stdout];
   };
   expect(await Promise.all([run('recover'), run('scrub', '--group', `${group}`)])).toEqual([
-    [1, expect.stringContaining(`group ${group}: no copy of it answers`)],
-    [3, expect.stringContaining('1 not wholly compared')],
+    [1, expect.stringContaining(`group ${group}: no replica is reachable`)],
+    [3, expect.stringContaining('1 not fully compared')],
   ]);
 });

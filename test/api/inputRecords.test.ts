@@ -27,7 +27,7 @@ function* endless(piece: Buffer): Generator<Buffer> {
 it('reads lines wherever the pieces of their file end', async () => {
   expect(await recordsOf(byBytes('\ufeff{"a":"é"}\r\n\n[\n{"b":1}'), json)).toEqual([
     [1, { a: 'é' }],
-    [3, 'it is no JSON object'],
+    [3, 'it is not a JSON object'],
     [4, { b: 1 }],
   ]);
 });

@@ -73,7 +73,7 @@ async function arrived(): Promise<{ eventID: string; dynamodb: object }[]> {
 it('refuses what is no data stream, and tells of one that is not there', { timeout }, async () => {
   const enable = (StreamArn: string) =>
     client.enableKinesisStreamingDestination({ TableName, StreamArn });
-  await expect(enable(arnOf('a/b'))).rejects.toThrow('is no Kinesis data stream');
+  await expect(enable(arnOf('a/b'))).rejects.toThrow('is not a Kinesis data stream');
   await expect(client.disableKinesisStreamingDestination(destination)).rejects.toThrow(
     'must be ACTIVE',
   );

@@ -141,8 +141,13 @@ describe('what a client reports', () => {
   it.each([
     ['is not signed', undefined, reportOf([row('other')]), 'MissingAuthenticationToken'],
     ['has a key that is none', 'nobody', reportOf([row('other')]), 'UnrecognizedClient'],
-    ['has more failures than requests', 'local', reportOf([row('other', 2)]), 'more have failed'],
-    ['names what can be no table', 'local', reportOf([row('<b>')]), 'no name of a table'],
+    [
+      'has more failures than requests',
+      'local',
+      reportOf([row('other', 2)]),
+      'more failures than requests',
+    ],
+    ['names what can be no table', 'local', reportOf([row('<b>')]), 'invalid table name'],
     [
       'is too long',
       'local',
@@ -245,6 +250,6 @@ it("a canary's requests are signed, and it tells what came in place of an answer
   });
   expect((await askBy('wrong')).error).toBe('InvalidSignature');
   troubles = ['cut', 'damage', 502];
-  for (const error of ['socket hang up', 'a wrong checksum', 'status 502'])
+  for (const error of ['socket hang up', 'checksum mismatch', 'status 502'])
     await expect(askBy('local')).rejects.toThrow(error);
 });

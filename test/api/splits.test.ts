@@ -177,11 +177,11 @@ it('keeps what split before its parent split again', { timeout: limitMs }, async
 it('refuses at once what waits for a node that is down', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'unpinned' });
   await region.send('PutItem', { TableName: 'unpinned', Item: { k: { S: 'a' } } });
-  const value = 'format 3 (splits) comes into use once every node has pinned it: start n4';
+  const value = 'format 3 (splits) is enabled once every node has pinned it: start n4';
   region.asking = (op, ask) =>
     op.kind === 'split' ? Promise.resolve({ id: 0, status: 'unknown', value, leader: '' }) : ask();
   region.unanswered = [undefined];
-  await expect(region.split('unpinned')).rejects.toThrow(`does not split: ${value}`);
+  await expect(region.split('unpinned')).rejects.toThrow(`cannot split: ${value}`);
   [region.asking, region.unanswered] = [undefined, []];
 });
 

@@ -247,7 +247,7 @@ it('refuses what it cannot do, and lists the rest page by page', { timeout }, as
     [{ ExportFormat: 'ION' }, 'ExportFormat ION is not supported'],
     [{ S3SseAlgorithm: 'KMS' }, 'S3SseAlgorithm is not supported'],
     [{ ExportTime: new Date(0) }, 'ExportTime must be between'],
-    [{ ExportType: 'INCREMENTAL_EXPORT' }, 'go together'],
+    [{ ExportType: 'INCREMENTAL_EXPORT' }, 'must be specified together'],
     [{ TableArn: arnOf('rows') }, 'Point in time recovery is not enabled'],
     [
       { FilterSpecification: { KeyConditionExpression: 'attribute_exists(n)' } },

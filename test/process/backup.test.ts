@@ -62,7 +62,7 @@ describe('a backup', () => {
       await running(data, async (client) => {
         await putAll(client, 'before');
         await expect(backUp({ data, backup })).rejects.toThrow(
-          /the region runs\. Stop all its nodes/,
+          /the region is running\. Stop all its nodes/,
         );
         expect(existsSync(backup)).toBe(false);
       });

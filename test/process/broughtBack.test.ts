@@ -48,7 +48,7 @@ describe('a folder that is brought back', () => {
     let said = '';
     child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
     const [code] = (await once(child, 'close')) as [number | null];
-    expect([code, said]).toEqual([5, expect.stringMatching(/knows n1 to have been further/)]);
+    expect([code, said]).toEqual([5, expect.stringMatching(/has seen n1 at a later log position/)]);
     expect(said).toContain(`wipe ${own} and start it`);
     expect(await getAll()).toEqual(keys.map(() => 'after'));
     rmSync(own, { recursive: true });

@@ -47,12 +47,15 @@ describe.skipIf(!canBeApart)('from another container (skipped without root)', ()
       const config = regionFile(region.folder);
       for (const id of ids) {
         const { code, said } = await triadApart('node', '--config', config, '--node', id);
-        expect([code, said]).toEqual([1, expect.stringMatching(/is in use\. Stop that process/)]);
+        expect([code, said]).toEqual([
+          1,
+          expect.stringMatching(/is in use by another process\. Stop that process/),
+        ]);
       }
       const dev = await triadApart('dev', '--data', region.folder);
       expect([dev.code, dev.said]).toEqual([
         1,
-        expect.stringContaining('a region runs on this folder'),
+        expect.stringContaining('a region is already running in this folder'),
       ]);
       expect(contentOf(region.folder)).toEqual(before);
       for (const id of ids) region.kill(id, 'SIGCONT');

@@ -71,7 +71,7 @@ it('starts no role anew that has ended just before the endpoint drains, or meanw
   end(...others.slice(1));
   await vi.advanceTimersByTimeAsync(4_000);
   expect(launch).not.toHaveBeenCalled();
-  expect(warn.mock.calls).toMatchObject([[{ role: 'n1' }, 'ended; it is started anew']]);
+  expect(warn.mock.calls).toMatchObject([[{ role: 'n1' }, 'process exited; restarting it']]);
   end('endpoint');
   await closed;
 });

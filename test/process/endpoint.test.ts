@@ -183,8 +183,8 @@ it('refuses a port that somebody listens on, and begins nothing', async () => {
   let told = '';
   second.stderr.on('data', (chunk) => (told += String(chunk)));
   expect(await once(second, 'exit')).toEqual([1, null]);
-  expect(told).toContain(`127.0.0.1:${port}, where the endpoint is to listen, is in use.`);
-  expect(told).toContain('name another port by --port');
+  expect(told).toContain(`127.0.0.1:${port}, needed by the endpoint, is in use.`);
+  expect(told).toContain('choose another with --port');
 });
 
 const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');

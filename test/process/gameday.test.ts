@@ -69,12 +69,12 @@ describe('a game day', () => {
     const children = `/proc/${running.pid}/task/${running.pid}/children`;
     const pids = existsSync(children) ? readFileSync(children, 'utf8').trim().split(' ') : [];
     const second = await gameday('--data again');
-    expect(second.stderr).toContain('a region runs on this folder');
+    expect(second.stderr).toContain('a region is already running in this folder');
     expect(second.exitCode).toBe(2);
     running.kill('SIGINT');
     const { exitCode, stdout } = await running;
     expect(exitCode).toBe(130);
-    expect(stdout).toContain('what is stored was not verified');
+    expect(stdout).toContain('stored data was not verified');
     expect(pids.filter((pid) => existsSync(`/proc/${pid}`))).toEqual([]);
   });
 

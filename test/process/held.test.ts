@@ -28,7 +28,7 @@ it.skipIf(!hasJava)('has judged steps by SIGTERM, and refused none', async () =>
     });
     if (!isHeld) return child;
     const lines = createInterface(child.stderr!);
-    lines.on('line', (line) => line.includes('the spec') && told.push(JSON.parse(line) as Line));
+    lines.on('line', (line) => line.includes(' spec') && told.push(JSON.parse(line) as Line));
     silent = once(lines, 'close');
     return child;
   };
@@ -38,8 +38,8 @@ it.skipIf(!hasJava)('has judged steps by SIGTERM, and refused none', async () =>
   await region.dev.halt('n1', 'SIGTERM');
   await silent;
   expect(told).toMatchObject([
-    { msg: 'steps are held to the spec' },
-    { msg: 'steps were held to the spec', refused: 0 },
+    { msg: 'runtime spec checking started' },
+    { msg: 'runtime spec checking finished', refused: 0 },
   ]);
   expect(told[1]!.judged).toBeGreaterThan(0);
 });

@@ -90,7 +90,7 @@ describe('triad dev', () => {
     for (const folder of ['/proc/triad', join(file, 'region'), file]) {
       const { code, said } = await triad('dev', '--data', folder);
       expect([code, said]).toEqual([1, expect.stringContaining(`triad dev: ${folder} cannot`)]);
-      expect(said).toMatch(/Name a folder that can be written by --data\.\n$/);
+      expect(said).toMatch(/Pass a writable folder to --data\.\n$/);
     }
     expect([existsSync('/proc/triad'), readFileSync(file, 'utf8')]).toEqual([false, '']);
   });
@@ -105,7 +105,7 @@ describe('triad dev', () => {
       try {
         for (const data of [folder, join(folder, 'below')]) {
           const { code, said } = await triad('dev', '--data', data);
-          expect([code, said]).toEqual([1, expect.stringMatching(/EROFS.*by --data\.\n$/)]);
+          expect([code, said]).toEqual([1, expect.stringMatching(/EROFS.*to --data\.\n$/)]);
         }
       } finally {
         execFileSync('umount', [folder]);
@@ -120,8 +120,11 @@ describe('triad dev', () => {
     const config = readFileSync(join(region.folder, 'region.json'));
     for (const folder of [region.folder, link]) {
       const { code, said } = await triad('dev', '--data', folder);
-      expect([code, said]).toEqual([1, expect.stringContaining('a region runs on this folder')]);
-      expect(said).toContain('Stop it, or name another folder by --data.');
+      expect([code, said]).toEqual([
+        1,
+        expect.stringContaining('a region is already running in this folder'),
+      ]);
+      expect(said).toContain('Stop it, or pass another folder to --data.');
     }
     expect(readFileSync(join(region.folder, 'region.json'))).toEqual(config);
     await region.client.put('a', 'still there');
@@ -134,9 +137,9 @@ describe('triad dev', () => {
     server.close();
     expect([code, said]).toEqual([
       1,
-      expect.stringContaining(`127.0.0.1:${port}, where the control`),
+      expect.stringContaining(`127.0.0.1:${port}, needed by the control`),
     ]);
-    expect(said).toContain('name another port by --control');
+    expect(said).toContain('choose another with --control');
     expect(existsSync(fresh)).toBe(false);
   });
 
@@ -148,7 +151,7 @@ describe('triad dev', () => {
       // It is free until the control plane takes it.
       const flags = `--in-process --in-memory --groups 1 --control ${port} --port ${port}`;
       const { code, said } = await triad('dev', ...flags.split(' '));
-      expect([code, said]).toEqual([1, expect.stringContaining('where the endpoint is to listen')]);
+      expect([code, said]).toEqual([1, expect.stringContaining('needed by the endpoint')]);
     },
   );
 
@@ -162,8 +165,8 @@ describe('triad dev', () => {
     const node = await triad('node', '--config', join(stopped, 'region.json'), '--node', 'n2');
     server.close();
     for (const { code, said } of [dev, node]) {
-      expect([code, said]).toEqual([1, expect.stringContaining(`:${port}, where n2 is to listen`)]);
-      expect(said).toMatch(/Stop what listens there, or change /);
+      expect([code, said]).toEqual([1, expect.stringContaining(`:${port}, needed by n2`)]);
+      expect(said).toMatch(/Stop the process that uses the port, or change /);
     }
     expect(contentOf(stopped)).toEqual(before);
   });
@@ -214,14 +217,14 @@ describe('triad node', () => {
       2,
       [
         'two nodes are called n1',
-        `${host}:${port} stands twice`,
-        `${second!.http.host}:${second!.http.port} stands twice`,
+        `${host}:${port} is listed twice`,
+        `${second!.http.host}:${second!.http.port} is listed twice`,
         'groups must be numbered from 1 to 1, each number once',
         `group 2 has two members on ${members[0]!.node}`,
         `group 2 has two replicas called ${member!.replica}`,
         `group 2 has two replicas called ${members[0]!.replica}`,
-        'group 2 has a storage replica on l1, which holds log replicas alone',
-        'group 2 has a member on n9, which is no node here',
+        'group 2 has a storage replica on l1, which only hosts log replicas',
+        'group 2 has a member on n9, which is not a configured node',
       ],
     ]);
   });
@@ -231,7 +234,7 @@ describe('triad node', () => {
     const { code, said } = await triad('node', '--config', path, '--node', 'n9');
     expect([code, said]).toEqual([
       2,
-      expect.stringContaining("none of the region's nodes: n1, n2"),
+      expect.stringContaining("not one of the region's nodes: n1, n2"),
     ]);
     expect(existsSync(join(stopped, 'n9'))).toBe(false);
   });
@@ -247,20 +250,20 @@ describe('triad node', () => {
     const changes: readonly [Partial<RegionConfig>, string][] = [
       [
         { groups: [group!, { ...group!, number: 2 }] },
-        'groups is 2 in region.json and 1 in its data',
+        'groups is 2 in region.json but 1 in its data',
       ],
       [
         { groups: [{ ...group!, members: group!.members.slice(1) }] },
         'the members of group 1 are ',
       ],
-      [{ region: 'other' }, "its data are of the region 'local'"],
+      [{ region: 'other' }, "its data belongs to the region 'local'"],
     ];
     for (const [change, said] of changes) {
       writeFileSync(path, JSON.stringify({ ...config, ...change }));
       const before = contentOf(stopped);
       const ended = await node();
       expect([ended.code, ended.said]).toEqual([2, expect.stringContaining(said)]);
-      expect(ended.said).toMatch(/Put back the region\.json that the region began with/);
+      expect(ended.said).toMatch(/Restore the region's original region\.json/);
       expect(contentOf(stopped)).toEqual(before);
     }
     writeFileSync(path, text);
@@ -274,7 +277,10 @@ describe('triad node', () => {
     exchange();
     const { code, said } = await node();
     exchange();
-    expect([code, said]).toEqual([2, expect.stringContaining('are those of n2. Start n2 on them')]);
+    expect([code, said]).toEqual([
+      2,
+      expect.stringContaining('belongs to n2. Start n2 on that data'),
+    ]);
   });
 
   /** No kind of file has had so many. */
@@ -301,7 +307,7 @@ describe('triad node', () => {
       const before = contentOf(stopped);
       const { code, said } = await node();
       expect([name, code, said]).toEqual([name, 1, expect.stringContaining(`${name} has format`)]);
-      expect(said).toMatch(/Run a newer program, or name another data folder\./);
+      expect(said).toMatch(/Run a newer version, or use another data folder\./);
       expect([name, contentOf(stopped)]).toEqual([name, before]);
       writeFileSync(path, kept);
     }

@@ -206,7 +206,7 @@ describe('a scrub', { timeout: limitMs }, () => {
       expect(wrong.exitCode, wrong.stdout).toBe(1);
       expect(wrong.stdout.match(/DIFFERS/g), wrong.stdout).toHaveLength(2);
       expect(wrong.stdout).toContain('not read (its node does not answer)');
-      expect(wrong.stdout).toContain('all live copies differ from the rebuilt one');
+      expect(wrong.stdout).toContain('all live replicas differ from the rebuilt copy');
     } finally {
       await region.close();
       bug.remove();

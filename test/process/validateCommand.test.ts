@@ -30,5 +30,5 @@ it.skipIf(!hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 
 it('says of a folder without recordings what to name', () => {
   mkdirSync(join(folder, 'empty'));
   const { exit, said } = validate('empty');
-  expect([exit, said]).toEqual([2, expect.stringMatching(/no recordings\. Name the folder/)]);
+  expect([exit, said]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
 });

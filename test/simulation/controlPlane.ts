@@ -131,7 +131,7 @@ export class ControlPlane {
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isUsual = [SplitRefused, Unavailable, OutcomeUnknown].some((c) => error instanceof c);
-      if (!isUsual && !error.message.includes('may do so yet')) throw error;
+      if (!isUsual && !error.message.includes('the split may still happen')) throw error;
       this.#o.say(`no split at ${at}: ${error.message}`);
       return false;
     }

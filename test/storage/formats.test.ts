@@ -137,7 +137,7 @@ describe('a file of a newer format', () => {
     newer(join(folder, name ?? last ?? segmentName(1)), kind);
     const before = contents(folder);
     const opening = LogFile.open(await realDisk(folder), options);
-    await expect(opening).rejects.toThrow(/has format 2; this program reads up to 1/);
+    await expect(opening).rejects.toThrow(/has format 2; this version only reads up to 1/);
     expect(contents(folder)).toEqual(before);
   });
 

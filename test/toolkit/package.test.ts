@@ -136,7 +136,7 @@ describe('the packed package', () => {
     const reports = "import('bisim/availability').then((one) => console.log(Object.keys(one)))";
     expect(run(process.execPath, ['-e', reports], production).out).toContain('reportAvailability');
     const triad = join(production, 'node_modules/.bin/triad');
-    expect(run(triad, ['--help'], production).out).toContain('A whole region on this machine');
+    expect(run(triad, ['--help'], production).out).toContain('Run a complete region');
   });
 
   it.skipIf(!hasJava)('has the specs that triad node --held holds its steps to', () => {

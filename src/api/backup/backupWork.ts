@@ -44,7 +44,7 @@ async function backUp(context: Context, backup: Backup, signal: AbortSignal): Pr
     if (!isLost(error)) throw error;
     if (!(await backups.isListed(id))) await backups.removeParts(id);
     context.failed(
-      new Error(`backup ${backup.name} of ${table.name} is given up`, { cause: error }),
+      new Error(`backup ${backup.name} of ${table.name} was abandoned`, { cause: error }),
     );
   }
   await tables.update(table.name, ({ backingUp = [], ...now }) => ({
@@ -78,7 +78,9 @@ async function restore(context: Context, { name, id }: Table, signal: AbortSigna
     await endFilling(context, table, signal);
   } catch (error) {
     if (!isLost(error)) throw error;
-    context.failed(new Error(`table ${name} cannot be restored, and is deleted`, { cause: error }));
+    context.failed(
+      new Error(`table ${name} cannot be restored and will be deleted`, { cause: error }),
+    );
     ending = { status: 'DELETING' };
   }
   await context.tables.update(name, (now) =>

@@ -36,7 +36,8 @@ export function archiveOf({ archive }: Context): NonNullable<Context['archive']>
   if (archive !== undefined) return archive;
   throw noSuch(
     'ContinuousBackupsUnavailableException',
-    'Backups stand in the archive, and this region has none: name one in its region.json, and keep it on disks',
+    'Backups require an archive, and this region has none. Configure ' +
+      '`archive` in region.json and store the region on disk',
   );
 }
 
@@ -84,7 +85,7 @@ export const isRestoring = async (
 /** A group that nobody writes to archives nothing more, and so mends nothing that failed. */
 async function markAgain(context: Context, point: Point): Promise<void> {
   const table = (await context.tables.readAll()).find(({ id }) => id === point.table);
-  if (table === undefined) throw lost('its table went before the archive had all of it');
+  if (table === undefined) throw lost('the table was deleted before it was fully archived');
   await pointNow(context, table);
 }
 
@@ -118,7 +119,9 @@ export async function readableBackup(
     return await archiveOf(context).backups.find(id);
   } catch (error) {
     if (!isLost(error)) throw error;
-    const why = `backup ${id} is damaged, and not listed: DeleteBackup of ${arnOf('TABLE')}/backup/${id} removes it`;
+    const why =
+      `backup ${id} is damaged and is not listed: remove it with ` +
+      `DeleteBackup on ${arnOf('TABLE')}/backup/${id}`;
     context.failed(new Error(why, { cause: error }));
     return undefined;
   }

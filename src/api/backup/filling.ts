@@ -31,7 +31,7 @@ export async function putFirst(
   const change: Change = { kind: 'put', item, values: new Map(), indexing };
   const { isDone } = await items.change(key, changeText(change, { isBlind: true }));
   if (!isDone && (await items.get(fenceOf(key), false, items.groupOf(key))) === null)
-    throw new Error(`table ${table.name} does not take one of its first items`);
+    throw new Error(`table ${table.name} rejected an item during its initial load`);
 }
 
 /** Waits until its global indexes have all of it, or it is deleted. */

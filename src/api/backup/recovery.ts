@@ -47,7 +47,8 @@ export async function checkTime(
   if (!(await archiveOf(context).history.tells(await lineageOf(context.items, table.id), atMs)))
     throw noSuch(
       error,
-      'A partition had just split then, or the archive has lost its times: name an earlier or a later time',
+      'A partition was splitting at that time, or the archive has lost its ' +
+        'timestamps. Choose an earlier or later time',
     );
 }
 

@@ -114,14 +114,15 @@ async function replyToMember(context: Context, call: Call): Promise<Reply> {
   if (way === undefined) {
     const table = await tables.find(call.table);
     if (!isCalled(table, call)) return { is: 'absent' };
-    if (table.status !== 'ACTIVE') throw new Unavailable('the replica is being made');
+    if (table.status !== 'ACTIVE') throw new Unavailable('the replica is being created');
     if (call.is === 'greet') {
       const asked = { ...(call.asked as MemberCalls['greet'][0]), from: call.from };
       return { is: 'answer', answer: await answerGreeting(context, table, asked) };
     }
     way = wayOf(await fence(context, table), call);
   }
-  if (way === undefined) throw new Unavailable('who calls is not known as a member');
+  if (way === undefined)
+    throw new Unavailable('the calling region is not a known member of the global table');
   const answer = await ofMembers[call.is as keyof typeof ofMembers](
     context,
     way,

@@ -142,7 +142,7 @@ export async function fill(
   for (let key = begun === '' ? keyIn(table.id, '') : begun; key && !signal.aborted;) {
     const page = await pageToFill(context, table, key);
     if (!(await send(context, { table, to }, page.found)))
-      throw new Unavailable(`${to.region} cannot take an item of ${table.name} now`);
+      throw new Unavailable(`${to.region} cannot accept an item of ${table.name} now`);
     const next = following(table, key, page.until);
     key = next;
     if (next !== null && context.clock.nowMs() - toldAtMs < toldMs) continue;

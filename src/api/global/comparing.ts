@@ -128,7 +128,7 @@ async function mendAll(
   }
   if (count === 0) return;
   const what = `${count} of the items of ${way.table.name} differed from region ${way.to.region}`;
-  context.failed(new Error(`${what}, and were mended: ${named.join(' ')}`));
+  context.failed(new Error(`${what}, and were repaired: ${named.join(' ')}`));
 }
 
 interface Comparison {

@@ -36,10 +36,11 @@ export async function checkJoinable(context: Context, table: Table): Promise<voi
   refuseDeleted(table);
   if (table.parts === undefined)
     throw validation(
-      `Table ${table.name} is of an earlier version, and cannot have replicas: restore a backup of it into a new table`,
+      `Table ${table.name} was created by an earlier version and cannot have ` +
+        'replicas. Restore a backup of it into a new table',
     );
   if (isGlobal(table) && table.replication.members.length >= membersMax)
-    throw limitExceeded(`A global table may have had ${membersMax} replicas in all`);
+    throw limitExceeded(`A global table can have at most ${membersMax} replicas over its lifetime`);
   await checkNodes(context);
 }
 

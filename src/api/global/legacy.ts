@@ -82,7 +82,7 @@ async function joinable({ regions }: Context, region: string, like: Table): Prom
   const { table, isEmpty } = found;
   const refuse = (why: string): Error => validation(`Table ${name} in region ${region} ${why}`);
   if (isMember(table) || isGlobal(table)) throw exists(name);
-  if (schemaOf(table) !== schemaOf(like)) throw refuse('has other keys or indexes');
+  if (schemaOf(table) !== schemaOf(like)) throw refuse('has different keys or indexes');
   if (liveStream(table)?.view !== 'NEW_AND_OLD_IMAGES')
     throw refuse('must have a stream of NEW_AND_OLD_IMAGES');
   if (!isEmpty) throw refuse('is not empty');
@@ -101,7 +101,7 @@ export async function answerJoin(
   const replication = { ...told, members: members.filter(({ id }) => id === told.own) };
   const table = await context.tables.update(name, (now) => {
     if (now.id !== asked.id || isMember(now) || isGlobal(now)) throw exists(name);
-    if (now.withdrawn?.includes(told.own)) throw validation('The request was taken back');
+    if (now.withdrawn?.includes(told.own)) throw validation('The request was rolled back');
     return withMembers({ ...now, replication }, members);
   });
   if (hasRecord(table)) await fence(context, table);
@@ -137,7 +137,7 @@ export const createGlobalTable: Operation = async (given, context) => {
   if (table === undefined) throw backupsNotThere(name);
   if (new Set(regions).size < regions.length || !regions.includes(context.regions.own))
     throw invalidValues(
-      `ReplicationGroup must name each region once, and this one: ${context.regions.own}`,
+      `ReplicationGroup must name each region once, including this one: ${context.regions.own}`,
     );
   const first = { ...firstReplication(context, table, 'legacy'), members: [] };
   // In one order, so that of two requests at once the first region decides for one.

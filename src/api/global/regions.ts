@@ -81,9 +81,10 @@ export class Regions {
 
   async #call(region: string, call: Call): Promise<unknown> {
     if (!this.names.includes(region))
-      throw new RegionAway(region, "it is not in this endpoint's file of regions");
+      throw new RegionAway(region, "it is not in this endpoint's --regions file");
     const waiting = this.#waiting.get(region) ?? 0;
-    if (waiting >= callsMax) throw new RegionAway(region, `${callsMax} calls wait for it`);
+    if (waiting >= callsMax)
+      throw new RegionAway(region, `${callsMax} calls to it are already pending`);
     this.#waiting.set(region, waiting + 1);
     try {
       return answerIn(region, await this.#inTime(region, JSON.stringify(call)));

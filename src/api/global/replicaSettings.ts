@@ -85,7 +85,8 @@ function throughputAfter(
   if (!isProvisioned && (asked.read ?? asked.write) === undefined) return undefined;
   if (!isProvisioned || read === undefined || write === undefined)
     throw invalidValues(
-      'Units for both reads and writes are needed where the billing mode is PROVISIONED, and only there',
+      'Read and write capacity units must both be specified if, and ' +
+        'only if, the billing mode is PROVISIONED',
     );
   if (read === before?.read && write === before.write) return undefined;
   return { ReadCapacityUnits: read, WriteCapacityUnits: write };

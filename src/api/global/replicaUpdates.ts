@@ -113,7 +113,7 @@ function readsOf(given: Parameters, paid: Pick<Table, 'throughput'>, of = ''): S
   const read = given.inner('ProvisionedThroughputOverride')?.whole('ReadCapacityUnits');
   const maxRead = given.inner('OnDemandThroughputOverride')?.whole('MaxReadRequestUnits');
   if ((paid.throughput === undefined ? read : maxRead) !== undefined)
-    throw invalidValues('An override of throughput must be for the billing mode of the table');
+    throw invalidValues('A throughput override must match the billing mode of the table');
   return givenValues({ [`${of}read`]: read, [`${of}maxRead`]: maxRead });
 }
 
@@ -142,9 +142,11 @@ function withOverrides(context: Context, before: Replica, actions: readonly Acti
 function checkStrong(table: Table, { actions }: ReplicaUpdates): void {
   const refuse = (why: string): Error =>
     validation(`A global table with MultiRegionConsistency STRONG ${why}`);
-  if (isGlobal(table)) throw refuse('has three regions, and cannot get another');
+  if (isGlobal(table)) throw refuse('already has three regions and cannot have another');
   if (actions.length !== 2 || actions.every(({ isWitness }) => isWitness))
-    throw refuse('is made in one request: of two more replicas, or one and a witness');
+    throw refuse(
+      'must be created in one request, with two more replicas or with one replica and a witness',
+    );
   if (table.local !== undefined) throw refuse('cannot have local secondary indexes');
   if (table.timeToLive !== undefined) throw refuse('cannot have a time to live');
 }
@@ -260,7 +262,8 @@ async function remove(
     members.length < othersOf(before).filter(({ state }) => state !== 'leaving').length
   )
     throw validation(
-      'Of a global table with MultiRegionConsistency STRONG both other regions are deleted together',
+      'Both other regions of a global table with ' +
+        'MultiRegionConsistency STRONG must be deleted together',
     );
   const reached = members.filter(({ region }) => regions.names.includes(region));
   for (const member of reached) {

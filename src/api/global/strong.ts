@@ -45,7 +45,9 @@ function proposerOf(context: Context, table: Replica, end: string): Proposer {
     ),
     learn: async (copy) => {
       if (!(await mergeCopy(context, table, { end, copy })))
-        throw new Unavailable('a transaction from before the table was global has the item');
+        throw new Unavailable(
+          'the item is locked by a transaction that started before the table became global',
+        );
     },
   });
 }

@@ -39,7 +39,8 @@ export class AwayGroups {
 
   /** Throws `Unavailable` at once where the group of the key is away. */
   async ask<T>(key: string, call: () => Promise<T>): Promise<T> {
-    if (this.absenceAt(key)) throw new Unavailable(`group ${this.#items.groupOf(key)} is away`);
+    if (this.absenceAt(key))
+      throw new Unavailable(`group ${this.#items.groupOf(key)} is unavailable`);
     try {
       return await call();
     } catch (error) {

@@ -8,7 +8,7 @@ const escapedSurrogate = /\\u[dD][89a-fA-F]/;
 
 function checkText(key: string, value: unknown): unknown {
   const isWhole = key.isWellFormed() && (typeof value !== 'string' || value.isWellFormed());
-  if (!isWhole) throw serialization('a string has half of a surrogate pair');
+  if (!isWhole) throw serialization('a string contains an unpaired surrogate');
   return value;
 }
 

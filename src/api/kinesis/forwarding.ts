@@ -71,13 +71,13 @@ async function putAll(
   records: readonly KinesisRecord[],
 ): Promise<number> {
   const { kinesis, clock } = context;
-  if (kinesis === undefined) throw new KinesisFailed('region.json names no kinesis');
+  if (kinesis === undefined) throw new KinesisFailed('`kinesis` is not configured in region.json');
   let left = records;
   for (let tries = 0; left.length > 0 && tries < putsMax; tries += 1) {
     if (tries > 0) await sleep(clock, restMs, signal);
     left = await kinesis.put(dataStreamIn(destination.arn)!, left);
   }
-  if (left[0] === records[0]) throw new KinesisFailed('it refuses a record again and again');
+  if (left[0] === records[0]) throw new KinesisFailed('Kinesis repeatedly rejects a record');
   return left[0] === undefined ? records.length : records.indexOf(left[0]);
 }
 

@@ -20,7 +20,7 @@ function checkFree(table: Table): void {
 /** Undefined: the data stream is there. */
 async function failureOf({ kinesis }: Context, stream: string): Promise<string | undefined> {
   if (kinesis === undefined)
-    throw validation('This region sends to no Kinesis: name one as `kinesis` in its region.json');
+    throw validation('Kinesis is not configured for this region. Set `kinesis` in its region.json');
   try {
     await kinesis.check(stream);
     return undefined;
@@ -49,7 +49,8 @@ export const enableKinesisStreamingDestination: Operation = async (given, contex
     .inner('EnableKinesisStreamingConfiguration')
     ?.text('ApproximateCreationDateTimePrecision');
   const stream = dataStreamIn(arn);
-  if (stream === undefined) throw validation(`Invalid StreamArn: ${arn} is no Kinesis data stream`);
+  if (stream === undefined)
+    throw validation(`Invalid StreamArn: ${arn} is not a Kinesis data stream`);
   const found = await context.tables.findMade(name);
   if (found === undefined) throw tableNotThere(name);
   checkFree(found);

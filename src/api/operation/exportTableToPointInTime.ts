@@ -21,11 +21,13 @@ function checkType(given: Parameters): void {
   const period = given.inner('IncrementalExportSpecification');
   if (isIncremental !== (period !== undefined))
     throw invalidValues(
-      'ExportType INCREMENTAL_EXPORT and IncrementalExportSpecification go together',
+      'ExportType INCREMENTAL_EXPORT and IncrementalExportSpecification must be specified together',
     );
   if (period === undefined) return;
   if (!period.has('ExportFromTime') || given.has('ExportTime'))
-    throw invalidValues('An incremental export has an ExportFromTime, and no ExportTime');
+    throw invalidValues(
+      'An incremental export requires ExportFromTime and does not accept ExportTime',
+    );
   if (given.has('FilterSpecification'))
     throw notYet('FilterSpecification of an incremental export');
 }

@@ -10,10 +10,10 @@ import { tableAsked } from './createTable.ts';
 function checkCsv(given: Parameters): void {
   const csv = given.inner('InputFormatOptions')?.inner('Csv');
   if (csv !== undefined && given.text('InputFormat') !== 'CSV')
-    throw invalidValues('InputFormatOptions are for the InputFormat CSV alone');
+    throw invalidValues('InputFormatOptions can only be specified when InputFormat is CSV');
   const header = csv?.texts('HeaderList') ?? [];
   if (new Set(header).size < header.length || !header.every(Boolean))
-    throw invalidValues('HeaderList has each name once, and no null');
+    throw invalidValues('HeaderList must not contain duplicates or null');
 }
 
 export const importTable: Operation = async (given, context) => {

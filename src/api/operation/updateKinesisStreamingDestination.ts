@@ -11,7 +11,7 @@ export const updateKinesisStreamingDestination: Operation = async (given, contex
     change(table, live) {
       if (precision === undefined || precision === (live.precision ?? 'MILLISECOND'))
         throw validation(
-          'UpdateKinesisStreamingConfiguration must have another precision than the destination has',
+          'UpdateKinesisStreamingConfiguration must specify a precision different from the current one',
         );
       return { ...table, destinations: table.destinations!.with(-1, { ...live, precision }) };
     },

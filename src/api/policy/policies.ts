@@ -59,7 +59,7 @@ function checkNames({ principals, actions, resources }: Statement, { label }: Ho
       `The following action names are invalid: ${wrong.map((name) => `"${name}"`).join(', ')}`,
     );
   const other = resources.names.find((name) => !/^(\*$|arn:[^:]+:(dynamodb|\*):)/.test(name));
-  if (other !== undefined) throw invalidPolicy(`The resource "${other}" is no ARN of DynamoDB`);
+  if (other !== undefined) throw invalidPolicy(`The resource "${other}" is not a DynamoDB ARN`);
 }
 
 /** Whether it can stand for the holder, or for an index that it has or will have. */
@@ -89,7 +89,9 @@ function checkDeny(statement: Statement, holder: Holder): void {
     throw invalidPolicy(`A statement names no resource of ${resourceOf(holder)}`);
   const namesStream = !resources.isNot && resources.names.some((arn) => arn.includes('/stream/'));
   if (namesStream && holder.label === undefined)
-    throw invalidPolicy('The policy of a table denies nothing of a stream: attach one to that');
+    throw invalidPolicy(
+      'A table policy cannot deny access to a stream. Attach a policy to the stream instead',
+    );
 }
 
 /** AWS's Block Public Access. */

@@ -37,8 +37,8 @@ export function kmsKeyAsked(
     throw invalidValues(`KMSMasterKeyId must have 1 to ${keyLengthMax} characters`);
   if (acceptsSse) return keyArnOf(id);
   throw validation(
-    'This endpoint encrypts nothing at rest, and so refuses SSESpecification. Where the disks and the ' +
-      'archive of the region are encrypted, its operator can start it with --accept-sse',
+    'SSESpecification is not accepted because this endpoint does not encrypt data at rest. ' +
+      "If the region's disks and archive are encrypted, start the endpoint with --accept-sse",
   );
 }
 

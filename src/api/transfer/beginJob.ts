@@ -32,7 +32,8 @@ export interface Beginning {
 export function checkBuckets({ archive }: Context): void {
   if (archive !== undefined) return;
   throw validation(
-    'Buckets stand beside the archive, and this region has none: name one in its region.json, and keep it on disks',
+    'Buckets require an archive, and this region has none. Configure ' +
+      '`archive` in region.json and store the region on disk',
   );
 }
 

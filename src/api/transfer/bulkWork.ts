@@ -37,7 +37,10 @@ async function put({ context, table }: JobRun, json: Json): Promise<Outcome> {
   if (unknown !== undefined)
     return {
       is: 'ERROR',
-      fault: `it has ${JSON.stringify(unknown.slice(0, nameLengthMax))}; known are ${members.join(', ')}`,
+      fault:
+        'unknown member ' +
+        `${JSON.stringify(unknown.slice(0, nameLengthMax))}; expected one ` +
+        `of ${members.join(', ')}`,
     };
   const request = {
     ...json,

@@ -54,7 +54,7 @@ function jsonRecord(text: string, line: number): InputRecord {
     return { line, length: text.length, json: parseBody(text) };
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return { line, length: 0, fault: 'it is no JSON object' };
+    return { line, length: 0, fault: 'it is not a JSON object' };
   }
 }
 
@@ -118,7 +118,8 @@ async function* csvRecords(
   for await (const { line, fields } of rows) {
     if (header === undefined) {
       header = fields;
-      if (new Set(header).size < header.length) throw new BrokenFile('its header has a name twice');
+      if (new Set(header).size < header.length)
+        throw new BrokenFile('the header has a duplicate column name');
     } else if (fields.length !== header.length) {
       yield {
         line,

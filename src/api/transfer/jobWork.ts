@@ -36,8 +36,9 @@ async function endingOf(run: JobRun): Promise<Ending | undefined> {
       return { status: isDeleted ? 'CANCELLED' : 'FAILED', failure };
     }
     if (!isLost(error)) throw error;
-    run.context.failed(new Error(`an export of ${run.table.name} is given up`, { cause: error }));
-    const message = "The archive has lost what the table was like; the endpoint's log says more";
+    run.context.failed(new Error(`an export of ${run.table.name} was abandoned`, { cause: error }));
+    const message =
+      "The archive no longer has the table's data for that time; see the endpoint's log";
     return { status: 'FAILED', failure: { code: 'InternalServerError', message } };
   }
 }

@@ -82,7 +82,7 @@ export abstract class RunLowering {
   readonly #asked = new Map<string, number>();
 
   constructor(first: RawStep | undefined, ballots: BallotNumbers) {
-    if (first?.action !== 'Start') throw new Error('a recording begins where a process begins');
+    if (first?.action !== 'Start') throw new Error('a recording must begin at process startup');
     const { leaseMs, driftMs } = first.args;
     this.ballots = ballots;
     this.ticks = longestTicks(Number(leaseMs), Number(driftMs));
@@ -215,7 +215,7 @@ export abstract class RunLowering {
     const image = { promised: this.number(changed.get('promised')) ?? 0, logBallot, log };
     if (known.started) return this.#restart(step, known, image, base);
     const [, round] = changed.get('promised')?.value as readonly TlaValue[];
-    if (round !== 0 || log.length > 0) throw new Error(`${r} was there before its recording began`);
+    if (round !== 0 || log.length > 0) throw new Error(`${r} existed before its recording began`);
     known.writes.restart(image);
     known.started = true;
   }

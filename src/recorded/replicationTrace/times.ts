@@ -31,7 +31,7 @@ export function longestTicks(leaseMs: number, driftMs: number): Ticks {
     const ticks = ticksOf(leaseMs, driftMs, tickMs);
     if (ticks.drift >= 0) return ticks;
   }
-  throw new Error(`a drift of ${driftMs} ms is too little to count in`);
+  throw new Error(`a clock drift of ${driftMs} ms is too small to model`);
 }
 
 /** Counts ticks; a long time in which nothing happens is cut short, once all leases have run out. */

@@ -206,12 +206,12 @@ export class Consumption {
       ),
     ];
     return [
-      ...of('triad_consumed_units_total', 'Capacity units, by the id of the table', (use, kind) => {
+      ...of('triad_consumed_units_total', 'Consumed capacity units, by table ID', (use, kind) => {
         return use.units[kind];
       }),
       ...of(
         'triad_throttled_requests_total',
-        'Requests refused by a partition; group 0: by the whole table',
+        'Throttled requests, by partition; group 0 is the table-level limit',
         (use, kind) => {
           return use.throttled[kind];
         },

@@ -53,7 +53,7 @@ export function failing(rule: keyof typeof whose, subject: string, lately: Count
 export const silent = (zone: string): Finding => ({
   rule: 'silent',
   subject: zone,
-  text: `the canary in ${zone} has fallen silent`,
+  text: `the canary in ${zone} has stopped reporting`,
 });
 
 export class Alarms {

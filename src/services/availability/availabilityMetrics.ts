@@ -7,12 +7,14 @@ import { availabilityOf, kinds } from './counts.ts';
 export function availabilityMetrics(registry: Registry): (status: AvailabilityStatus) => void {
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name, help, labelNames, registers: [registry] });
-  const share = 'Share of the requests of the last 5 minutes that did not fail';
+  const share = 'Fraction of requests in the last 5 minutes that did not fail';
   const service = gauge('triad_availability', share, ['by', 'op']);
   const tables = gauge('triad_table_availability', share, ['table', 'by', 'op']);
   const canaries = gauge('triad_canary_availability', share, ['zone', 'op']);
-  const silent = gauge('triad_canary_silent_seconds', 'Since its last report', ['zone']);
-  const alarms = gauge('triad_alarm', '1 for each alarm that stands', ['rule', 'subject', 'op']);
+  const silent = gauge('triad_canary_silent_seconds', 'Seconds since the canary last reported', [
+    'zone',
+  ]);
+  const alarms = gauge('triad_alarm', '1 for each active alarm', ['rule', 'subject', 'op']);
   return (status) => {
     for (const each of [service, tables, canaries, silent, alarms]) each.reset();
     setSeen(service, {}, status.service);

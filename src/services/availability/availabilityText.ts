@@ -16,7 +16,7 @@ export function span(ms: number): string {
 
 const shortened = (lines: readonly string[], what: string): readonly string[] =>
   lines.length > shownMax
-    ? [...lines.slice(0, shownMax), `  … and ${lines.length - shownMax} ${what} more`]
+    ? [...lines.slice(0, shownMax), `  … and ${lines.length - shownMax} more ${what}`]
     : lines;
 
 export function alarmLines({ alarms, nowMs }: AvailabilityStatus): readonly string[] {
@@ -61,6 +61,6 @@ export function availabilityLines(status: AvailabilityStatus): readonly string[]
     ...ofCanaries,
     ...shortened(ofTables, 'lines'),
   ];
-  const head = row(['reads', 'writes'], 'available in the last 5 min');
+  const head = row(['reads', 'writes'], 'availability in the last 5 min');
   return lines.length === 0 ? [] : ['', head, ...lines];
 }

@@ -80,7 +80,10 @@ export class Canary {
     const isWritten = this.#count('write', put.error);
     const got = await this.#ask('GetItem', { TableName: canaryTable, Key, ConsistentRead: true });
     const isWrong = put.error === undefined && !this.#isAsWritten(got.json['Item'] as Item, Item);
-    const isRead = this.#count('read', got.error ?? (isWrong ? 'not what was written' : undefined));
+    const isRead = this.#count(
+      'read',
+      got.error ?? (isWrong ? 'the value read differs from the value written' : undefined),
+    );
     const isFailing = !isWritten || !isRead;
     if (isFailing === this.#isFailing || this.#isClosed) return;
     this.#isFailing = isFailing;

@@ -14,10 +14,10 @@ const requestsMax = 10_000_000;
 const whole = (max: number): z.ZodNumber => z.number().int().min(0).max(max);
 const count = z
   .object({ requests: whole(requestsMax), failed: whole(requestsMax) })
-  .refine(({ requests, failed }) => failed <= requests, 'more have failed than there were');
+  .refine(({ requests, failed }) => failed <= requests, 'more failures than requests');
 const table = z
   .string()
-  .refine((name) => name === wholeService || tableName.test(name), 'no name of a table');
+  .refine((name) => name === wholeService || tableName.test(name), 'invalid table name');
 const batch = z.object({
   number: whole(Number.MAX_SAFE_INTEGER),
   ageMs: whole(ageMsMax),

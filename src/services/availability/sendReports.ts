@@ -17,7 +17,8 @@ export function sendReports(
       await postPage(control, reportsPage, report, o);
       isHeard = true;
     } catch (err) {
-      if (isHeard) warn({ err }, 'the control plane takes no report; it is told later');
+      if (isHeard)
+        warn({ err }, 'cannot send the availability report to the control plane; will retry');
       isHeard = false;
       throw err;
     }

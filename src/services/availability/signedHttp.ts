@@ -40,11 +40,11 @@ async function answerIn(response: IncomingMessage): Promise<Answer> {
   let body = Buffer.alloc(0);
   for await (const chunk of response) {
     body = Buffer.concat([body, chunk as Buffer]);
-    if (body.length > answerBytesMax) throw new Error('an answer that is too long');
+    if (body.length > answerBytesMax) throw new Error('response too large');
   }
   const { statusCode: status, headers } = response;
   if (headers['x-amz-crc32'] !== String(crc32(body)))
-    throw new Error(status === 200 ? 'a wrong checksum' : `status ${status}`);
+    throw new Error(status === 200 ? 'checksum mismatch' : `status ${status}`);
   const json = { ...(JSON.parse(body.toString()) as Answer['json']) };
   if (status === 200) return { json };
   return { json, error: String(json['__type']).replace(/^.*#|Exception$/g, '') };

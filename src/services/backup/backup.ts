@@ -46,7 +46,7 @@ async function namesIn(folder: string): Promise<string[]> {
 const claimName = 'being-filled';
 
 const notEmpty = (folder: string): BadConfig =>
-  new BadConfig(`${folder} is not empty. Name a folder that is, or that is none yet.`);
+  new BadConfig(`${folder} is not empty. Choose a new or empty folder.`);
 
 /** Makes a folder that is to be filled, and empties it again where that fails. Of two at once, one is refused. */
 export async function filling<T>(folder: string, fill: () => Promise<T>): Promise<T> {
@@ -82,13 +82,16 @@ const isNeeded = (name: string): boolean => !/^lock(\.|$)|^items\/(LOCK|LOG|LOG\
 
 export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
   const region = await readRegion(regionFile(data));
-  if (region.inMemory) throw new BadConfig(`${data}: this region keeps nothing on disk`);
+  if (region.inMemory)
+    throw new BadConfig(`${data}: this is an in-memory region, with no data on disk`);
   if (!relative(resolve(data), resolve(backup)).startsWith('..')) {
-    throw new BadConfig(`${backup} is within the region's own folder. Name one beside it.`);
+    throw new BadConfig(
+      `${backup} is inside the region's data folder. Choose a folder outside it.`,
+    );
   }
   const there = await namesIn(data);
   const nodes = region.nodes.map(({ id }) => id).filter((id) => there.includes(id));
-  if (nodes.length === 0) throw new BadConfig(`${data} holds the data of no node of its region`);
+  if (nodes.length === 0) throw new BadConfig(`${data} contains no node data`);
   const release = await stopped(data, nodes);
   try {
     await filling(backup, () => copy({ data, backup }, region, nodes));
@@ -110,7 +113,7 @@ async function stopped(data: string, nodes: readonly string[]): Promise<() => Pr
       const lock = await lockFile(join(data, path));
       if (lock === undefined) {
         throw new BadConfig(
-          `${data}: the region runs. Stop all its nodes, and start them when the backup is made.`,
+          `${data}: the region is running. Stop all its nodes, and restart them after the backup.`,
         );
       }
       taken.push(lock);
@@ -142,7 +145,8 @@ async function copy(
     const files: CopiedFile[] = [];
     for (const name of await archivedNames(store)) {
       const copied = await copyObject(name, store, to);
-      if (copied === undefined) throw new BackupDamaged(`${name} has left the archive meanwhile`);
+      if (copied === undefined)
+        throw new BackupDamaged(`${name} was removed from the archive during the backup`);
       files.push(copied);
     }
     await writePart(backup, archivePart, { config, files });

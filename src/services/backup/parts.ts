@@ -109,7 +109,7 @@ export async function readPart(backup: string, name: string): Promise<Part | und
   const bytes = await readWhole(await realDisk(backup), file);
   const part = bytes && (openJson(partKind, bytes, file) as Part | undefined);
   if (bytes !== undefined && part === undefined) {
-    throw new BackupDamaged(`${join(backup, file)} is damaged. Take another backup.`);
+    throw new BackupDamaged(`${join(backup, file)} is damaged. Use another backup.`);
   }
   return part;
 }
@@ -125,12 +125,12 @@ export async function copyPart(
   const names = part.files.map((file) => file.name);
   const copied = await copyFiles(from, to, names).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
-    throw new BackupDamaged(`${error.path ?? from} is missing. Take another backup.`);
+    throw new BackupDamaged(`${error.path ?? from} is missing. Use another backup.`);
   });
   const wrong = copied.find(({ bytes, sha256 }, i) => {
     const listed = part.files[i];
     return listed?.bytes !== bytes || listed.sha256 !== sha256;
   });
   if (wrong === undefined) return;
-  throw new BackupDamaged(`${join(from, wrong.name)} is damaged. Take another backup.`);
+  throw new BackupDamaged(`${join(from, wrong.name)} is damaged. Use another backup.`);
 }

@@ -27,7 +27,7 @@ export async function restore({ data, backup }: Folders): Promise<BackedUp> {
     const part = await readPart(backup, name);
     if (part === undefined) continue;
     if (part.config !== digestOf(config)) {
-      throw new BackupDamaged(`${backup}: ${manifestOf(name)} is of another region.json`);
+      throw new BackupDamaged(`${backup}: ${manifestOf(name)} belongs to a different region.json`);
     }
     parts.set(name, part);
   }
@@ -35,8 +35,8 @@ export async function restore({ data, backup }: Folders): Promise<BackedUp> {
   refuseTooFew(region, missing, backup);
   if (region.archive !== undefined && !parts.has(archivePart)) {
     throw new BackupDamaged(
-      `${backup} lacks ${manifestOf(archivePart)}: it was broken off before the archive was copied, ` +
-        'or is not all there. Take another backup.',
+      `${backup} lacks ${manifestOf(archivePart)}: the backup is incomplete, or was ` +
+        'interrupted before the archive was copied. Use another backup.',
     );
   }
   await filling(data, () => make({ data, backup }, parts));
@@ -56,8 +56,9 @@ function refuseTooFew(region: RegionConfig, missing: readonly string[], backup: 
   );
   if (lacking === undefined) return;
   throw new BadConfig(
-    `${backup} lacks ${missing.join(', ')}: of group ${lacking.number} too little is left. Back up ` +
-      'each machine while all are stopped, and put what was made there together in one folder.',
+    `${backup} lacks ${missing.join(', ')}: too few replicas of group ${lacking.number} ` +
+      'remain. Back up each machine while all nodes are stopped, and merge the backups into ' +
+      'one folder.',
   );
 }
 
@@ -85,7 +86,7 @@ async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>)
       for (const { name, sha256 } of parts.get(archivePart)!.files) {
         if ((await copyObject(name, from, store))?.sha256 === sha256) continue;
         const path = join(backup, archivePart);
-        throw new BackupDamaged(`${name} in ${path} is damaged. Take another backup.`);
+        throw new BackupDamaged(`${name} in ${path} is damaged. Use another backup.`);
       }
     } finally {
       store.close?.();

@@ -59,7 +59,9 @@ const tokensKept = 1_000;
 export async function restoreTo(o: RestoreToOptions): Promise<readonly RestoredGroup[]> {
   const region = await readRegion(regionFile(o.from));
   if (region.archive === undefined) {
-    throw new BadConfig(`${regionFile(o.from)} names no archive: there is nothing to restore from`);
+    throw new BadConfig(
+      `${regionFile(o.from)} configures no archive: there is nothing to restore from`,
+    );
   }
   const archive = new Archive(await archiveStore(region.archive));
   try {
@@ -95,9 +97,11 @@ async function pointsOf(
       const sinceMs = await archive.keptSinceMs(number);
       const why =
         sinceMs === undefined || sinceMs <= atMs
-          ? 'what was archived then has no times. Name a later time'
-          : `it is kept since ${new Date(sinceMs).toISOString()}. Name that time or a later one`;
-      throw new BadConfig(`the archive does not tell how group ${number} was at ${time}: ${why}.`);
+          ? 'entries archived then have no timestamps. Choose a later time'
+          : 'the earliest restorable time is ' +
+            `${new Date(sinceMs).toISOString()}. Choose that time or a ` +
+            'later one';
+      throw new BadConfig(`the archive cannot restore group ${number} to ${time}: ${why}.`);
     }
     const endsMs = isWanted ? await archive.newestMs(number) : undefined;
     const ends = endsMs === undefined || endsMs >= atMs ? {} : { endsMs };
@@ -205,8 +209,8 @@ class GroupFilling {
       (await archive.through(number)) > 0 ? await archive.firstOf(number) : Infinity;
     if (taken < slot && taken + 1 < listedFrom) {
       throw new ArchiveDamaged(
-        `the snapshot that the archive of group ${number} begins with is missing or damaged. ` +
-          'Run triad scrub --mend: times after the snapshot that it makes can be restored.',
+        `the base snapshot of group ${number} is missing or damaged in the archive. Run triad ` +
+          'scrub --mend to take a new snapshot; times after that can be restored.',
       );
     }
     // The slot of the snapshot itself, too: the new region knows its archive by it.

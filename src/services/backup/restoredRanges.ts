@@ -39,8 +39,8 @@ export class RestoredRanges {
       if (!hasSplit || invariants.OneOwnerInv(owners)) continue;
       const groups = owners.map(({ group }) => group).join(', ');
       throw new BadConfig(
-        `one of the groups ${groups} was splitting at ${time}, and the archive does not tell all of it. ` +
-          'Name a time some seconds earlier or later.',
+        `one of the groups ${groups} was splitting at ${time}, and the split is not fully ` +
+          'archived. Choose a time a few seconds earlier or later.',
       );
     }
   }

@@ -39,7 +39,7 @@ export class SealedObjects {
     const bytes = sealJson(kind, value);
     await this.#store.put(name, bytes);
     if ((await this.#store.get(name))?.equals(bytes) !== true)
-      throw new Error(`${name} is not read back as it was written`);
+      throw new Error(`${name} failed read-back verification`);
   }
 
   async get<T>(name: string): Promise<T | undefined> {

@@ -97,7 +97,7 @@ export class TableHistory {
         ? Math.max(slots[group] ?? 0, await this.#bornAt(group))
         : await this.#archive.slotAt(group, atMs);
     if (slot === undefined)
-      throw new ArchiveDamaged(`the archive does not tell how group ${group} was at that time`);
+      throw new ArchiveDamaged(`the archive cannot restore group ${group} to that time`);
     return slot;
   }
 

@@ -68,10 +68,7 @@ function scrubbingOf(
   const { scrubHours, archive } = region();
   const seen = new Map<number, SeenArchive>();
   const unsaved = (group: number, err: unknown): void =>
-    logger.warn(
-      { group, err },
-      'the archive took no snapshot of a group; its next scrub tries again',
-    );
+    logger.warn({ group, err }, 'cannot archive a snapshot of a group; the next scrub will retry');
   return new Scrubbing({
     groups: () => region().groups.map(({ number }) => number),
     everyMs: scrubHours === undefined ? dayMs : scrubHours * hourMs,
@@ -80,8 +77,8 @@ function scrubbingOf(
     archives: archive !== undefined,
     scrubGroup: async (group, signal) =>
       (await scrub({ region: region(), groups: [group], signal, keys, seen, unsaved })).groups[0]!,
-    found: (group, told) => logger.error({ group, told }, 'copies of a group differ'),
-    failed: (group, err) => logger.warn({ group, err }, 'a scrub failed; it is tried again'),
+    found: (group, told) => logger.error({ group, told }, 'replicas of a group differ'),
+    failed: (group, err) => logger.warn({ group, err }, 'scrub failed; will retry'),
   });
 }
 
@@ -160,8 +157,8 @@ function availabilityOf(region: RegionConfig, logger: Logger): Availability {
     canaries: region.canaries ?? [],
     changed: (alarm) =>
       alarm.untilMs === undefined
-        ? logger.error({ alarm }, 'an alarm is raised')
-        : logger.warn({ alarm }, 'an alarm has ended'),
+        ? logger.error({ alarm }, 'alarm raised')
+        : logger.warn({ alarm }, 'alarm cleared'),
   });
 }
 
@@ -173,8 +170,8 @@ function accessPages(
 ): Readonly<Record<string, PageMaker>> {
   if (keys?.isOffered !== false)
     throw new BadConfig(
-      'The keys of clients are told to processes that prove who they are: run `triad keys`, and say ' +
-        '`"keys": "required"`, or give each endpoint --credentials.',
+      'Distributing access keys requires mTLS: run `triad keys` and set `"keys": ' +
+        '"required"`, or pass --credentials to each endpoint instead.',
     );
   const file = clientKeyFile(credentials, (message) => logger.warn(message));
   return { [accessPage]: () => jsonPage(file.current) };
@@ -243,7 +240,7 @@ export async function startControl(
 ): Promise<Control> {
   const access = credentials === undefined ? {} : accessPages(credentials, keys, logger);
   const wanted = [{ whose: 'the control plane', address: region.control }];
-  await portsFree(wanted, 'Stop what listens there, or change the config.');
+  await portsFree(wanted, 'Stop the process that uses the port, or change the config.');
   const agents = keptAgents();
   const fetchLast = fetchKept(agents, keys);
   const placing = placingOf(region, logger, { keys, fetchLast });

@@ -5,39 +5,43 @@ import { processRegistry } from '../region/processMetrics.ts';
 import type { RegionStatus } from './regionStatus.ts';
 
 const gauges: Readonly<Record<string, readonly [string, (status: RegionStatus) => number]>> = {
-  triad_nodes_up: ['Nodes that answer', ({ nodes }) => nodes.filter(({ up }) => up).length],
-  triad_nodes: ['Nodes of the region', ({ nodes }) => nodes.length],
+  triad_nodes_up: [
+    'Nodes that respond to the control plane',
+    ({ nodes }) => nodes.filter(({ up }) => up).length,
+  ],
+  triad_nodes: ['Nodes configured in the region', ({ nodes }) => nodes.length],
   triad_nodes_degraded: [
-    'Nodes that answer, and say that something is not well',
+    'Responding nodes that report a health problem',
     ({ nodes }) => nodes.filter(({ reasons }) => reasons.length > 0).length,
   ],
   triad_groups_serving: [
-    'Groups whose leader serves',
+    'Replication groups with a serving leader',
     ({ groups }) => groups.filter(({ leader }) => leader !== '').length,
   ],
-  triad_region_groups: ['Groups of the region', ({ groups }) => groups.length],
+  triad_region_groups: ['Replication groups in the region', ({ groups }) => groups.length],
   triad_table_partitions: [
-    'Groups that tables have',
+    'Table partitions',
     ({ tables = [] }) => tables.reduce((sum, { partitions }) => sum + partitions.length, 0),
   ],
   triad_splits_under_way: [
-    'Groups that are splitting',
+    'Partitions being split',
     ({ tables = [] }) => tables.reduce((sum, { splits }) => sum + splits, 0),
   ],
   triad_scrub_oldest_age_seconds: [
-    'Since the group was scrubbed that waits longest, or the control plane began',
+    'Seconds since the least recently scrubbed group was scrubbed, ' +
+      'or since the control plane started',
     ({ scrub }) => scrub?.oldestSeconds ?? 0,
   ],
   triad_scrub_groups_lacking: [
-    'Groups of which the last scrub could not compare all',
+    'Groups whose last scrub was incomplete',
     ({ scrub }) => scrub?.lacking ?? 0,
   ],
   triad_scrub_groups_differing: [
-    'Groups in which the last scrub found something that differs',
+    'Groups whose last scrub found a difference',
     ({ scrub }) => scrub?.findings.length ?? 0,
   ],
   triad_certificate_left_seconds: [
-    'Until its certificate ends; +Inf: none',
+    'Seconds until the mTLS certificate expires; +Inf without one',
     ({ certificateLeftMs = Infinity }) => certificateLeftMs / 1_000,
   ],
 };

@@ -96,7 +96,7 @@ export class EndedArchives {
     const { clock, logger } = this.#o;
     this.#timer = clock.after(dayMs, () => this.#look());
     this.#last = this.#remove().catch((err: unknown) =>
-      logger.warn({ err }, 'what deleted tables left in the archive stays there for now'),
+      logger.warn({ err }, 'cannot remove archived data of deleted tables; will retry'),
     );
   }
 

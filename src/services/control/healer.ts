@@ -102,7 +102,7 @@ export class Healer {
     this.#forgive();
     for (const { id, http } of this.#o.region.nodes) {
       this.#watch(this.#nodes.get(id)!, http).catch((error: unknown) =>
-        this.#o.logger.warn({ err: error, node: id }, 'looking after a node failed'),
+        this.#o.logger.warn({ err: error, node: id }, 'node check failed'),
       );
     }
     if (this.#looking || this.#o.clock.nowMs() < this.#nextMs) return;
@@ -111,7 +111,7 @@ export class Healer {
       () => (this.#looking = false),
       (error: unknown) => {
         this.#looking = false;
-        this.#o.logger.warn({ err: error }, 'healing failed; it is tried again');
+        this.#o.logger.warn({ err: error }, 'healing failed; will retry');
       },
     );
   }
@@ -179,7 +179,7 @@ export class Healer {
     });
     if (wrong.length > 0) {
       // What it would replace may be what the region stands on.
-      if (wrong[0] !== this.#misjudged) logger.error({ why: wrong[0] }, 'nothing is healed');
+      if (wrong[0] !== this.#misjudged) logger.error({ why: wrong[0] }, 'healing is suspended');
       [this.#misjudged] = wrong;
       this.#nextMs = clock.nowMs() + idleMs;
       return;

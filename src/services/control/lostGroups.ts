@@ -17,7 +17,7 @@ export interface LostGroups {
 
 /** For an operator who is told no more than that. */
 export const notAllKnown =
-  'the records of tables cannot be read: groups of which no copy answers may be missing here';
+  'cannot read table metadata: groups with no reachable replica may be missing from this list';
 
 /** A group that was recovered just now has a leader by then. */
 const leasesWaited = 3;

@@ -127,7 +127,7 @@ export class Placing {
   #failed(err: unknown): void {
     if (this.#closed) return;
     if (!this.#isTroubled)
-      this.#o.logger.warn({ err }, 'groups of tables wait to be made or dropped');
+      this.#o.logger.warn({ err }, 'cannot create or drop table partitions yet; will retry');
     this.#isTroubled = true;
     this.#wakeLater();
   }
@@ -231,7 +231,7 @@ export class Placing {
     );
     if (lacking.length === 0) return state;
     const members = newMembers(this.#o.region.nodes, seen, lacking.length);
-    if (members === undefined) throw new Error('too few nodes are up to make groups');
+    if (members === undefined) throw new Error('too few nodes are up to create groups');
     const first = await placements.numbers(lacking.length, this.#lastSeen);
     return placements.change(state.id, (now) =>
       lacking.reduce<State | undefined>((next, from, i) => {

@@ -61,7 +61,7 @@ export async function proceedWithout(
   });
   const groups = told.flatMap(({ group, why }) => (why === undefined ? group : []));
   const open = await leaderless(region, groups, keys);
-  const why = 'its members elect no leader: look at triad status, and try again';
+  const why = 'no leader was elected: check triad status and try again';
   return told.map((one) => (open.has(one.group) ? { ...one, why } : one));
 }
 
@@ -93,7 +93,7 @@ async function each<Plan extends { readonly group: number }>(
   const ask: Ask = async (node, group, op) => {
     const answer = await nodes.ask(node, group, op, askMs);
     if (typeof answer === 'string') throw new Error(`${node} does not answer`);
-    if (answer.status !== 'ok') throw new Error(`${node} refuses: ${answer.value ?? 'try again'}`);
+    if (answer.status !== 'ok') throw new Error(`${node} refused: ${answer.value ?? 'try again'}`);
     return answer.value ?? undefined;
   };
   const done: Recovered[] = [];
@@ -158,7 +158,7 @@ async function copied(
     growth.see(page, group, realClock.nowMs());
     if (replica !== undefined && copy !== undefined && copy.copied >= commit) return replica;
     if (realClock.nowMs() - Math.max(beganMs, growth.grownMs) > stillMs)
-      throw new Error(`${to.id} does not get a copy of it`);
+      throw new Error(`${to.id} did not receive a copy of the group`);
     await pause();
   }
 }

@@ -40,7 +40,7 @@ interface Here {
   readonly status: GroupStatus;
 }
 
-export const noCopy = 'no copy of it answers: restore it from the archive';
+export const noCopy = 'no replica is reachable: restore it from the archive';
 
 const isStuck = (plan: Recovery | Stuck): plan is Stuck => 'why' in plan;
 
@@ -78,7 +78,7 @@ function recoveryOf(
   if (2 * left.length > members.length) return undefined;
   const best = bestOf(left.filter(({ status }) => storage.includes(status.replica)));
   if (best === undefined) {
-    return { group: number, why: 'what is left keeps its log alone: restore it from the archive' };
+    return { group: number, why: 'only a log replica survives: restore it from the archive' };
   }
   const names = left.map(({ status }) => status.replica);
   const gone = members.filter((member) => !names.includes(member));
@@ -86,7 +86,7 @@ function recoveryOf(
   const to = placeOf(region, seen, left);
   if (to === undefined) {
     const next = `start ${lost.join(' and ')} with an empty folder, or another node`;
-    return { group: number, why: `no other node can take a copy: ${next}` };
+    return { group: number, why: `no other node can host a replica: ${next}` };
   }
   const out = gone.find((member) => nodeOf(group, member) === to.id) ?? gone[0]!;
   return {

@@ -136,7 +136,7 @@ function scrubLines({ compared, oldestSeconds, findings }: ScrubStatus, groups: 
   const come =
     compared === groups
       ? `  scrubbed: all groups within ${within}`
-      : `  scrubbed: ${compared} of ${groups} groups since the control plane began, ${within} ago`;
+      : `  scrubbed: ${compared} of ${groups} groups since the control plane started ${within} ago`;
   const found = findings.slice(0, shownMax).flatMap(({ group, seconds, told }) => {
     return [
       `  group ${group} DIFFERS, seen ${span(seconds)} ago:`,
@@ -158,7 +158,7 @@ export function statusText(status: RegionStatus): string {
   const short = groups.filter(({ members }) => members.some(({ role }) => role === 'log'));
   if (short.length > 0) {
     const groupsOf = short.length === 1 ? 'a group' : `${short.length} groups`;
-    unwell.push(`  a copy of ${groupsOf} is missing: wipe no node until it is built`);
+    unwell.push(`  a replica of ${groupsOf} is missing: do not wipe any node until it is rebuilt`);
   }
   const ends = certificateEnds(status.certificateLeftMs);
   if (ends !== undefined) unwell.push(`  the control plane: ${ends}`);
@@ -172,11 +172,11 @@ export function statusText(status: RegionStatus): string {
       const full = readOnly ? ' read-only' : '';
       return `${node} ${role === 'log' ? 'log ' : ''}${phase}${full}${behind}`;
     });
-    const copies = copying.map(({ node, copied }) => `${node} copies, ${copied} so far`);
+    const copies = copying.map(({ node, copied }) => `${node} copying, ${copied} so far`);
     const all = [...shown, ...copies].join(', ');
     lines.push(row([String(group), leader || 'none', String(commit), all]));
   }
-  if (order.length > shownMax) lines.push(`  … and ${order.length - shownMax} groups more`);
+  if (order.length > shownMax) lines.push(`  … and ${order.length - shownMax} more groups`);
   lines.push(...tableLines(status.tables ?? []), ...instanceLines(status.metadata ?? []));
   if (availability !== undefined) lines.push(...availabilityLines(availability));
   const scrubbed = scrub === undefined ? [] : scrubLines(scrub, groups.length);

@@ -81,10 +81,10 @@ export function whyNone(
   const there = seen.filter((status) => status !== undefined);
   const those = (all: typeof there): string => all.map(({ node }) => node).join(' and ');
   const old = there.filter(({ terms }) => toldIn(terms).reads < formatOf('splits'));
-  if (old.length > 0) return `${those(old)} cannot split groups: start this version there`;
+  if (old.length > 0) return `${those(old)} cannot split groups: upgrade to this version`;
   const damaged = there.filter(({ mode }) => mode === 'quarantined');
   if (damaged.length === 0) return undefined;
-  return `the log of ${those(damaged)} has damage: try again once triad status shows none`;
+  return `the log of ${those(damaged)} is damaged: try again once triad status shows no damage`;
 }
 
 /** With less it does not matter where the middle is. */
@@ -110,7 +110,7 @@ export class Splitter {
   async split(name: string, at?: string, lately?: Seen): Promise<SplitDone> {
     const record = (await this.#metadata.find()) ? await this.#tables.find(name) : undefined;
     if (record === undefined)
-      throw new SplitRefused(`there is no table ${name} that has groups for itself`);
+      throw new SplitRefused(`there is no table ${name} with dedicated partitions`);
     if (record.status !== 'ACTIVE') throw new SplitRefused(`table ${name} is ${record.status}`);
     await this.goOn(record);
     const seen = lately ?? (await this.#o.statuses());
@@ -123,7 +123,7 @@ export class Splitter {
     const [largest] = loads.sort((a, b) => b.bytes - a.bytes);
     if (largest === undefined) {
       if (this.#o.clock.nowMs() > untilMs)
-        throw new SplitRefused('no leader of its groups answers');
+        throw new SplitRefused("none of the table's groups has a reachable leader");
       // One may be elected just now.
       await sleep(this.#o.clock, againMs);
       return this.#splitLargest(record, await this.#o.statuses(), untilMs);
@@ -132,7 +132,9 @@ export class Splitter {
     const middle =
       largest.middle ?? (bytes < littleBytes ? middlePlace(range.from, range.until) : undefined);
     if (middle !== undefined) return this.#splitAt(record, { at: middle }, seen);
-    throw new SplitRefused(`one partition key has nearly all of group ${range.group}`);
+    throw new SplitRefused(
+      `a single partition key holds nearly all the data of group ${range.group}`,
+    );
   }
 
   statuses(): Promise<Seen> {
@@ -204,7 +206,8 @@ export class Splitter {
     const { group, generation } = measured ?? range;
     if (group !== range.group || generation !== range.generation)
       throw new SplitRefused(`group ${group} has split already`);
-    if (at === range.from) throw new SplitRefused(`group ${range.group} begins there already`);
+    if (at === range.from)
+      throw new SplitRefused(`group ${range.group} already starts at that key hash`);
     const child = await this.#reserve(range, at, seen);
     return this.#finish(record, { range, child, at });
   }
@@ -228,7 +231,7 @@ export class Splitter {
   /** Groups of earlier versions do not say which places they have: those of their table's record. */
   async #describe(table: string, parts: PlacedRecord['parts'], group: number): Promise<void> {
     const own = ownersOf(parts ?? []).find((each) => each.group === group);
-    if (own === undefined) throw new SplitRefused(`group ${group} does not say what it has`);
+    if (own === undefined) throw new SplitRefused(`group ${group} did not report its contents`);
     await sayFirst(this.#o.items, table, own);
   }
 
@@ -239,7 +242,7 @@ export class Splitter {
     const { members = [], storage = [] } = newest ?? {};
     // Its leader would say so, too: but by then a number and a generation are used up.
     if (storage.length < members.length)
-      throw new SplitRefused(`group ${group} does not split: ${copyMissing}`);
+      throw new SplitRefused(`group ${group} cannot split: ${copyMissing}`);
     const { placements } = this.#metadata;
     const last = seen.flatMap(numbersOn).reduce((a, b) => Math.max(a, b), placedAfter);
     const number = await placements.numbers(1, last);
@@ -292,12 +295,13 @@ export class Splitter {
       if (range.child?.group === child) return range;
       // What was asked for before cannot be chosen any more.
       if (range.generation !== generation) {
-        const why = refused === '' ? 'has split already' : `does not split: ${refused}`;
+        const why = refused === '' ? 'has split already' : `cannot split: ${refused}`;
         throw new SplitRefused(`group ${group} ${why}`);
       }
       if (clock.nowMs() > untilMs)
         throw new Error(
-          `group ${group} was asked to split, and has no leader that answers: it may do so yet; see triad status`,
+          `group ${group} was asked to split but has no reachable leader: the ` +
+            'split may still happen; see triad status',
         );
       if (refused !== '') {
         // It may have been asked before, or by others, and do it yet: not in another generation.

@@ -69,7 +69,7 @@ export class Splitting {
   #failed(err: unknown): void {
     if (this.#closed || this.#isTroubled) return;
     this.#isTroubled = true;
-    this.#o.logger.warn({ err }, 'groups of tables wait to be split');
+    this.#o.logger.warn({ err }, 'cannot split table partitions yet; will retry');
   }
 
   async #read(): Promise<void> {

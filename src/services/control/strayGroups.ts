@@ -175,7 +175,7 @@ export class StrayGroups {
     if (after === undefined) return false;
     this.#o.logger.warn(
       { group: number, table: table.id },
-      'a group that the record of its table had lost is written there again',
+      "restored a group that was missing from its table's metadata",
     );
     return true;
   }
@@ -196,7 +196,7 @@ export class StrayGroups {
       if (this.#looks.get(number) !== toldAfterLooks) continue;
       this.#o.logger.error(
         { group: number, table: range?.table },
-        'a group is in the record of no table, as after a forced recovery: it is kept with its items',
+        'a group belongs to no table, which can follow a forced recovery; its items are retained',
       );
     }
   }

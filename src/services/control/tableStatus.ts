@@ -75,7 +75,7 @@ export function tableLines(tables: readonly TableStatus[]): readonly string[] {
     const more = splits > 0 ? `; ${splits} splitting` : '';
     return row([status, String(partitions.length), `${table}, led by ${ledBy(each)}${more}`]);
   });
-  const more = tables.length > shownMax ? [`  … and ${tables.length - shownMax} tables more`] : [];
+  const more = tables.length > shownMax ? [`  … and ${tables.length - shownMax} more tables`] : [];
   return ['', row(['tables', 'parts']), ...shown, ...more];
 }
 
@@ -87,7 +87,7 @@ export function instanceLines(instances: readonly InstanceStatus[]): readonly st
   const shown = instances.map(({ node, up, partitions = 0, bytes = 0, asked = 0 }) =>
     row(
       up
-        ? [node, 'up', `knows ${partitions} parts in ${kilobytes(bytes)}, asked ${asked} times`]
+        ? [node, 'up', `${partitions} partitions in ${kilobytes(bytes)}, ${asked} lookups`]
         : [node, 'down'],
     ),
   );

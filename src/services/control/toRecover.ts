@@ -14,7 +14,8 @@ export interface ToRecover {
   readonly stuck: readonly Stuck[];
 }
 
-const notYet = 'groups in doubt are recovered first: run triad recover again after that';
+const notYet =
+  'groups with a truncated log must be recovered first: run triad recover again afterwards';
 
 /**
  * Nothing is forced while any group waits in doubt: a member of what has split from it may begin only once

@@ -27,8 +27,8 @@ export function busiestText({ tables }: ConsumersPage): string {
 }
 
 export function topText({ region, tables }: ConsumersPage): string {
-  const header = row(`${region}, a second`, ['reads', 'writes', 'throttled']);
-  if (tables.length === 0) return `${header}\n  no table was asked for anything yet\n`;
+  const header = row(`${region}, per second`, ['reads', 'writes', 'throttled']);
+  if (tables.length === 0) return `${header}\n  no table has received requests yet\n`;
   const rows = tables.flatMap(({ name, partitions, ...used }) => {
     const some = partitions.slice(0, partitionsShown);
     const more = partitions.length - some.length;

@@ -18,5 +18,5 @@ function ofUrl(typed: string): EndpointAddress | undefined {
 export function endpointAt(typed: string): EndpointAddress {
   const address = typed.includes('://') ? ofUrl(typed) : readAddress(typed);
   if (address !== undefined) return address;
-  throw new SyntaxError(`${typed} is no HOST:PORT, and no URL such as https://HOST:PORT`);
+  throw new SyntaxError(`${typed} is neither HOST:PORT nor a URL such as https://HOST:PORT`);
 }

@@ -56,7 +56,7 @@ async function programAt(http: Address, o: FetchOptions): Promise<Partial<Progra
 function unanswered(error: unknown): Pick<Surveyed, 'state' | 'reasons'> {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED') return { state: 'silent' };
-  const why = isPlain(error as Error) ? 'it speaks plain HTTP' : message.trim() || String(code);
+  const why = isPlain(error as Error) ? 'it uses plain HTTP' : message.trim() || String(code);
   return { state: 'unknown', reasons: [why] };
 }
 

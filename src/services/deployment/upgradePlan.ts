@@ -27,7 +27,8 @@ export interface UpgradePlan {
 const roles: readonly Surveyed['role'][] = ['node', 'metadata', 'endpoint', 'control'];
 const reasonsMax = 8;
 const ifItIsOff =
-  'where you have switched a machine off, start it with that program; --next asks for a service meanwhile';
+  'if you switched a machine off, start it with the target version; ' +
+  'meanwhile, use --next to check a service';
 
 const isRunning = ({ state }: Surveyed): boolean => state === 'ready' || state === 'unready';
 
@@ -58,7 +59,8 @@ function orderOf(survey: Survey, target: UpgradePlan['target']): readonly Survey
 function whyNotReady({ name, state, reasons = [] }: Surveyed): string | undefined {
   if (state === 'ready') return undefined;
   if (state === 'unready') return `${name} is not ready: ${reasons.join('; ')}`;
-  if (state === 'unknown') return `${name} may run, and cannot be asked: ${reasons.join('; ')}`;
+  if (state === 'unknown')
+    return `${name} may be running but cannot be queried: ${reasons.join('; ')}`;
   return `${name} does not answer`;
 }
 
@@ -74,11 +76,11 @@ function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | 
     if (own === undefined || !members.some(({ node }) => node === going)) continue;
     if (leader === '') return `group ${group} has no leader`;
     if (own.phase === 'down' || own.phase === 'damaged')
-      return `${name} has no whole replica of group ${group}`;
+      return `${name} has no complete replica of group ${group}`;
     // The one that goes may be all that joins two others.
     const staying = members.map(({ node }) => node).filter((node) => node !== going);
     const apart = staying.find((node) => node !== name && peers?.includes(node) === false);
-    if (apart !== undefined) return `${name} has no link to ${apart}`;
+    if (apart !== undefined) return `${name} has no connection to ${apart}`;
   }
   return undefined;
 }
@@ -112,7 +114,9 @@ export function upgradePlan(
   const plan = { ...known, order: order.map(({ name }) => name), reasons: [] };
   if (!takesTarget) {
     const holders = processes.filter(({ pinned }) => pinned === backTo).map(({ name }) => name);
-    const why = `${formatText(backTo)} is pinned on ${holders.join(', ')}, and it reads up to ${formatText(target.reads)}`;
+    const why =
+      `${formatText(backTo)} is pinned on ${holders.join(', ')}, but the target ` +
+      `version only reads up to ${formatText(target.reads)}`;
     return { ...plan, verdict: 'refused', reasons: [why] };
   }
   const nodes = processes.filter(({ role }) => role === 'node');
@@ -124,7 +128,11 @@ export function upgradePlan(
   if (unknown.length > 0 && !(isService && !goesBack(survey, target)))
     return { ...plan, verdict: 'wait', reasons: [...reasonsOf(unknown), ifItIsOff] };
   if (!nodes.some(isRunning))
-    return { ...plan, verdict: 'wait', reasons: ['no node answers, and not all folders are here'] };
+    return {
+      ...plan,
+      verdict: 'wait',
+      reasons: ['no node answers, and some data folders are not on this machine'],
+    };
   const next = asked === undefined ? order[0] : processes.find(({ name }) => name === asked);
   if (next === undefined) {
     const missed = reasonsOf(processes);

@@ -20,15 +20,16 @@ function tableOf(processes: readonly Surveyed[]): readonly string[] {
 function verdictOf({ verdict, next, processes }: UpgradePlan): string {
   const state = processes.find(({ name }) => name === next)?.state;
   const stopping =
-    state === 'ready' || state === 'unready' ? `stop ${next} by SIGTERM, and start` : 'start';
+    state === 'ready' || state === 'unready' ? `stop ${next} with SIGTERM, and start` : 'start';
   return {
-    go: `Go: ${stopping} that program as ${next}. Then ask again.`,
-    wait: next === undefined ? 'Wait:' : `Wait: ${next} may not be stopped yet.`,
+    go: `Go: ${stopping} the target version as ${next}. Then check again.`,
+    wait: next === undefined ? 'Wait:' : `Wait: ${next} cannot be stopped safely yet.`,
     done:
-      'Done: every process runs that program, as far as versions and formats tell. Two builds that are alike in ' +
-      'both are not told apart: to bring in another, restart each process when --next lets it go.',
-    stopped: 'The region is stopped: that program may start on all its folders, in any order.',
-    refused: 'Refused: that program may not take the place of these. Nothing was changed.',
+      'Done: every process reports the target version and formats. Builds that share both ' +
+      'cannot be distinguished: to deploy such a build, restart each process when --next ' +
+      'allows it.',
+    stopped: 'The region is stopped: the target version can be started on all nodes, in any order.',
+    refused: 'Refused: the target version is incompatible with this region. Nothing was changed.',
   }[verdict];
 }
 
@@ -38,15 +39,15 @@ export function upgradeText(plan: UpgradePlan): string {
     version === undefined && pinned > inUse;
   const isOpen = processes.some(isEarlier);
   const program =
-    target.version === undefined ? 'a program that' : `this program, ${target.version}, which`;
+    target.version === undefined ? 'a version that' : `this version, ${target.version}, which`;
   return [
     `region ${region}`,
     '',
     ...tableOf(processes),
     '',
-    `  asked about  ${program} reads up to ${formatText(target.reads)}`,
-    `  in use       ${isOpen ? 'not recorded by earlier programs' : formatText(inUse)}`,
-    `  rollback     to any program that reads ${formatText(backTo)}`,
+    `  target       ${program} reads up to ${formatText(target.reads)}`,
+    `  in use       ${isOpen ? 'not recorded by earlier versions' : formatText(inUse)}`,
+    `  rollback     to any version that reads ${formatText(backTo)}`,
     ...(order.length > 0 ? [`  order        ${order.join(', ')}`] : []),
     '',
     verdictOf(plan),

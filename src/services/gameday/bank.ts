@@ -111,7 +111,7 @@ export class Bank {
     customer.findings.expect(
       'books',
       sum === right,
-      () => `a reader saw ${sum} in all, of ${right}`,
+      () => `a reader saw a total of ${sum}, expected ${right}`,
     );
     return true;
   }
@@ -133,12 +133,12 @@ export class Bank {
   audit(items: readonly ItemJson[], findings: Findings): void {
     const stored = new Map(items.map((item) => [item['id']?.S ?? '', item]));
     for (const id of this.#committed)
-      findings.expect('lost', stored.has(id), () => `${id} was acknowledged, and is not stored`);
+      findings.expect('lost', stored.has(id), () => `${id} was acknowledged but is not stored`);
     const due = new Map(accounts.map((id) => [id, opening]));
     for (const [id, receipt] of stored) {
       if (due.has(id) || id === visits) continue;
       const isKnown = this.#committed.has(id) || this.#open.has(id);
-      findings.expect('books', isKnown, () => `${id} is stored, and was never committed`);
+      findings.expect('books', isKnown, () => `${id} is stored but was never committed`);
       const [from = '', to = ''] = [receipt['from']?.S, receipt['to']?.S];
       due.set(from, (due.get(from) ?? 0) - numberOf(receipt, 'amount'));
       due.set(to, (due.get(to) ?? 0) + numberOf(receipt, 'amount'));
@@ -146,12 +146,12 @@ export class Bank {
     for (const [id, right] of due) {
       const balance = numberOf(stored.get(id), 'balance');
       findings.expect('books', balance === right && balance >= 0, () => {
-        return `${id} has ${balance}, and its receipts make it ${right}`;
+        return `${id} has ${balance}, but its receipts add up to ${right}`;
       });
     }
     const { counted, unknown } = this.#visits;
     const count = numberOf(stored.get(visits), visits);
-    const told = (): string => `${count} visits are stored, and ${counted} were acknowledged`;
+    const told = (): string => `${count} visits are stored, but ${counted} were acknowledged`;
     findings.expect('lost', count >= counted, told);
     findings.expect('books', count <= counted + unknown, told);
   }

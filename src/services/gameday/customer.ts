@@ -28,7 +28,7 @@ export async function settled(
     last.answer = await call(operation, input);
     last.tries += 1;
     return last.answer.is === 'unknown'
-      ? `${operation} still ends with ${said(last.answer)}`
+      ? `${operation} still fails with ${said(last.answer)}`
       : undefined;
   });
   return { ...last.answer!, wasUnknown: last.tries > 1 };
@@ -40,5 +40,5 @@ export const said = ({ error = 'success', body }: Answer): string =>
 /** `allowed`: the one refusal that the request may get. */
 export function checkAnswer({ findings }: Customer, answer: Answer, allowed?: string): void {
   const isRight = answer.is !== 'refused' || answer.error === allowed;
-  findings.expect('answers', isRight, () => `a right request got ${said(answer)}`);
+  findings.expect('answers', isRight, () => `a valid request got ${said(answer)}`);
 }

@@ -3,13 +3,13 @@
 /** What is checked, in the words of the report. */
 export const checks = {
   lost: 'No acknowledged write is lost',
-  answers: 'Clients get no answer that cannot be right',
-  books: 'Each balance is what its receipts make it',
-  items: 'Every stored item decodes, and has the keys of its table',
-  places: 'Every item stands under its key, in the group that owns it',
-  indexes: 'Indexes hold exactly what their tables give them',
-  copies: 'Copies equal each other, and one rebuilt from the archive',
-  processes: 'No process ends by itself',
+  answers: 'Clients receive no incorrect response',
+  books: 'Every balance matches its receipts',
+  items: "Every stored item decodes and has its table's key attributes",
+  places: 'Every item is stored under its key, in the group that owns it',
+  indexes: 'Every index matches its table',
+  copies: 'Replicas match each other and a copy rebuilt from the archive',
+  processes: 'No process exits unexpectedly',
 } as const;
 
 export type Check = keyof typeof checks;

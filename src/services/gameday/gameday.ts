@@ -68,7 +68,9 @@ class Day {
       await traffic.prepare();
       traffic.start((this.#tally = new Tally(realClock)));
       await this.#playRounds();
-      progress('the region comes to rest, is scrubbed and stopped, and its folders are read');
+      progress(
+        'waiting for the region to settle, then scrubbing it, stopping it and verifying its data',
+      );
       await traffic.end();
       return this.#report('passed', { stored: await verify(this.#parts) });
     } catch (error) {
@@ -86,7 +88,7 @@ class Day {
     for (let number = 1; number <= rounds && this.#tally.nowMs < limitMs; number += 1) {
       const round = await this.#round(number, outageOf(number, region.nodes, dice));
       this.#rounds.push(round);
-      const found = findings.failed === 0 ? '' : `; ${findings.failed} FOUND WRONG so far`;
+      const found = findings.failed === 0 ? '' : `; ${findings.failed} FAILED CHECKS so far`;
       progress(roundLine(round, rounds) + found);
     }
   }
@@ -118,7 +120,7 @@ class Day {
     const enough = this.#tally.writes + writesBetween;
     return this.#parts.waiting.until(() => {
       this.#parts.traffic.check();
-      return this.#tally.writes >= enough ? undefined : 'writes are not acknowledged again';
+      return this.#tally.writes >= enough ? undefined : 'writes have not resumed';
     });
   }
 

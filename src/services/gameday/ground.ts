@@ -17,7 +17,8 @@ export interface Ground {
 /** Throws BadConfig unless the folder is new, empty, or has a region that this machine runs alone. */
 export async function checkGround({ folder, hasOwnDisks, hasNodes }: Ground): Promise<void> {
   const why = hasOwnDisks ? await whyNoDisks() : undefined;
-  if (why !== undefined) throw new BadConfig(`--disks cannot be had here: ${why}. Leave it out.`);
+  if (why !== undefined)
+    throw new BadConfig(`--disks is not available here: ${why}. Run without it.`);
   const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [] as string[];
     throw new BadConfig(`${folder} cannot hold a region: ${error.message}`, { cause: error });
@@ -25,12 +26,13 @@ export async function checkGround({ folder, hasOwnDisks, hasNodes }: Ground): Pr
   // A start that failed has left its log.
   if (names.every((name) => name === logName)) return;
   const refuse = (what: string): never => {
-    throw new BadConfig(`${folder} ${what}. Name a new folder by --data, or none.`);
+    throw new BadConfig(`${folder} ${what}. Pass a new folder to --data, or omit the flag.`);
   };
   if (!names.includes(basename(regionFile(folder)))) refuse('is not empty, and holds no region');
-  if (hasOwnDisks || hasNodes) refuse('holds a region, and --disks and --nodes are for new ones');
+  if (hasOwnDisks || hasNodes)
+    refuse('already holds a region, but --disks and --nodes only apply to new ones');
   const region = await readRegion(regionFile(folder));
-  if (region.inMemory) refuse('holds a region that keeps nothing on disk');
+  if (region.inMemory) refuse('holds an in-memory region');
   const [far] = reachable(region);
-  if (far !== undefined) refuse(`holds a region that is not on the loopback alone (${far})`);
+  if (far !== undefined) refuse(`holds a region with a non-loopback address (${far})`);
 }

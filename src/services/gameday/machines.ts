@@ -59,7 +59,7 @@ export function launch(
     // Ctrl-C reaches all processes of a terminal.
     const isAsked = (child.killed && isClean) || o.signal.aborted;
     o.findings.expect('processes', isAsked, () => {
-      return `${role} ended with ${signal ?? `exit code ${code}`}: see ${logName}`;
+      return `${role} exited with ${signal ?? `exit code ${code}`}: see ${logName}`;
     });
   });
   return child;
@@ -123,7 +123,7 @@ export class Machines {
     const ended = Promise.all(roles.map((role) => this.#dev.halt(role, 'SIGTERM')));
     await waiting.until(() => {
       const running = roles.find((role) => this.#dev.process(role) !== undefined);
-      return running && `${running} has not ended at SIGTERM`;
+      return running && `${running} did not exit on SIGTERM`;
     });
     await ended;
   }

@@ -137,7 +137,7 @@ export class Orders {
         .join();
     const own = [...this.kept.values()].filter((order) => order['customer']?.S === customer.S);
     this.#customer.findings.expect('answers', lines(answer) === lines(own), () => {
-      return `byTotal gave ${lines(answer)}, where ${lines(own)} was acknowledged`;
+      return `byTotal returned ${lines(answer)}, but ${lines(own)} was acknowledged`;
     });
   }
 
@@ -146,7 +146,11 @@ export class Orders {
     const stage = { S: this.#customer.dice.oneOf(stages) };
     const found = (await this.#query('byStage', 'stage', stage, { Limit: 10 })) ?? [];
     const isRight = found.every((order) => order['stage']?.S === stage.S);
-    this.#customer.findings.expect('answers', isRight, () => `byStage gave others than ${stage.S}`);
+    this.#customer.findings.expect(
+      'answers',
+      isRight,
+      () => `byStage returned orders in a stage other than ${stage.S}`,
+    );
   }
 
   async #query(
@@ -196,7 +200,7 @@ export class Orders {
   #refused(name: string, found: ItemJson | undefined): void {
     const isAsKept = isDeepStrictEqual(found, this.kept.get(name));
     this.#customer.findings.expect('answers', !isAsKept, () => {
-      return `order ${name}: a condition failed on ${versionText(found)}, of which it holds`;
+      return `order ${name}: a condition failed on ${versionText(found)}, which satisfies it`;
     });
     this.#found(name, found);
   }
@@ -205,7 +209,7 @@ export class Orders {
   #found(name: string, found: ItemJson | undefined): void {
     const order = this.kept.get(name);
     this.#customer.findings.expect('lost', isDeepStrictEqual(found, order), () => {
-      return `order ${name}: ${versionText(order)} was acknowledged, and ${versionText(found)} was read`;
+      return `order ${name}: ${versionText(order)} was acknowledged, but ${versionText(found)} was read`;
     });
     this.#keep(name, found);
   }

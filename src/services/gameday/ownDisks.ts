@@ -21,7 +21,7 @@ async function run(tool: string, ...args: string[]): Promise<void> {
 export async function whyNoDisks(): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'it needs root, on Linux';
   const needs = [
-    ['xfs_io, of xfsprogs', () => run('xfs_io', '-V')],
+    ['xfs_io (from xfsprogs)', () => run('xfs_io', '-V')],
     ['mkfs.ext4, of e2fsprogs', () => run('mkfs.ext4', '-V')],
     ['loop devices', () => run('losetup', '--find')],
   ] as const;

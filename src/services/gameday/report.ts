@@ -48,8 +48,8 @@ export interface Report {
 }
 
 export const powerOffs = {
-  disks: "SIGKILL, and the node's file system loses all that was not synced",
-  kill: 'SIGKILL: memory is lost, but what the kernel was given it keeps, synced or not',
+  disks: "SIGKILL, and the node's file system loses all unsynced writes",
+  kill: 'SIGKILL: process memory is lost, but unsynced writes survive in the page cache',
 };
 
 export const exitCodes = { passed: 0, failed: 1, stuck: 3, interrupted: 130 };
@@ -69,14 +69,14 @@ export const targetOf = ({ kind, name }: Round): string =>
 
 export function roundLine(round: Round, of: number): string {
   const { offMs, onMs, readyMs, writes, errors } = round;
-  const times = `dark for ${seconds(onMs - offMs)}, ready ${seconds(readyMs - onMs)} later`;
+  const times = `down for ${seconds(onMs - offMs)}, ready ${seconds(readyMs - onMs)} later`;
   const seen = `${counted(writes, 'write')}, ${counted(errors, 'error')}`;
   return `round ${round.round} of ${of}: ${targetOf(round)} ${times}; ${seen}`;
 }
 
 export function headline({ verdict, why, rounds, lost, violations, stored }: Report): string {
   const found = `${counted(rounds.length, 'round')}, ${figure(lost)} lost, ${counted(violations, 'violation')}`;
-  const unverified = stored === undefined ? '; what is stored was not verified' : '';
+  const unverified = stored === undefined ? '; stored data was not verified' : '';
   const begins = { passed: 'Passed', failed: 'FAILED', stuck: 'STUCK', interrupted: 'Interrupted' };
   return `${begins[verdict]}: ${found}${unverified}${why === undefined ? '' : `: ${why}`}`;
 }
@@ -88,8 +88,9 @@ export function facts(report: Report): readonly (readonly [string, string])[] {
   const racks = new Set(hosts.flatMap(({ zone, rack }) => (rack ? `${zone}/${rack}` : [])));
   const kept =
     stored &&
-    `${counted(stored.items, 'item')} of ${counted(stored.tables, 'table')}, ${figure(stored.indexEntries)} entries ` +
-      `of indexes and ${figure(stored.otherRecords)} other records, in ${counted(stored.groups, 'group')}`;
+    `${counted(stored.items, 'item')} of ${counted(stored.tables, 'table')}, ` +
+      `${figure(stored.indexEntries)} index entries and ${figure(stored.otherRecords)} other ` +
+      `records, in ${counted(stored.groups, 'group')}`;
   return [
     [
       'region',

@@ -43,7 +43,7 @@ function checkRow(result: CheckResult): string {
   const state = checkState(result);
   const told = examples.map((example) => `<li>${escaped(example)}</li>`).join('');
   const count =
-    failed === 0 ? `${figure(looked)} looked at` : `${figure(failed)} of ${figure(looked)}`;
+    failed === 0 ? `${figure(looked)} checked` : `${figure(failed)} of ${figure(looked)}`;
   const mark = `<td class="${state === 'not run' ? 'idle' : state}">${state}</td>`;
   return `<tr>${mark}<td>${checks[check]}${told && `<ul>${told}</ul>`}</td><td>${count}</td></tr>`;
 }
@@ -66,14 +66,14 @@ function roundRows({ rounds }: Report): readonly (readonly string[])[] {
     return [`${round.round}. ${targetOf(round)}`, ...times, figure(writes), figure(errors)];
   });
   return [
-    ['round', 'at', 'dark for', 'ready after', 'slowest request', 'writes', 'errors'],
+    ['round', 'at', 'down for', 'ready after', 'slowest request', 'writes', 'errors'],
     ...rows,
   ];
 }
 
 const legend = Object.entries({
   off: 'without power',
-  back: 'on, and not ready yet',
+  back: 'recovering',
   answered: 'requests answered',
   errors: 'errors',
 }).map(([kind, name]) => `<span><i class="${kind}"></i>${name}</span>`);
@@ -97,7 +97,7 @@ export function reportPage(report: Report): string {
 <h2>Outages</h2>
 ${table(outageRows(report))}
 <details><summary>Each round</summary>${table(roundRows(report))}</details>
-<h2>Circumstances</h2>
+<h2>Setup</h2>
 <dl>${circumstances.join('\n')}</dl>
 <h2>Timeline</h2>
 <p class="legend">${legend.join(' ')}</p>

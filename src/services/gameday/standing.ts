@@ -42,7 +42,7 @@ export function unsettled({ groups }: RegionStatus): string | undefined {
     const behind = members.find(
       ({ phase, lag }) => phase === 'down' || phase === 'damaged' || lag > 0,
     );
-    if (behind !== undefined) return `${behind.node} has not all of group ${group}`;
+    if (behind !== undefined) return `${behind.node} is behind in group ${group}`;
   }
   return undefined;
 }

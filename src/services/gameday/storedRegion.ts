@@ -59,7 +59,7 @@ export class StoredRegion {
     try {
       const { items, sum } = await store.checksum(group);
       if (!this.#read.has(group)) this.#read.set(group, store);
-      return `${items} records with the sum ${sum.slice(0, 16)}`;
+      return `${items} records with checksum ${sum.slice(0, 16)}`;
     } catch (error) {
       return `damage (${(error as Error).message})`;
     }

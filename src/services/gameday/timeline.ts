@@ -79,7 +79,7 @@ function traffic(strip: Strip, bottom: number): string {
       box(strip, { kind: 'errors', fromS, untilS, y: bottom - low - high, height: high }),
     ];
   });
-  const scale = `<text x="0" y="${bottom - barsHeight + 9}">${figure(strip.peak)} a second</text>`;
+  const scale = `<text x="0" y="${bottom - barsHeight + 9}">${figure(strip.peak)} per second</text>`;
   return `${scale}<text x="0" y="${bottom}">0</text>${bars.join('')}`;
 }
 

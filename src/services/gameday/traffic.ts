@@ -125,7 +125,7 @@ export class Traffic {
     for (const name of new Set([...kept.keys(), ...stored.keys()])) {
       const [order, found] = [kept.get(name), stored.get(name)];
       findings.expect('lost', isDeepStrictEqual(order, found), () => {
-        return `order ${name}: ${versionText(order)} was acknowledged, and ${versionText(found)} is stored`;
+        return `order ${name}: ${versionText(order)} was acknowledged, but ${versionText(found)} is stored`;
       });
     }
   }

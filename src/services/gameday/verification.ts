@@ -56,7 +56,8 @@ async function indexesFed(o: VerificationOptions): Promise<void> {
       for (const { group } of (await statusOf(o)).groups) {
         const ask = { ...rules.marks, group, isEventual: false, itemsMax: 1 };
         const page = await items.range(ask).catch(() => undefined);
-        if (page?.items.length !== 0) return `global indexes have not followed group ${group}`;
+        if (page?.items.length !== 0)
+          return `global indexes have not caught up with group ${group}`;
       }
       return undefined;
     })
@@ -72,7 +73,7 @@ function incomplete({ region }: Running, { groups }: RegionStatus): string | und
   const short = groups.find(({ group, members }) => {
     return !hasOwn(group) && members.some(({ role }) => role === 'log');
   });
-  return short && `a copy of group ${short.group} is missing`;
+  return short && `a replica of group ${short.group} is missing`;
 }
 
 async function scrubbed(o: VerificationOptions): Promise<void> {

@@ -56,7 +56,9 @@ export class HttpRegions implements RegionWire {
       const { status, text } = await this.#posts.post(url, { headers, body, timeoutMs: callMs });
       if (this.#isTroubled(region, text)) this.#failures.set(region, failures + 1);
       if (status === 200) return text;
-      throw new Error(`status ${status}; has it the same file of regions, and the right time?`);
+      throw new Error(
+        `status ${status}; check that both regions have the same --regions file and correct clocks`,
+      );
     } catch (error) {
       this.#failures.set(region, failures + 1);
       throw error;

@@ -77,7 +77,7 @@ export class Proposer {
       if (promised.ballot === learned) return this.#learn(promised);
       if (await this.#choose(propose(promised, this.#ballot, promised.write))) return;
     }
-    throw new Contended('an item is written in other regions all the time');
+    throw new Contended('an item is under continuous write contention from other regions');
   }
 
   /** Gives the item that it was decided on. Throws `Unavailable` only where nothing was written. */
@@ -101,7 +101,8 @@ export class Proposer {
     const earlier = this.#proposed;
     if (earlier !== undefined && top.version >= earlier.copy.time) {
       const winner = top.write.writers?.[top.version - earlier.copy.time];
-      if (winner === undefined) throw new OutcomeUnknown('too many writes have followed');
+      if (winner === undefined)
+        throw new OutcomeUnknown('too many later writes to determine the outcome');
       if (winner === earlier.copy.writers![0]) return earlier;
       this.#proposed = undefined;
     }

@@ -19,7 +19,7 @@ function isSafe(text: string): boolean {
 
 const endpoint = z
   .string()
-  .refine(isSafe, 'an https:// address, or an http:// one of this machine');
+  .refine(isSafe, 'expected an https:// URL, or an http:// URL on this machine');
 
 const schema = z.strictObject({
   /** Calls are signed with the first, and taken with any: so a secret can be replaced while all run. */
@@ -40,7 +40,7 @@ function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Error('it is no JSON');
+    throw new Error('it is not valid JSON');
   }
 }
 
@@ -52,7 +52,7 @@ function configIn(text: string, own: string): RegionsConfig {
     );
   if (Object.hasOwn(data.regions, own)) return data;
   const names = Object.keys(data.regions).join(', ');
-  throw new Error(`it has no region ${own}. Say by --region which of these this one is: ${names}`);
+  throw new Error(`it has no region ${own}. Pass --region with one of: ${names}`);
 }
 
 /** It is read again as it changes. `own`: the name of this region. Throws `BadConfig`. */

@@ -26,7 +26,7 @@ export class KinesisFailed extends Error {
   readonly code: string;
 
   constructor(code: string, options?: ErrorOptions) {
-    super(`Kinesis has not taken a request: ${code}`, options);
+    super(`Kinesis request failed: ${code}`, options);
     this.code = code;
   }
 }

@@ -69,7 +69,7 @@ export class ForeignFolder extends Error {
 export function unusable(folder: string, { message, code }: NodeJS.ErrnoException): Error {
   if (code === undefined) return new Error(message);
   return new ForeignFolder(
-    `${folder} cannot hold a region: ${message}. Name a folder that can be written by --data.`,
+    `${folder} cannot hold a region: ${message}. Pass a writable folder to --data.`,
   );
 }
 
@@ -80,11 +80,11 @@ export async function devLayout(
   const path = regionFile(o.folder);
   if (await isThere(path)) {
     const region = await readRegion(path);
-    await portsFree(doorsOf(region), `Stop what listens there, or change ${path}.`);
+    await portsFree(doorsOf(region), `Stop the process that uses the port, or change ${path}.`);
     return { region, fresh: await isThere(beginsFile(o.folder)) };
   }
   const region = await newRegion(o);
-  const next = 'Stop what listens there, or name another port by --control.';
+  const next = 'Stop the process that uses the port, or choose another with --control.';
   await portsFree(doorsOf(region), next);
   await writeFile(beginsFile(o.folder), '', { flush: true });
   await writeFile(`${path}.new`, `${JSON.stringify(region, null, 2)}\n`, { flush: true });

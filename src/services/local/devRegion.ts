@@ -114,11 +114,11 @@ class Role {
         if (this.#closing || this.#halted) return;
         this.onEnd(code);
         if (code === diskFailedCode) {
-          const why = 'its disk has failed, and it stays down: see what it said';
+          const why = 'not restarting the node because its disk has failed; see its log';
           this.#o.logger.error({ role: this.#name }, why);
           return;
         }
-        this.#o.logger.warn({ role: this.#name, code, signal }, 'ended; it is started anew');
+        this.#o.logger.warn({ role: this.#name, code, signal }, 'process exited; restarting it');
         this.#restart = setTimeout(() => this.#start(), this.#restartMs);
         if (code !== null) this.#restartMs = Math.min(2 * this.#restartMs, restartMsMax);
       };
@@ -239,13 +239,13 @@ function endpointRoles(
 /** Rejects where the start is broken off, or a role ends of itself: it would end so again. */
 function hindered(roles: ReadonlyMap<string, Role>, signal?: AbortSignal): Promise<never> {
   return new Promise((_, failed) => {
-    const stop = (): void => failed(new Error('the start was broken off'));
+    const stop = (): void => failed(new Error('startup was interrupted'));
     if (signal?.aborted === true) stop();
     signal?.addEventListener('abort', stop, { once: true });
     for (const [name, role] of roles) {
       role.onEnd = (code) => {
         if (code === null) return;
-        failed(new Error(`${name} cannot start: its process ended with exit code ${code}`));
+        failed(new Error(`${name} cannot start: its process exited with code ${code}`));
       };
     }
   });
@@ -263,7 +263,7 @@ async function ready(
       { readonly node?: string } | undefined;
     // One that is not well is up all the same: it serves what it can.
     if (page !== undefined && (page.node ?? 'control') === role) return;
-    if (performance.now() > endAt) throw new Error(`${role} is not ready in ${readyMs} ms`);
+    if (performance.now() > endAt) throw new Error(`${role} was not ready within ${readyMs} ms`);
     await new Promise((done) => setTimeout(done, pollMs));
   }
 }

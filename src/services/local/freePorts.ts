@@ -55,6 +55,6 @@ export async function freePorts(count: number, host: string): Promise<number[]> 
     await new Promise((closed) => server.close(closed));
     ports.push(port);
   }
-  if (ports.length < count) throw new Error(`${host} has no ${count} free ports`);
+  if (ports.length < count) throw new Error(`${host} has fewer than ${count} free ports`);
   return ports;
 }

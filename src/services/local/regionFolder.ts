@@ -28,7 +28,8 @@ async function take(folder: string, made: readonly string[]): Promise<() => Prom
   if (release !== undefined) return release;
   // It is the other one's now, whoever made it.
   throw new ForeignFolder(
-    `${folder}: a region runs on this folder already. Stop it, or name another folder by --data.`,
+    `${folder}: a region is already running in this folder. Stop ` +
+      'it, or pass another folder to --data.',
   );
 }
 

@@ -39,13 +39,13 @@ const statusOf = (node: string, { routes, asked, news, nodes }: RouteServer): Me
 };
 
 const gauges = {
-  triad_routes: ['Partitions of which it knows who has them', 'partitions'],
-  triad_routes_bytes: ['What that takes of memory', 'bytes'],
+  triad_routes: ['Partitions in the routing map', 'partitions'],
+  triad_routes_bytes: ['Memory used by the routing map, in bytes', 'bytes'],
 } as const;
 
 const counters = {
-  triad_routes_asked_total: ['Requests for which endpoints have asked', 'asked'],
-  triad_routes_news_total: ['Changes that nodes have told', 'news'],
+  triad_routes_asked_total: ['Route lookups by endpoints', 'asked'],
+  triad_routes_news_total: ['Routing updates reported by nodes', 'news'],
 } as const;
 
 function metricsOf(status: () => MetadataStatus, keys: KeyRing | undefined): () => Promise<string> {
@@ -65,7 +65,7 @@ function metricsOf(status: () => MetadataStatus, keys: KeyRing | undefined): () 
   }
   new Gauge({
     name: 'triad_certificate_left_seconds',
-    help: 'Until its certificate ends; +Inf: none',
+    help: 'Seconds until the mTLS certificate expires; +Inf without one',
     registers: [registry],
     collect() {
       this.set((certificateLeftMs(keys) ?? Infinity) / 1_000);
@@ -78,7 +78,7 @@ function entryOf({ metadata = [] }: RegionConfig, instance: string): MetadataEnt
   const entry = metadata.find(({ id }) => id === instance);
   if (entry !== undefined) return entry;
   const ids = metadata.map(({ id }) => id).join(', ') || 'none';
-  throw new BadConfig(`${instance} is none of the instances in \`metadata\` of the config: ${ids}`);
+  throw new BadConfig(`${instance} is not one of the \`metadata\` instances in the config: ${ids}`);
 }
 
 export interface MetadataOptions {
@@ -99,7 +99,7 @@ export async function startMetadata({
 }: MetadataOptions): Promise<{ close(): Promise<void> }> {
   const { id, address, http } = entryOf(region, instance);
   const wanted = [address, http].map((each) => ({ whose: id, address: each }));
-  await portsFree(wanted, 'Stop what listens there, or change the config.');
+  await portsFree(wanted, 'Stop the process that uses the port, or change the config.');
   const server = new RouteServer({ region: region.region, address, wire: securedWire(keys) });
   await server.start();
   const status = (): MetadataStatus => statusOf(id, server);

@@ -56,7 +56,7 @@ export class RouteServer {
 
   #greet({ role, region, from }: Hello, link: Link): void {
     const { identity } = link;
-    if (region !== this.#o.region) return link.close(`it is of region '${region}'`);
+    if (region !== this.#o.region) return link.close(`it belongs to region '${region}'`);
     if (role !== 'peer') return link.heardBy((content) => this.#answer(content, link));
     if (identity !== undefined && (identity.role !== 'node' || identity.name !== from))
       return link.close(`it is not ${from}`);

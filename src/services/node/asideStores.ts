@@ -28,7 +28,7 @@ export class AsideStores {
     const watched = new AsideStores(o);
     const names = await asides(o.disk);
     if (names.length === 0) return watched;
-    o.logger.warn({ names }, 'the item store was damaged, and was set aside: it is built anew');
+    o.logger.warn({ names }, 'the item store was damaged and has been set aside; rebuilding it');
     watched.#timer = o.clock.every(lookMs, () => watched.#look());
     return watched;
   }
@@ -38,8 +38,8 @@ export class AsideStores {
     if (!isWhole()) return;
     this.close();
     dropAsides(disk, folder).then(
-      () => logger.info('all is built anew: what was set aside is removed'),
-      (err: unknown) => logger.warn({ err }, 'what was set aside could not be removed'),
+      () => logger.info('rebuild finished; removed the damaged item store'),
+      (err: unknown) => logger.warn({ err }, 'cannot remove the damaged item store'),
     );
   }
 

@@ -73,7 +73,7 @@ function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () =>
   const ask = regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) });
   return () =>
     ask().catch((err: unknown) => {
-      logger.warn({ err }, 'what is older than backupDays stays in the archive for now');
+      logger.warn({ err }, 'cannot remove archived data older than backupDays; will retry');
       throw err;
     });
 }
@@ -95,7 +95,7 @@ function startStorage(
     wallMs,
     jumped: () => logger.warn(clocksDiffer),
     stopped: (error) => {
-      logger.error({ err: error }, 'the node cannot go on');
+      logger.error({ err: error }, 'fatal error; the node is stopping');
       const isDisk = [LogStopped, StoreStopped, FolderBehind].some((kind) => error instanceof kind);
       const end = isDisk ? endOf(folder, error) : error;
       if (!(end instanceof ItemsSetAside)) return fail(end);
@@ -105,8 +105,9 @@ function startStorage(
         () => fail(new DiskFailed(folder, error)),
       );
     },
-    refused: (why) => logger.error({ why }, 'another node is not heard'),
-    damaged: (group, err) => logger.error({ group, err }, 'damaged items: never served or copied'),
+    refused: (why) => logger.error({ why }, 'rejected a peer node'),
+    damaged: (group, err) =>
+      logger.error({ group, err }, 'found damaged items; they will not be served or copied'),
     ...(trace !== undefined && { trace }),
     ...(store !== undefined && {
       archive: {
@@ -127,7 +128,7 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
   const failed = new Promise<Error>((done) => (fail = done));
   const folder = join(o.folder, o.node);
   const itemsFolder = join(folder, 'items');
-  await portsFree(listening(o), 'Stop what listens there, or change the config.');
+  await portsFree(listening(o), 'Stop the process that uses the port, or change the config.');
   const disk = region.inMemory ? memoryDisk() : await realDisk(folder);
   const store = region.archive && watchedStore(await archiveStore(region.archive), realClock);
   const node = await startStorage(o, { folder, itemsFolder, disk, store, wire, fail });
@@ -189,12 +190,12 @@ function routeNewsOf(
 function requireNode({ region, node }: NodeProcessOptions): void {
   const ids = region.nodes.map(({ id }) => id);
   if (ids.includes(node)) return;
-  throw new BadConfig(`${node} is none of the region's nodes: ${ids.join(', ')}`);
+  throw new BadConfig(`${node} is not one of the region's nodes: ${ids.join(', ')}`);
 }
 
 const clocksDiffer =
-  'the clocks disagree about how much time has passed: this machine was suspended, or its time was ' +
-  'set. What this node led others may have led since: it gives that up';
+  'clock jump detected: this machine was suspended or its time was changed. Giving ' +
+  'up leadership, because other nodes may have taken over';
 
 function listening({ region, node }: NodeProcessOptions): Wanted[] {
   const entry = region.nodes.find(({ id }) => id === node);
@@ -206,7 +207,7 @@ function listening({ region, node }: NodeProcessOptions): Wanted[] {
 /** Once when the archive begins to fail, once when it works again. */
 function told(logger: Logger): (error: Error | undefined) => void {
   return (err) => {
-    if (err === undefined) logger.info('the archive takes entries again');
-    else logger.error({ err }, 'the archive takes no entries: it is tried again, and logs grow');
+    if (err === undefined) logger.info('archiving has resumed');
+    else logger.error({ err }, 'archiving failed; will retry, and logs grow meanwhile');
   };
 }

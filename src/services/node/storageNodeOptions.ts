@@ -37,6 +37,6 @@ export interface StorageNodeOptions {
 
 export function entryOf({ region, node }: StorageNodeOptions): NodeEntry {
   const entry = region.nodes.find(({ id }) => id === node);
-  if (entry === undefined) throw new Error(`${node} is none of the region's nodes`);
+  if (entry === undefined) throw new Error(`${node} is not one of the region's nodes`);
   return entry;
 }

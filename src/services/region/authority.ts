@@ -109,7 +109,8 @@ interface MakeKeysOptions {
 
 export const noAuthority = (): BadConfig =>
   new BadConfig(
-    `there is no authority to change: put ${authorityFile} back into the folder of the keys. Nothing was changed.`,
+    `there is no certificate authority to rotate: put ${authorityFile} ` +
+      'back into the keys folder. Nothing was changed.',
   );
 
 const textOf = async (disk: Disk, name: string): Promise<string> =>
@@ -140,9 +141,9 @@ async function keptAuthority({
   const pems = await Promise.all(names.map((name) => textOf(disk, name)));
   if (kept !== undefined && pems.some((pem) => fits(pem, kept))) return kept;
   throw new BadConfig(
-    `the authority that made ${names.join(', ')} is not in their folder: ` +
-      `put ${authorityFile} back, as the last run left it. If it is lost, stop the region, remove all files ` +
-      'of the folder, run this again, and hand out the new ones. Nothing was changed.',
+    `the certificate authority that issued ${names.join(', ')} is not in their folder: put ` +
+      `back ${authorityFile} from the last run. If it is lost, stop the region, empty the ` +
+      'folder, run this again and distribute the new files. Nothing was changed.',
   );
 }
 

@@ -17,8 +17,9 @@ export function certificateLeftMs(keys: Pick<KeyRing, 'endsMs'> | undefined): nu
 export function certificateEnds(leftMs: number | undefined): string | undefined {
   if (leftMs === undefined || leftMs > soonMs) return undefined;
   const days = Math.floor(leftMs / dayMs);
-  const ends = leftMs <= 0 ? 'has ended' : days === 1 ? 'ends in a day' : `ends in ${days} days`;
-  return `its certificate ${ends}: run triad keys again, and hand out the files`;
+  const ends =
+    leftMs <= 0 ? 'has expired' : days === 1 ? 'expires in a day' : `expires in ${days} days`;
+  return `its certificate ${ends}: run triad keys again and distribute the files`;
 }
 
 /** As /health tells them. */

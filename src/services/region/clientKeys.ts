@@ -45,7 +45,7 @@ function rightsIn(section: Readonly<Record<string, unknown>>): Pick<ClientKey, '
   // Passed over, a slip of the pen would give a key all tables.
   const unknown = Object.keys(others).find((name) => /^triad/i.test(name));
   if (unknown !== undefined && !isSection(others[unknown]))
-    throw new Error(`it says ${unknown}, and there are triad_read and triad_write alone`);
+    throw new Error(`unknown setting ${unknown}; expected triad_read or triad_write`);
   if (read === undefined && write === undefined) return {};
   return { rights: { read: listIn(read), write: listIn(write) } };
 }
@@ -55,7 +55,7 @@ function keysIn(section: Readonly<Record<string, unknown>>, profile = ''): reado
   const { aws_access_key_id: keyId, aws_secret_access_key: secret } = section;
   const isPair = typeof keyId === 'string' && typeof secret === 'string';
   if (!isPair && (keyId !== undefined || secret !== undefined))
-    throw new Error(`[${profile}] has not both, aws_access_key_id and aws_secret_access_key`);
+    throw new Error(`[${profile}] needs both aws_access_key_id and aws_secret_access_key`);
   const within = Object.entries(section).flatMap(([name, value]) =>
     isSection(value) ? keysIn(value, profile === '' ? name : `${profile}.${name}`) : [],
   );
@@ -78,7 +78,9 @@ function refuseTwice(keys: readonly ClientKey[]): void {
     const first = byId.get(key.keyId) ?? key;
     byId.set(key.keyId, first);
     if (first.secret !== key.secret || !isDeepStrictEqual(first.rights, key.rights))
-      throw new Error(`[${first.profile}] and [${key.profile}] differ, and have the same key id`);
+      throw new Error(
+        `[${first.profile}] and [${key.profile}] differ but have the same access key ID`,
+      );
   }
 }
 
@@ -88,7 +90,8 @@ function readClientKeys([text = '']: readonly string[]): readonly [ClientKey, ..
   const [first, ...others] = keys;
   if (first !== undefined) return [first, ...others];
   throw new Error(
-    'it has no profile with aws_access_key_id and aws_secret_access_key, as ~/.aws/credentials has them',
+    'it has no profile with aws_access_key_id and ' +
+      'aws_secret_access_key, in the format of ~/.aws/credentials',
   );
 }
 

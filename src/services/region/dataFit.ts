@@ -10,35 +10,42 @@ import { nodeOf } from './replicaNames.ts';
 import { placement } from '../../storage/placement.ts';
 import { beginningsOf } from './terms.ts';
 
-const putBack = 'Put back the region.json that the region began with';
+const putBack = "Restore the region's original region.json";
 
 /** What of a config does not fit the identity that stands with the data; undefined: all fits. */
 export function misfit(own: Identity, region: RegionConfig, node: string): string | undefined {
   if (own.node !== node) {
-    return `the data in its folder are those of ${own.node}. Start ${own.node} on them, and ${node} on its own`;
+    return (
+      `the data in its folder belongs to ${own.node}. Start ` +
+      `${own.node} on that data, and ${node} on its own`
+    );
   }
   if (own.region !== region.region) {
     return (
-      `its data are of the region '${own.region}', and region.json names '${region.region}'. ` +
-      `${putBack}, or name another folder`
+      `its data belongs to the region '${own.region}', but region.json names ` +
+      `'${region.region}'. ${putBack}, or use another folder`
     );
   }
   const groups = beginningsOf(region.groups);
   if (own.groups.length !== groups.length) {
     return (
-      `the number of groups is ${groups.length} in region.json and ${own.groups.length} in its ` +
-      `data, where it is fixed for good. ${putBack}`
+      `the number of groups is ${groups.length} in region.json but ` +
+      `${own.groups.length} in its data, and cannot be changed. ${putBack}`
     );
   }
   const other = groups.findIndex((beginning, i) => beginning !== own.groups[i]);
   if (other >= 0) {
     return (
-      `the members of group ${other + 1} are ${groups[other]} in region.json, and the group began ` +
-      `with ${own.groups[other]}: later members are in the logs, not in the config. ${putBack}`
+      `the members of group ${other + 1} are ${groups[other]} in region.json, but the group ` +
+      `was created with ${own.groups[other]}: membership changes are stored in the logs, not ` +
+      `in the config. ${putBack}`
     );
   }
   if (own.placement === placement) return undefined;
-  return `its data place keys by ${own.placement}, and this program by ${placement}. Run the program that wrote them`;
+  return (
+    `its data uses the key placement ${own.placement}, but this version uses ` +
+    `${placement}. Run the version that wrote the data`
+  );
 }
 
 /** What a log tells that was begun before there were identities. */
@@ -63,7 +70,10 @@ export function earlierMisfit(
   const { groups } = region;
   const beyond = log.groups.find((number) => number > groups.length);
   if (beyond !== undefined) {
-    return `the number of groups is ${groups.length} in region.json, and its data hold group ${beyond}. ${putBack}`;
+    return (
+      `the number of groups is ${groups.length} in region.json, but its ` +
+      `data contains group ${beyond}. ${putBack}`
+    );
   }
   const first = groups.flatMap(({ number, members }) => {
     const replica = members.find((member) => member.node === node)?.replica;
@@ -76,10 +86,16 @@ export function earlierMisfit(
       replica,
     );
     if (replica === '' || of === node) continue;
-    return `the data in its folder are those of ${of}: ${replica} of group ${number}. Start ${of} on them, and ${node} on its own`;
+    return (
+      `the data in its folder belongs to ${of}: ${replica} of group ${number}. ` +
+      `Start ${of} on that data, and ${node} on its own`
+    );
   }
   const wasThere = first.some(({ number, replica }) => log.replicaOf(number) === replica);
   const lacking = first.find(({ number }) => !log.groups.includes(number));
   if (!wasThere || lacking === undefined || log.mode !== 'up') return undefined;
-  return `region.json has a group ${lacking.number} that began with ${lacking.replica}, and its data know of none. ${putBack}`;
+  return (
+    `region.json lists group ${lacking.number} with the initial replica ` +
+    `${lacking.replica}, but its data has no such group. ${putBack}`
+  );
 }

@@ -62,11 +62,11 @@ function certificateOf(flags: AccessFlags, warn?: Warn): Access['certificate'] {
   if (certificate !== undefined && certificateKey !== undefined)
     return fileOf([certificate, certificateKey], readCertificate, warn);
   if (certificate !== undefined || certificateKey !== undefined)
-    throw new BadConfig('A certificate needs its key: give --certificate and --certificate-key.');
+    throw new BadConfig('--certificate and --certificate-key must be given together.');
   if (isLoopback(host)) return undefined;
   throw new BadConfig(
-    `${host} can be reached from other machines, and plain HTTP can be read on the way. Give --certificate ` +
-      'and --certificate-key.',
+    `${host} can be reached from other machines, and plain HTTP is not ` +
+      'encrypted. Pass --certificate and --certificate-key.',
   );
 }
 
@@ -75,18 +75,21 @@ type Keys = Pick<Access, 'secrets' | 'profile' | 'isAsked'>;
 function secretsOf({ host, auth, credentials, authority = false }: AccessFlags, warn?: Warn): Keys {
   if (authority) {
     if (auth && credentials === undefined) return { isAsked: true };
-    throw new BadConfig('--authority has its keys from the control plane: leave out the others.');
+    throw new BadConfig(
+      '--authority fetches access keys from the control plane: omit --credentials and --no-auth.',
+    );
   }
   if (credentials !== undefined) {
-    if (!auth) throw new BadConfig('--no-auth serves anybody: leave out --credentials.');
+    if (!auth) throw new BadConfig('--no-auth disables authentication: omit --credentials.');
     const file = clientKeyFile(credentials, warn);
     return { secrets: clientKeysOf(() => file.current), profile: file.current[0].profile };
   }
   if (!auth) return {};
   if (isLoopback(host)) return { secrets: localKeys };
   throw new BadConfig(
-    `${host} can be reached from other machines, and everybody knows the key '${localKey}'. Give --credentials ` +
-      'with a file of profiles, or --no-auth to serve whoever comes.',
+    `${host} can be reached from other machines, and the default access key '${localKey}' is ` +
+      'public. Pass --credentials with an AWS credentials file, or --no-auth to disable ' +
+      'authentication.',
   );
 }
 
@@ -117,7 +120,8 @@ export function clientLine(
   const beginning =
     `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${scheme}://${shown}:${port} ` +
     'AWS_REGION=local AWS_DEFAULT_REGION=local';
-  if (isAsked === true) return `${beginning}, with a key that the control plane knows\n`;
+  if (isAsked === true)
+    return `${beginning}, with an access key from the control plane's credentials file\n`;
   const keys =
     credentials === undefined || profile === undefined
       ? `AWS_ACCESS_KEY_ID=${localKey} AWS_SECRET_ACCESS_KEY=${localKey}`

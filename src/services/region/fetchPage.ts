@@ -58,7 +58,7 @@ export function dateAt({ host, port }: Address, o: Pick<FetchOptions, 'keys'>): 
       const asked = ask({ host, port, path: '/health', timeout: askMs }, (response) => {
         const dateMs = Date.parse(response.headers.date ?? '');
         response.on('error', failed).resume();
-        if (Number.isNaN(dateMs)) failed(new Error('the answer has no date'));
+        if (Number.isNaN(dateMs)) failed(new Error('the response has no Date header'));
         else done(dateMs);
       });
       asked.on('timeout', () => asked.destroy(new Error(`no answer in ${askMs} ms`)));

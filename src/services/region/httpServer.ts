@@ -51,8 +51,7 @@ const postedBytesMax = 1 << 20;
 const openPages = new Set(['/health', '/ready']);
 
 const strangerPage = {
-  error:
-    'only for processes and operators of this region: show a certificate that `triad keys` made',
+  error: 'client certificate required: present one that `triad keys` issued for this region',
 };
 
 /** Where keys are offered only, pages are read without them. */
@@ -84,7 +83,7 @@ async function taken(request: IncomingMessage, taker: Taker): Promise<Page> {
   // A page of another site cannot have a browser send this type.
   if (request.headers['content-type'] !== 'application/json') return refusal(415, 'JSON only');
   if (!(Number(request.headers['content-length']) <= postedBytesMax))
-    return refusal(413, `a content-length of at most ${postedBytesMax} bytes only`);
+    return refusal(413, `Content-Length must be given and at most ${postedBytesMax} bytes`);
   try {
     taker.take(await json(request));
     return jsonPage({});

@@ -22,7 +22,7 @@ export async function portsFree(wanted: readonly Wanted[], next: string): Promis
     const { host, port } = address;
     await probe(address).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw error;
-      throw new PortInUse(`${host}:${port}, where ${whose} is to listen, is in use. ${next}`);
+      throw new PortInUse(`${host}:${port}, needed by ${whose}, is in use. ${next}`);
     });
   }
 }
@@ -30,7 +30,7 @@ export async function portsFree(wanted: readonly Wanted[], next: string): Promis
 export const endpointFree = (address: Address): Promise<void> =>
   portsFree(
     [{ whose: 'the endpoint', address }],
-    'Stop what listens there, or name another port by --port.',
+    'Stop the process that uses the port, or choose another with --port.',
   );
 
 function probe({ host, port }: Address): Promise<void> {

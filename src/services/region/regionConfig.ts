@@ -72,7 +72,7 @@ const kinesis = z
   .strictObject({ endpoint: z.string().url().optional(), region: z.string().min(1).optional() })
   .refine(
     ({ endpoint, region }) => (endpoint ?? region) !== undefined,
-    'name its endpoint, or its region of AWS',
+    'specify its endpoint or its AWS region',
   );
 
 export const regionSchema = z
@@ -139,7 +139,7 @@ function shown({ issues }: z.ZodError): string {
 
 export async function readRegion(path: string): Promise<RegionConfig> {
   const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
-    const next = "Name a region's config file; `triad dev --data DIR` makes DIR/region.json.";
+    const next = "Pass a region's config file; `triad dev --data DIR` creates DIR/region.json.";
     const what = cause.code === 'ENOENT' ? 'there is no such file' : cause.message;
     throw new BadConfig(`${path}: ${what}. ${next}`, { cause });
   });
@@ -147,7 +147,7 @@ export async function readRegion(path: string): Promise<RegionConfig> {
   try {
     json = JSON.parse(text);
   } catch (error) {
-    throw new BadConfig(`${path} is no JSON: ${(error as Error).message}`, { cause: error });
+    throw new BadConfig(`${path} is not valid JSON: ${(error as Error).message}`, { cause: error });
   }
   const parsed = regionSchema.safeParse(json);
   if (!parsed.success) throw new BadConfig(`${path}: ${shown(parsed.error)}`);

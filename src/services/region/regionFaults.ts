@@ -43,14 +43,14 @@ function groupFaults(
   ];
   for (const { node, role } of members) {
     const held = roles.get(node);
-    if (held === undefined) wrong.push(`a member on ${node}, which is no node here`);
+    if (held === undefined) wrong.push(`a member on ${node}, which is not a configured node`);
     if (held === 'log' && role === 'storage') {
-      wrong.push(`a storage replica on ${node}, which holds log replicas alone`);
+      wrong.push(`a storage replica on ${node}, which only hosts log replicas`);
     }
   }
-  if (members.length === 1) wrong.push('one member, and elects no leader: give it three');
+  if (members.length === 1) wrong.push('one member and cannot elect a leader: give it three');
   if (members.every(({ role }) => role === 'log'))
-    wrong.push('no storage replica, and cannot lead');
+    wrong.push('no storage replica, so no member can lead');
   return wrong.map((fault) => `group ${number} has ${fault}`);
 }
 
@@ -67,11 +67,13 @@ export function regionFaults(
     ...metadata.flatMap(({ id }) =>
       isNode(id) ? [`a node and an instance of \`metadata\` are called ${id}`] : [],
     ),
-    ...repeated(doors.map(({ host, port }) => `${host}:${port}`)).map((at) => `${at} stands twice`),
+    ...repeated(doors.map(({ host, port }) => `${host}:${port}`)).map(
+      (at) => `${at} is listed twice`,
+    ),
     ...canaries.flatMap((zone) =>
       zonesOf(region).includes(zone)
         ? []
-        : [`\`canaries\` names ${zone}, which is the zone of no node`],
+        : [`\`canaries\` names ${zone}, but no node is in that zone`],
     ),
   ];
   const numbers = groups.map(({ number }) => number).sort((a, b) => a - b);

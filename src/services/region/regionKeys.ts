@@ -57,9 +57,10 @@ export function keysFor(o: KeysWanted): KeyRing | undefined {
   const isMissing = existsSync(keysFolder(config)) || region.keys !== undefined;
   if (first === undefined && !isMissing) return undefined;
   const why = isMissing
-    ? `the region has keys, and ${path} is missing`
-    : `${first} can be reached from other machines, and the region has no keys: whoever reaches it may read and write`;
-  const next = `Run \`triad keys --config ${config}\`, and give each machine its file.`;
+    ? `the region uses mTLS, but ${path} is missing`
+    : `${first} can be reached from other machines, and the region has no mTLS ` +
+      'certificates: anyone who can connect can read and write';
+  const next = `Run \`triad keys --config ${config}\` and copy each machine's file to it.`;
   if (isMissing || o.isNew === true) throw new BadConfig(`${why}. ${next}`);
   o.warn?.(`${why}. ${next}`);
   return undefined;
@@ -67,11 +68,13 @@ export function keysFor(o: KeysWanted): KeyRing | undefined {
 
 /** Keys that are offered keep nobody out: that is for a region that gets them while it serves. */
 function tellOfOffer({ region, isNew = false, warn }: KeysWanted): void {
-  const why = 'keys are only offered: whoever reaches the region may read and write without';
-  const change = 'make it `"keys": "required"` in the config';
+  const why =
+    'mTLS is optional (`"keys": "offered"`): anyone who can connect ' +
+    'can read and write without a certificate';
+  const change = 'set `"keys": "required"` in the config';
   if (isNew && reachable(region).length > 0)
-    throw new BadConfig(`${why}. A region that begins has no need of that: ${change}.`);
-  warn?.(`${why}. Once all processes and clients have theirs, ${change}, and restart.`);
+    throw new BadConfig(`${why}. That mode is only for migrating an existing region: ${change}.`);
+  warn?.(`${why}. Once all processes and clients have certificates, ${change} and restart.`);
 }
 
 /** Refuses the file of another process: nobody would hear this one by it. */
@@ -79,8 +82,8 @@ function own(keys: KeyRing, path: string, { region: { region }, role, name }: Ke
   const { identity } = keys;
   if (sameIdentity(identity, { region, role, name })) return keys;
   throw new BadConfig(
-    `${path} is the file of ${identity.name} in '${identity.region}', not of ${name} in '${region}'. ` +
-      'Give each machine the file that `triad keys` made for it.',
+    `${path} was issued to ${identity.name} in '${identity.region}', not to ${name} in ` +
+      `'${region}'. Give each machine the file that \`triad keys\` created for it.`,
   );
 }
 

@@ -88,7 +88,8 @@ export function termsOf(region: RegionConfig, node: string, history: string): Te
 }
 
 const sameConfig = (node: string, peer: string): string =>
-  `Give ${node} and ${peer} the region.json that the region began with, and start again the one whose file was another`;
+  `Give ${node} and ${peer} the region's original region.json, ` +
+  'and restart the one whose file differed';
 
 /** What has to be the same, as it is called in `region.json`, and what to do where it is not. */
 const agreed: readonly {
@@ -99,14 +100,14 @@ const agreed: readonly {
   { field: 'region', name: 'region', next: sameConfig },
   {
     field: 'history',
-    name: 'the history of the region',
+    name: "the region's history ID",
     next: () =>
-      'The data of one of them are of another region of this name: stop that node, move its folder ' +
-      'away, and start it without --fresh',
+      'One of them has data from another region with the same name: stop that node, ' +
+      'move its folder away, and start it without --fresh',
   },
   { field: 'groups', name: 'the number of groups', next: sameConfig },
-  { field: 'members', name: 'the digest of the members in groups', next: sameConfig },
-  { field: 'placement', name: 'how keys find their group', next: sameConfig },
+  { field: 'members', name: 'the digest of the group membership', next: sameConfig },
+  { field: 'placement', name: 'the key placement scheme', next: sameConfig },
   { field: 'inMemory', name: 'inMemory', next: sameConfig },
 ];
 
@@ -114,7 +115,10 @@ const agreed: readonly {
 export function outdated(node: string, terms: Terms | undefined, by: Terms): string | undefined {
   const [{ reads }, { inUse }] = [toldIn(terms), toldIn(by)];
   if (reads >= inUse) return undefined;
-  return `${formatText(inUse)} is in use, and ${node} reads up to ${formatText(reads)}. Start a later program there.`;
+  return (
+    `${formatText(inUse)} is in use, but ${node} only reads up to ` +
+    `${formatText(reads)}. Upgrade that node.`
+  );
 }
 
 /** Why two nodes cannot work together; undefined: they can. */

@@ -62,7 +62,10 @@ export interface CallsOptions {
 
 const notLeader: CallResult = { status: 'notLeader', value: null };
 /** Told with a value: it cannot be found out any more whether an earlier request did it. */
-const expired: CallResult = { status: 'expired', value: 'has forgotten calls as old as this one' };
+const expired: CallResult = {
+  status: 'expired',
+  value: 'can no longer deduplicate requests as old as this one',
+};
 
 export class Calls {
   readonly #o: CallsOptions;

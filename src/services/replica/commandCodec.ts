@@ -53,7 +53,7 @@ export function readCommand(from: ByteReader): Command {
     const names = (): string[] => from.list((each) => each.text());
     return { kind: 'reconfigure', epoch, members: names(), storage: names() };
   }
-  if (kind !== 1 && kind !== 3) throw new Malformed(`no command: ${kind}`);
+  if (kind !== 1 && kind !== 3) throw new Malformed(`unknown command kind: ${kind}`);
   const call = from.text();
   const keyValue = (): KeyValue => ({ key: from.text(), value: from.optional() });
   const { key, value } = keyValue();

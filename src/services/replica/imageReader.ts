@@ -77,7 +77,7 @@ export class ImageReader {
         this.#join(from.count(), from.count());
         break;
       default:
-        throw new Malformed(`no record of a group: ${kind}`);
+        throw new Malformed(`unknown group record kind: ${kind}`);
     }
     from.end();
   }
@@ -116,7 +116,7 @@ export class ImageReader {
    */
   #skip(through: number): void {
     if (this.#base !== undefined && through <= this.#length) return;
-    if (this.#isWhole) throw new Malformed(`slot ${through} is not there`);
+    if (this.#isWhole) throw new Malformed(`slot ${through} is missing`);
     this.#beginAfter(through);
   }
 
@@ -210,7 +210,7 @@ export class ImageReader {
   get image(): GroupImage {
     const base = this.#base ?? 0;
     if (base > this.#needless) {
-      throw new Malformed(`the slots ${this.#needless + 1} to ${base} are not there`);
+      throw new Malformed(`slots ${this.#needless + 1} to ${base} are missing`);
     }
     return {
       promised: this.#promised,

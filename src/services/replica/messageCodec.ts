@@ -364,7 +364,7 @@ export function contentOf(frame: ByteReader): 'messages' | (typeof others)[numbe
   frame.byte();
   const kind = frame.byte();
   const other = others[kind];
-  if (other === undefined) throw new Malformed(`no such frame: ${kind}`);
+  if (other === undefined) throw new Malformed(`unknown frame kind: ${kind}`);
   return other;
 }
 
@@ -387,6 +387,6 @@ export function readMessage(from: ByteReader): { group: number; message: GroupMe
   const group = from.count();
   const tag = from.byte();
   const type = types[tag];
-  if (type === undefined) throw new Malformed(`no message: ${tag}`);
+  if (type === undefined) throw new Malformed(`unknown message tag: ${tag}`);
   return { group, message: coders[type].read(from) };
 }

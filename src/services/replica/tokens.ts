@@ -41,7 +41,7 @@ export function readTokens(from: ByteReader): TokenSlot[] {
   let slot = 0;
   return from.list((each) => {
     slot += each.count();
-    if (!Number.isSafeInteger(slot)) throw new Malformed('a slot is too great');
+    if (!Number.isSafeInteger(slot)) throw new Malformed('a slot number is too large');
     return { slot, token: each.text() };
   });
 }

@@ -41,18 +41,18 @@ export class Attempts {
   #whyTold(outcome: Failed, told: string | null): string | undefined {
     if (told === null) return undefined;
     if (outcome === 'refused')
-      return `has ${told} groups, and the client was made for another number`;
+      return `has ${told} groups, but the client is configured for a different number`;
     if (outcome === 'busy' || outcome === 'expired') return told;
-    return outcome === 'notLeader' ? `does not lead its group, which ${told}` : undefined;
+    return outcome === 'notLeader' ? `is not the leader of its group, which ${told}` : undefined;
   }
 
   #why(link: NodeLink, outcome: Failed): string {
-    if (outcome === 'refused') return `is of region '${link.otherRegion ?? ''}'`;
+    if (outcome === 'refused') return `belongs to region '${link.otherRegion ?? ''}'`;
     if (outcome === 'noGroup') return `holds no replica of group ${this.#group}`;
-    if (outcome === 'notLeader') return 'does not lead its group, and names nobody who does';
+    if (outcome === 'notLeader') return 'is not the leader; leader unknown';
     if (outcome === 'busy') return 'is busy';
-    if (outcome === 'expired') return 'was asked too late';
-    if (outcome === 'throttled') return 'has no capacity left for it';
+    if (outcome === 'expired') return 'received the request after its deadline';
+    if (outcome === 'throttled') return 'throttled the request';
     return link.trouble;
   }
 

@@ -82,15 +82,16 @@ export const isUnanswered = (error: unknown): boolean =>
  */
 function overtaken(key: string, attempts: Attempts | undefined): OutcomeUnknown {
   return new OutcomeUnknown(
-    `the condition of a write of ${key} does not hold now, and an earlier request for the same write ` +
-      `was not answered: it may have been written (${attempts?.text ?? ''})`,
+    `the condition of a write of ${key} is now false, but an earlier attempt got no ` +
+      `response and may have been applied (${attempts?.text ?? ''})`,
   );
 }
 
 /** Whoever is asked again knows no more. */
 function forgotten(key: string, attempts: Attempts): OutcomeUnknown {
   return new OutcomeUnknown(
-    `an earlier request for a write of ${key} was not answered, and may have been done (${attempts.text})`,
+    `an earlier attempt to write ${key} got no response and may ` +
+      `have been applied (${attempts.text})`,
   );
 }
 
@@ -130,7 +131,9 @@ export class Client {
     const { region = 'local', clock = realClock, timeoutMs = 10_000 } = o;
     const wire = o.wire ?? securedWire(keysOf(o));
     if (!Number.isSafeInteger(groups) || groups < 1) {
-      throw new RangeError(`${groups} groups: pass how many the region has, as its config says`);
+      throw new RangeError(
+        `invalid group count ${groups}: pass the number of groups in the region's config`,
+      );
     }
     this.#region = region;
     this.#groups = groups;
@@ -259,7 +262,7 @@ export class Client {
       const link = this.#choose(group, isEventual ? undefined : attempt, asked);
       if (asked.has(link)) {
         if (!unsure && group > placedAfter && attempts?.isGone === true)
-          throw new GroupGone(`group ${group} is no more`);
+          throw new GroupGone(`group ${group} no longer exists`);
         if (unsure && attempts?.isGoneForGood === true) throw forgotten(key, attempts);
         // All were asked in vain, or name each other: they are given time.
         await this.#pause();
@@ -314,25 +317,27 @@ export class Client {
 
   #wrongGroups({ id, address: { host, port } }: NodeLink, groups: string): WrongRegion {
     return new WrongRegion(
-      `the number of groups is ${groups} at ${id} (${host}:${port}), and the client was made for ` +
-        `${this.#groups}: pass ${groups} to connect, or the nodes of the region that was meant`,
+      `the number of groups is ${groups} at ${id} (${host}:${port}), but the client is ` +
+        `configured for ${this.#groups}: pass ${groups} to connect, or the nodes of the intended ` +
+        'region',
     );
   }
 
   #wrongRegion({ otherRegion = '', text }: Attempts): WrongRegion {
     return new WrongRegion(
-      `these nodes are of region '${otherRegion}', and the client was made for '${this.#region}': ` +
-        `pass { region: '${otherRegion}' } to connect, or the nodes of '${this.#region}' (${text})`,
+      `these nodes belong to region '${otherRegion}', but the client is configured for ` +
+        `'${this.#region}': pass { region: '${otherRegion}' } to connect, or the nodes of ` +
+        `'${this.#region}' (${text})`,
     );
   }
 
   /** It waited for its turn until its time was over. */
   #unsent(key: string, timeoutMs: number): Unavailable {
     if (this.#closed)
-      return new Unavailable(`${key} was not asked for before the client was closed`);
+      return new Unavailable(`nothing was sent for ${key} before the client was closed`);
     return new Unavailable(
-      `nothing was sent for ${key} in ${timeoutMs} ms: as many other operations of this client were ` +
-        'under way as the region can answer. Begin fewer at once, or give them more time by timeoutMs',
+      `nothing was sent for ${key} in ${timeoutMs} ms: the client is at its concurrency ` +
+        'limit. Start fewer operations at once, or raise timeoutMs',
     );
   }
 
@@ -345,11 +350,12 @@ export class Client {
     const tried = attempts === undefined ? '' : ` (${attempts.text})`;
     const next =
       attempts?.isSilent === true
-        ? `. No node answered: is the region up, are these its nodes' \`address\`, not \`http\`, and does it want \`keys\`?`
+        ? ". No node answered: check that the region is up, that you passed each node's " +
+          '`address` (not `http`), and whether it requires `keys`.'
         : '';
     return unsure
       ? new OutcomeUnknown(`no answer to a write of ${key} ${inTime}${tried}${next}`)
-      : new Unavailable(`no leader of ${key} ${inTime}${tried}${next}`);
+      : new Unavailable(`no leader found for ${key} ${inTime}${tried}${next}`);
   }
 
   /** Who leads, as far as is known, or else one that was not asked; `attempt`: undefined where any will do. */

@@ -21,7 +21,7 @@ export async function find(
   options: Omit<ClientOptions, 'region'> = {},
 ): Promise<Client> {
   const address = readAddress(control);
-  if (address === undefined) throw new RangeError(`${control} is no HOST:PORT`);
+  if (address === undefined) throw new RangeError(`${control} is not a valid HOST:PORT`);
   const { region, nodes, groups } = await told(address, options);
   return connect(nodes, groups.length, { ...options, region });
 }

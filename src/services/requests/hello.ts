@@ -30,13 +30,13 @@ export function writeHello({ role, region, from }: Hello): Buffer {
 
 export function readHello(content: Uint8Array): Hello {
   const from = new ByteReader(content);
-  if (from.byte() !== magic) throw new Malformed('this is no link of a region');
+  if (from.byte() !== magic) throw new Malformed('the peer does not speak the triad protocol');
   const version = from.count();
   if (version !== protocolVersion) {
-    throw new Malformed(`protocol ${version} here is ${protocolVersion}`);
+    throw new Malformed(`the peer uses protocol version ${version}, expected ${protocolVersion}`);
   }
   const role = roles[from.byte()];
-  if (role === undefined) throw new Malformed('of no role');
+  if (role === undefined) throw new Malformed('unknown peer role');
   const hello = { role, region: from.text(), from: from.text() } as const;
   from.end();
   return hello;

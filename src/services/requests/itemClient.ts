@@ -188,7 +188,7 @@ export class ItemClient {
     const root = this.rootOf(last);
     if (root === last) throw error;
     await this.look(root);
-    throw new Unavailable(`group ${last} has not begun yet`);
+    throw new Unavailable(`group ${last} has not started yet`);
   }
 
   /** The stored text of an item, or null. Throws `Throttled` where its partition cannot pay the toll. */
@@ -244,7 +244,7 @@ export class ItemClient {
     const op = { kind: 'range', until, isReverse, isEventual, itemsMax } as const;
     // As with a change that is too large.
     const refusal = refusalOf(from, op);
-    if (refusal !== undefined) throw new Refused(`No range has ${refusal}`);
+    if (refusal !== undefined) throw new Refused(`A range read cannot have ${refusal}`);
     const { status, value } = await this.#ask(group, from, op, toll);
     if (status === 'throttled') throw new Throttled('partition');
     return status === 'refused' ? undefined : readPage(value ?? '-');

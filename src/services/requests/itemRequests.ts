@@ -72,7 +72,7 @@ export function readPage(text: string): ItemsPage {
   for (let at = 1; at < text.length;) {
     const end = text.indexOf(':', at);
     const length = parseInt(text.slice(at, end), base);
-    if (end < 0 || !(length >= 0)) throw new Malformed('no page of items');
+    if (end < 0 || !(length >= 0)) throw new Malformed('malformed page of items');
     items.push(text.slice(end + 1, end + 1 + length));
     at = end + 1 + length;
   }

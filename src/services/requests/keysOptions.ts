@@ -11,6 +11,6 @@ export interface KeysOptions {
 
 export function keysOf({ keys, keysFile }: KeysOptions): KeyRing | undefined {
   if (keysFile === undefined) return keys === undefined ? undefined : readKeys(keys);
-  if (keys !== undefined) throw new TypeError('keys and keysFile: pass one of them');
+  if (keys !== undefined) throw new TypeError('pass either keys or keysFile, not both');
   return new KeyFile(keysFile);
 }

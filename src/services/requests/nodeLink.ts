@@ -106,7 +106,8 @@ export class NodeLink {
       },
       closed: (link: Link, why?: string) => {
         // One that was given up is not asked any more.
-        if (link === this.#open) this.#lost(why === undefined ? 'it hung up' : `hung up: ${why}`);
+        if (link === this.#open)
+          this.#lost(why === undefined ? 'connection closed' : `connection closed: ${why}`);
       },
     };
     return wire.connect(address, events).then(

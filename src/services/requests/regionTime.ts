@@ -34,7 +34,9 @@ export function regionTime({
     );
     const told = answers.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     if (told.length === 0)
-      throw new Error('no node tells its time: can their HTTP addresses be reached from here?');
+      throw new Error(
+        'no node reported its time: check that their HTTP addresses are reachable from here',
+      );
     return told.sort((a, b) => a - b)[(told.length - 1) >> 1]!;
   };
   return async () => {

@@ -290,7 +290,7 @@ function requestOf(
       return { id, group, key, op };
     }
     default:
-      throw new Malformed('no request');
+      throw new Malformed('malformed request');
   }
 }
 
@@ -312,6 +312,6 @@ export function writeResponse(to: ByteWriter, { id, status, value, leader }: Res
 export function readResponse(from: ByteReader): Response {
   const id = from.count();
   const status = statuses[from.byte()];
-  if (status === undefined) throw new Malformed('no response');
+  if (status === undefined) throw new Malformed('malformed response');
   return { id, status, value: from.optional(), leader: from.text() };
 }

@@ -85,5 +85,5 @@ export const nothingKnown = 0;
 
 /** Refuses what could be no key of a table. */
 export function checkAsked(key: Buffer, least: number): void {
-  if (key.length < least) throw new Malformed('no key of a table');
+  if (key.length < least) throw new Malformed('malformed table key');
 }

@@ -50,16 +50,16 @@ function checkText(what: string, given: unknown, bytesMax: number): void {
   if (typeof given !== 'string') {
     const is = given === null ? 'null' : typeof given;
     const may = what === 'a key' ? 'a string' : 'a string or a Uint8Array';
-    throw new TypeError(`${what} must be ${may}, and this one is ${is}`);
+    throw new TypeError(`${what} must be ${may}, but is ${is}`);
   }
   if (isLonger(given, bytesMax)) {
-    throw new RangeError(`${what} of more than ${bytesMax} bytes in UTF-8 is not taken`);
+    throw new RangeError(`${what} of more than ${bytesMax} bytes in UTF-8 is not allowed`);
   }
   if (!given.isWellFormed()) {
     const at = given.search(/\p{Surrogate}/u);
     throw new RangeError(
-      `${what} must be well-formed, and this one has half a surrogate pair at index ${at}: ` +
-        'UTF-8 has no bytes for that; pass values that are bytes as a Uint8Array',
+      `${what} must be well-formed, but has an unpaired surrogate at index ${at}, which ` +
+        'UTF-8 cannot encode; pass binary values as a Uint8Array',
     );
   }
 }

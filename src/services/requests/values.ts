@@ -19,7 +19,8 @@ export function keptAs<T>(value: T): Exclude<T, Uint8Array> | string {
 
 export function textOf(key: string, kept: string | null): string | null {
   if (kept?.startsWith(mark) !== true) return kept;
-  if (kept.startsWith(bytesMark)) throw new TypeError(`${key} holds bytes: read it by getBytes`);
+  if (kept.startsWith(bytesMark))
+    throw new TypeError(`${key} holds binary data: read it with getBytes`);
   return kept.startsWith(textMark) ? kept.slice(textMark.length) : kept;
 }
 

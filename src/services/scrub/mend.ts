@@ -43,20 +43,20 @@ async function copiesMended(
   const right = copies.filter(({ state }) => state === 'equal');
   if (wrong.length === 0) return [];
   if (right.length <= wrong.length) {
-    return ['no copy is built anew: most of them differ from the one that the archive tells'];
+    return ['no replica is rebuilt: most of them differ from the archive'];
   }
   const told: string[] = [];
   for (const { node, replica } of wrong) {
     const link = links.find(({ id }) => id === node);
     const isTold = link !== undefined && (await ask(link, { kind: 'wrong', replica }));
-    told.push(isTold ? `${node}: its copy is built anew` : `${node} does not answer`);
+    told.push(isTold ? `${node}: rebuilding its replica` : `${node} does not answer`);
   }
   return told;
 }
 
 const lostText = (slots: string): string =>
-  `no node has ${slots} any more: the region cannot be brought back to when they were written. ` +
-  'Later times have a snapshot to go on from';
+  `no node has ${slots} any more: the region cannot be restored to the time they ` +
+  'were written. Later times can be restored from a snapshot';
 
 class ArchiveMending {
   readonly #scrubbed: GroupScrub;
@@ -77,16 +77,16 @@ class ArchiveMending {
     if (kind === 'snapshot') return this.#snapshot(last);
     if (kind === 'manifest') {
       const isListed = await archive.relist(group);
-      return isListed ? 'its manifest is written anew' : `nothing lists the segments of ${slots}`;
+      return isListed ? 'its manifest was rewritten' : `no manifest lists the segments of ${slots}`;
     }
     if (kind === 'hole') {
       // An archive may begin with a snapshot, but nothing is listed behind a hole in its midst.
       const begins = first === 1 && (await this.#isPassed(last));
-      return begins ? lostText(slots) : `bring back the archive's objects: nobody has ${slots}`;
+      return begins ? lostText(slots) : `restore the archive's objects: no node has ${slots}`;
     }
     for (const link of this.#o.links) {
       if (await this.#ask(link, { kind: 'again', first, last })) {
-        return `the segment of ${slots} is written again from what ${link.id} has`;
+        return `the segment of ${slots} was rewritten from ${link.id}`;
       }
     }
     if (!(await this.#isPassed(last))) return `no node has ${slots} any more: try again`;
@@ -101,14 +101,14 @@ class ArchiveMending {
     const snapshots = archive.snapshots(group);
     const it = `the damaged snapshot of slot ${slot}`;
     if (rebuilt.sum === undefined && !(await this.#isPassed(slot))) {
-      return `${it} stays, since no other one can be made: try again once the live copies are alike`;
+      return `${it} was kept because it cannot be replaced yet: try again once the live replicas match`;
     }
     // Nothing was written since: the new one has taken its place.
-    if (await snapshots.isWhole(slot)) return `${it} is written again from a live copy`;
+    if (await snapshots.isWhole(slot)) return `${it} was rewritten from a live replica`;
     const isFirst = (await archive.firstOf(group)) > 1 && (await snapshots.slots())[0] === slot;
     await snapshots.remove(slot);
-    if (!isFirst) return `${it} is removed`;
-    return `${it} is removed: the region cannot be brought back to times before the next one`;
+    if (!isFirst) return `${it} was removed`;
+    return `${it} was removed: the region cannot be restored to times before the next snapshot`;
   }
 
   /** Whether a snapshot makes all up to a slot needless for all later times; one of the live copies does, too. */

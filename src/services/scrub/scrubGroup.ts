@@ -93,7 +93,7 @@ export class GroupScrubber {
     const { group } = this.#o;
     const marked = await this.#marked();
     if (marked === undefined) {
-      const why = 'no leader serves, or its copies are never seen at one slot';
+      const why = 'there is no serving leader, or the replicas could not be read at the same slot';
       return { group, verdict: 'partial', copies: [], rebuilt: { why }, archive: [] };
     }
     const { slot, leader } = marked;

@@ -22,8 +22,8 @@ const findingText = ({ kind, first, last }: Finding): string =>
 const words: Readonly<Record<CopyResult['state'], string>> = {
   equal: 'equal',
   differs: 'DIFFERS',
-  alike: 'equal to the other live copies',
-  unjudged: 'unlike another live copy',
+  alike: 'equal to the other live replicas',
+  unjudged: 'differs from another live replica',
   unread: 'not read',
 };
 
@@ -42,7 +42,8 @@ export function toldOf({ copies, rebuilt: { why }, archive }: GroupScrub): strin
   });
   const read = copies.filter(({ state }) => state !== 'unread');
   const isCommon = read.length > 1 && read.every(({ state }) => state === 'differs');
-  if (isCommon) told.push('all live copies differ from the rebuilt one: a bug they have in common');
+  if (isCommon)
+    told.push('all live replicas differ from the rebuilt copy, which suggests a bug they share');
   if (why !== undefined) told.push(`rebuilt from the archive: ${why}`);
   return [...told, ...archive.map(findingText)];
 }
@@ -55,8 +56,10 @@ export function scrubText({ region, groups }: ScrubReport): string {
     (a, b) => Number(a.verdict === 'equal') - Number(b.verdict === 'equal'),
   );
   for (const line of order.slice(0, shownMax).flatMap(lines)) shown.push(line);
-  if (order.length > shownMax) shown.push(`  … and ${order.length - shownMax} groups more`);
-  const sums = `${count('equal')} groups equal, ${count('differs')} differ, ${count('partial')} not wholly compared`;
+  if (order.length > shownMax) shown.push(`  … and ${order.length - shownMax} more groups`);
+  const sums =
+    `${count('equal')} groups equal, ${count('differs')} differ, ` +
+    `${count('partial')} not fully compared`;
   return [`region ${region}`, '', ...shown, '', sums, ''].join('\n');
 }
 

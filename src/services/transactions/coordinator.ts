@@ -100,9 +100,9 @@ export class Coordinator {
       // Only now, since the step may have been held up, too.
       if (ask.ageMs() <= beginsMsMax) return this.#run(own, ask);
       await this.#cancel(own, parts).catch(leftToSweep);
-      throw new Unavailable('a transaction was held up for too long to begin');
+      throw new Unavailable('a transaction timed out before it could start');
     }
-    if (begun.entry === null) throw new Unavailable('a transaction was given up as it began');
+    if (begun.entry === null) throw new Unavailable('a transaction was aborted at its start');
     return this.#known(begun.entry, digest);
   }
 
@@ -148,14 +148,16 @@ export class Coordinator {
       const vote = await this.#o.steps.ofItem({ is: 'prepare', ...own, ...asked, shape });
       if (vote.is !== 'stale') return vote;
     }
-    throw new Unavailable(`the groups of table ${table} know a later version of it`);
+    throw new Unavailable(`the groups of table ${table} have a newer version of its definition`);
   }
 
   async #commit(own: Holder, parts: readonly Part[]): Promise<void> {
     const { ledger } = this.#o;
     const ruling = await ledger.ask({ is: 'decide', ...own, isAgreed: true }).catch(unknown);
-    if (ruling.is === 'over') throw new OutcomeUnknown('a sweep has ended a slow transaction');
-    if (ruling.is === 'cancel') throw new Unavailable('a sweep has cancelled a slow transaction');
+    if (ruling.is === 'over')
+      throw new OutcomeUnknown('transaction recovery finished a slow transaction');
+    if (ruling.is === 'cancel')
+      throw new Unavailable('transaction recovery cancelled a slow transaction');
     await Promise.all(parts.map((part) => this.release(own, part, 'commit'))).catch(unknown);
     ledger.ask({ is: 'finish', ...own }, { isIdle: true }).catch(leftToSweep);
   }
@@ -189,6 +191,6 @@ export class Coordinator {
         if (!(error instanceof GroupGone)) throw error;
       }
     }
-    throw new Unavailable(`no group of table ${part.table} takes a ${decision}`);
+    throw new Unavailable(`no group of table ${part.table} accepts a ${decision}`);
   }
 }

@@ -49,7 +49,9 @@ export class Ledger {
       if (groups !== undefined) return groups;
       await sleep(this.#clock, makingMs);
     }
-    throw new Unavailable('the ledger has no groups yet: does the control plane run?');
+    throw new Unavailable(
+      'the transaction ledger has no groups yet: is the control plane running?',
+    );
   }
 
   async ask<S extends LedgerStep & { token: string }>(

@@ -76,7 +76,7 @@ const checks = new Map<unknown, Check>(
 export function readSteps(given: string): readonly Step[] {
   const { steps } = JSON.parse(given) as { readonly steps?: unknown };
   if (!Array.isArray(steps) || steps.length > stepsMax)
-    throw new Error(`no list of at most ${stepsMax} steps`);
+    throw new Error(`expected a list of at most ${stepsMax} steps`);
   const wrong = steps.findIndex((step: Step | null) => checks.get(step?.is)?.(step) !== true);
   if (wrong >= 0) throw new Error(`step ${wrong + 1} of ${steps.length} is not well formed`);
   return steps as readonly Step[];

@@ -148,7 +148,7 @@ export class StepClient {
     const { seen } = await this.#items.change(stepsKey, change, group);
     if (seen === null)
       throw new Unavailable(
-        `the leader of group ${group} knows no transactions: start this version there`,
+        `the leader of group ${group} does not support transactions: upgrade it to this version`,
       );
     const answers = JSON.parse(seen ?? '[]') as readonly Answer[];
     for (const [i, { done }] of batch.entries()) if (answers[i]?.is !== 'again') done(answers[i]);

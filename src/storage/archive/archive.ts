@@ -76,8 +76,8 @@ export class Archive {
     const owner = bytes && decodeOwner(bytes);
     if (bytes === undefined || owner !== undefined) return owner;
     throw new ArchiveDamaged(
-      `${ownerName}, which tells whose the archive is, is damaged. Remove it: it is written anew ` +
-        "where what the archive holds agrees with the region's logs.",
+      `${ownerName}, the archive's owner record, is damaged. Remove it: it will be ` +
+        "rewritten if the archive matches the region's logs.",
     );
   }
 
@@ -140,7 +140,7 @@ export class Archive {
     const intact = read !== undefined && (await inTurns(comparing(read, bytes), turn));
     const state = { ...init(), manifest: first - 1 };
     if (listing(state, { range: { from: first, to: last }, intact }) === undefined) {
-      throw new ArchiveDamaged(`${name} is not read back as it was written`);
+      throw new ArchiveDamaged(`${name} failed read-back verification`);
     }
     const kept = segments.filter((each) => each.last >= keptSlot);
     await list.write([...kept, withMarks({ first, last, digest }, marks)]);

@@ -75,7 +75,7 @@ export class ArchiveList {
     const name = pageName(this.#group, page);
     await this.#store.put(name, bytes);
     if ((await this.#store.get(name))?.equals(bytes) === true) return page;
-    throw new ArchiveDamaged(`${name} is not read back as it was written`);
+    throw new ArchiveDamaged(`${name} failed read-back verification`);
   }
 
   async #listedIn(page: ListedRange): Promise<readonly ListedRange[]> {

@@ -145,7 +145,7 @@ export class ArchiveSnapshots {
   async #put(name: string, bytes: Buffer): Promise<void> {
     await this.#store.put(name, bytes);
     if ((await this.#store.get(name))?.equals(bytes) === true) return;
-    throw new ArchiveDamaged(`${name} is not read back as it was written`);
+    throw new ArchiveDamaged(`${name} failed read-back verification`);
   }
 
   async #get(name: string): Promise<Buffer> {
@@ -189,7 +189,7 @@ export class ArchiveSnapshots {
       const name = partName(this.#group, slot, part);
       const source = await this.#get(name);
       const items = this.#read({ name, source, digest }, slot, (from) => {
-        if (from.count() !== part) throw new Malformed('another part');
+        if (from.count() !== part) throw new Malformed('unexpected snapshot part');
         return from.list(readItem);
       });
       if (copyTo !== undefined) await copyTo.#put(name, source);

@@ -13,7 +13,8 @@ import type { ObjectStore } from './objectStore.ts';
 const folderLength = 16;
 
 function folderOf(name: string): string {
-  if (name.length < folderLength) throw new RangeError(`${name} is no name in a directory`);
+  if (name.length < folderLength)
+    throw new RangeError(`${name} is not a valid object name for a directory store`);
   return name.slice(0, folderLength);
 }
 

@@ -77,7 +77,7 @@ export function limited(o: S3StoreOptions) {
   ): Promise<T> => {
     const late = new AbortController();
     const timer = clock.after(limitMs, () => {
-      late.abort(new Error(`no whole answer in ${limitMs / 1_000} s`));
+      late.abort(new Error(`no complete response in ${limitMs / 1_000} s`));
     });
     try {
       return await answer({ abortSignal: AbortSignal.any([closed.signal, late.signal]) });

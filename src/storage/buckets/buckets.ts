@@ -45,7 +45,7 @@ const keyBytesMax = 700;
 export const bucketFault = (bucket: string): string | undefined =>
   /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket)
     ? undefined
-    : 'a bucket has a name of 3 to 63 lower-case letters, digits, points and hyphens';
+    : 'a bucket name must have 3 to 63 lower-case letters, digits, dots and hyphens';
 
 /** Why no key may begin so; undefined: one may. */
 export function prefixFault(prefix: string): string | undefined {
@@ -53,9 +53,9 @@ export function prefixFault(prefix: string): string | undefined {
   if (/[\p{Cc}\\]/u.test(prefix)) return 'it has a backslash or a control character';
   const names = prefix.split('/');
   if (names.slice(0, -1).includes('') || names.includes('.') || names.includes('..'))
-    return 'a name between its slashes is empty, "." or ".."';
+    return 'a path segment is empty, "." or ".."';
   if (names.some((name) => Buffer.byteLength(name) > nameBytesMax))
-    return `a name between its slashes has more than ${nameBytesMax} bytes`;
+    return `a path segment has more than ${nameBytesMax} bytes`;
   return undefined;
 }
 

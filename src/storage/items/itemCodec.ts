@@ -40,7 +40,7 @@ export class ItemsDamaged extends Error {
 /** What the embedded store itself refuses to read is damaged too. */
 export function asDamage(error: unknown, where: string): unknown {
   if ((error as { code?: string }).code !== 'LEVEL_CORRUPTION') return error;
-  return new ItemsDamaged(`the item store is damaged where ${where}`, { cause: error });
+  return new ItemsDamaged(`the item store is damaged (detected while ${where})`, { cause: error });
 }
 
 function marked(mark: number, group: number, rest = 0): Buffer {
@@ -91,7 +91,8 @@ function opened(key: Buffer, stored: Buffer): Buffer {
   const wasBegunAgain = value.length === 0 && sum === 0;
   if (wasBegunAgain || sum === sumOf(key, value)) return value;
   throw new ItemsDamaged(
-    `the item store is damaged at key ${key.toString('hex')}. Stop the node, wipe its item store, and let it be built again from its peers.`,
+    `the item store is damaged at key ${key.toString('hex')}. Stop the node, wipe ` +
+      'its item store, and let it rebuild from its peers.',
   );
 }
 

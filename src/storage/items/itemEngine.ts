@@ -35,18 +35,18 @@ function openingFailure(folder: string, { cause, message }: Error): Error {
   const because = { cause };
   if (code === 'LEVEL_LOCKED') {
     return new StoreInUse(
-      `${folder} is in use. Stop that process, or name another folder.`,
+      `${folder} is in use by another process. Stop that process, or use another folder.`,
       because,
     );
   }
   // A file that the store lists is gone.
   if (code === 'LEVEL_CORRUPTION' || /No such file/.test(why)) {
     return new ItemsDamaged(
-      `the item store in ${folder} is damaged: ${why}. Wipe it, and let it be built again from its peers.`,
+      `the item store in ${folder} is damaged: ${why}. Wipe it, and let it rebuild from its peers.`,
       because,
     );
   }
-  return new StoreUnreadable(`the item store in ${folder} does not open: ${why}`, because);
+  return new StoreUnreadable(`cannot open the item store in ${folder}: ${why}`, because);
 }
 
 /** What is kept nowhere but in memory. */
@@ -63,7 +63,8 @@ export async function isBegun(disk: Disk): Promise<boolean> {
   if (format === undefined || hasPrefix(format, itemFormat, formatName))
     return format !== undefined;
   throw new ItemsDamaged(
-    `${formatName} is damaged. Stop the node, wipe its item store, and let it be built again from its peers.`,
+    `${formatName} is damaged. Stop the node, wipe its item store, ` +
+      'and let it rebuild from its peers.',
   );
 }
 

@@ -80,7 +80,7 @@ export class ItemSnapshot {
       const value = await this.#engine.get(stored, { snapshot: this.#stored });
       return value && openItem(stored, value);
     } catch (error) {
-      throw asDamage(error, 'an item is read');
+      throw asDamage(error, 'reading an item');
     }
   }
 
@@ -116,7 +116,7 @@ export class ItemSnapshot {
         yield overlay.rest();
       }
     } catch (error) {
-      throw asDamage(error, 'a group is read');
+      throw asDamage(error, 'reading a group');
     }
   }
 
@@ -126,7 +126,7 @@ export class ItemSnapshot {
       for (const segment of await this.#segments(range))
         await readThrough(this.#engine, segment, this.#stored);
     } catch (error) {
-      throw asDamage(error, 'a group is read');
+      throw asDamage(error, 'reading a group');
     }
   }
 

@@ -203,7 +203,7 @@ export class ItemStore {
     try {
       return this.#engine.getSync(key);
     } catch (error) {
-      throw asDamage(error, 'a key is looked up');
+      throw asDamage(error, 'looking up a key');
     }
   }
 

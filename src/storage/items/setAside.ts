@@ -64,7 +64,7 @@ async function readable(disk: Disk, folder: string): Promise<Engine> {
     return engine;
   } catch (error) {
     await engine.close();
-    throw asDamage(error, 'its groups are read');
+    throw asDamage(error, 'listing its groups');
   }
 }
 

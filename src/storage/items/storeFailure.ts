@@ -26,5 +26,5 @@ export function failureOf(cause: unknown): StoreStopped {
     return new StoreFull('the disk of the item store is full', { cause });
   }
   if (isDamage(cause)) return new StoreDamaged(`the item store is damaged: ${why}`, { cause });
-  return new StoreStopped(`the item store failed, and nothing is tried again: ${why}`, { cause });
+  return new StoreStopped(`the item store failed permanently: ${why}`, { cause });
 }

@@ -72,7 +72,7 @@ export class LogFile implements Log {
     this.#damage = new DamageMap(reading.damage, new Map(reading.lastOf), reading.doubts);
     this.#state = reading.judge().settled;
     const own = reading.ownDamage;
-    this.mended = own === 0 ? o.mended : [...o.mended, `${own} records of the log's own`];
+    this.mended = own === 0 ? o.mended : [...o.mended, `${own} internal log records`];
   }
 
   /** Reads the log back, or begins one; look at `damage` before using it. */
@@ -80,7 +80,7 @@ export class LogFile implements Log {
     const unlock = await disk.lock(lockName);
     if (unlock === undefined) {
       throw new LogInUse(
-        'the folder of the log is in use. Stop that process, or name another one.',
+        'the log folder is in use by another process. Stop that process, or use another folder.',
       );
     }
     try {
@@ -181,7 +181,7 @@ export class LogFile implements Log {
   }
 
   #quarantined(group: number): Promise<never> {
-    const why = `records of group ${group} are damaged: repair it, or begin it again`;
+    const why = `records of group ${group} are damaged: repair or rebuild it`;
     return Promise.reject(new GroupQuarantined(why));
   }
 
@@ -189,7 +189,7 @@ export class LogFile implements Log {
     const damage = this.#damage.at(position);
     if (damage === undefined) throw new RangeError(`position ${position} is not damaged`);
     if (entry !== undefined && (damage.group ?? entry.group) !== entry.group) {
-      throw new RangeError(`position ${position} is of another group than ${entry.group}`);
+      throw new RangeError(`position ${position} does not belong to group ${entry.group}`);
     }
     if (entry !== undefined && checksum(entry.body) !== entry.sum) {
       throw new RangeError(`the entry for position ${position} is damaged itself`);
@@ -247,11 +247,11 @@ export class LogFile implements Log {
   #submit(owner: Owner, body: Uint8Array, sum: number): Promise<number> {
     const { kind, group } = owner;
     if (kind >= ownKinds !== (group === noGroup) || body.length > bodyBytesMax + 64) {
-      return Promise.reject(new RangeError(`no entry: group ${group}, kind ${kind}`));
+      return Promise.reject(new RangeError(`invalid log entry: group ${group}, kind ${kind}`));
     }
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#waiting.length >= this.#options.pendingMax) {
-      return Promise.reject(new LogBusy(`${this.#options.pendingMax} entries wait already`));
+      return Promise.reject(new LogBusy(`${this.#options.pendingMax} entries are already pending`));
     }
     return new Promise((done, failed) => {
       this.#waiting.push({ owner, body, sum, done, failed });
@@ -400,5 +400,5 @@ function failureOf(error: unknown, isWritten: boolean): Error {
   const cause = { cause: error };
   if (!isWritten && isFull(error)) return new LogFull('the disk of the log is full', cause);
   const reason = error instanceof Error ? error.message : String(error);
-  return new LogStopped(`the disk of the log failed, and nothing is tried again: ${reason}`, cause);
+  return new LogStopped(`the log stopped after a disk failure: ${reason}`, cause);
 }

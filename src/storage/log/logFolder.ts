@@ -137,7 +137,8 @@ export class LogFolder {
       const bytes = await readWhole(this.#disk, name);
       if (first >= oldest && bytes !== undefined && bytes.length > segmentHeaderBytes) {
         throw new LogUnreadable(
-          `${name} holds records, and the manifest of the log does not list it. Restore the manifest, or wipe the folder and let the replica be built again from its peers.`,
+          `${name} contains records but is not in the log's manifest. Restore the manifest, or ` +
+            'wipe the folder and let the replica rebuild from its peers.',
         );
       }
       strays.push(name);

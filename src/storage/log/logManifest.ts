@@ -85,7 +85,8 @@ export async function readManifest(disk: Disk): Promise<ReadManifest | undefined
       present > 0 || (await disk.list()).some((name) => segmentFirst(name) !== undefined);
     if (!lost) return undefined;
     throw new LogUnreadable(
-      'no copy of the manifest of the log is readable. Wipe the folder and let the replica be built again from its peers.',
+      "no copy of the log's manifest is readable. Wipe the folder and " +
+        'let the replica rebuild from its peers.',
     );
   }
   const stale = copies.filter(({ manifest }) => manifest?.generation !== newest.generation);

@@ -49,7 +49,8 @@ function* gap(reading: LogReading, first: number): Generator<Scanned> {
   const from = reading.chain.position;
   if (first - from > missingMax) {
     throw new LogUnreadable(
-      `no segment of the log holds the positions ${from} to ${first - 1}. Wipe the folder and let the replica be built again from its peers.`,
+      `no log segment contains positions ${from} to ${first - 1}. Wipe the ` +
+        'folder and let the replica rebuild from its peers.',
     );
   }
   yield* missing(from, first, 0);

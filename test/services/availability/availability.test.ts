@@ -168,7 +168,7 @@ describe('an alarm', () => {
       "  ALARM for 1 min: writes of the table orders are at 50 %: 5 of 10 failed in 5 min
 
 
-        reads     writes    available in the last 5 min
+        reads     writes    availability in the last 5 min
         -         99.95 %   the service
         -         50 %      the table orders"
     `);
@@ -179,7 +179,11 @@ describe('an alarm', () => {
 
 describe('a canary', () => {
   it.each([
-    ['forgets what was written', async () => ({ json: {} }), 'a read: not what was written'],
+    [
+      'forgets what was written',
+      async () => ({ json: {} }),
+      'a read: the value read differs from the value written',
+    ],
     ['never answers', () => new Promise<never>(() => undefined), 'no answer in 5 s'],
     ['refuses its key', async () => ({ error: 'Denied\u001b', json: {} }), 'a read: Denied?'],
     ['never makes its table', async () => ({ error: 'ResourceNotFound', json: {} }), 'NotFound'],

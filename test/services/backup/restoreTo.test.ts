@@ -149,7 +149,9 @@ it('gives no copy to a node that has left, and takes a backup without those, but
     nodes: ['n4', 'n5', 'n3'],
   });
   for (const node of ['n4', 'n5']) rmSync(join(backup, `${node}.manifest`));
-  await expect(restore({ data: join(root, 'too few'), backup })).rejects.toThrow('too little');
+  await expect(restore({ data: join(root, 'too few'), backup })).rejects.toThrow(
+    'too few replicas',
+  );
 });
 
 it('sends nothing to the data streams of the region itself', async () => {
@@ -184,7 +186,7 @@ it('is the same from snapshots, and says since when there is something to go bac
   await archive.add(1, [entry], { keepFromMs: at(150) });
   const late = { from: from(), data: join(root, 'too old'), atMs: at(98), placed };
   await expect(restoreTo(late)).rejects.toThrow(
-    'group 1 was at 2026-03-01T09:31:38.000Z: it is kept since 2026-03-01T09:31:39.000Z',
+    'group 1 to 2026-03-01T09:31:38.000Z: the earliest restorable time is 2026-03-01T09:31:39.000Z',
   );
   expect(await restored(100)).toBe(at(99));
 });
@@ -222,7 +224,7 @@ it.each([
   for (const name of await store.list(`group-0000000001.${lost}`)) await store.delete(name);
 
   const o = { from: region, data: join(region, 'restored'), atMs: startMs, group: 1, placed };
-  await expect(restoreTo(o)).rejects.toThrow('group 1 begins with is missing or damaged');
+  await expect(restoreTo(o)).rejects.toThrow('base snapshot of group 1 is missing or damaged');
 });
 
 it('goes back where one leader had a slower clock than the one before', async () => {

@@ -38,7 +38,7 @@ it('adds up what nodes have counted lately, the hottest first, and passes over w
     },
   ]);
   expect(topText({ region: 'shop', tables }).split('\n').slice(0, 4)).toEqual([
-    'shop, a second                         reads      writes   throttled',
+    'shop, per second                       reads      writes   throttled',
     'games                                      0          24           3',
     '  partition 9                              0          20           0',
     '  partition 8                              0           4           0',

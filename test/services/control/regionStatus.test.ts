@@ -55,7 +55,7 @@ describe('the status of a region', () => {
       '  n3: it is damaged',
       '',
       '  group     leader    commit    members',
-      '  1         n1        40        n1 leader, n2 follower read-only, n3 damaged, n4 copies, 12 so far',
+      '  1         n1        40        n1 leader, n2 follower read-only, n3 damaged, n4 copying, 12 so far',
       '',
     ]);
   });
@@ -64,7 +64,9 @@ describe('the status of a region', () => {
     const standIn = { epoch: 2, storage: ['n1-1', 'n2-1'] };
     const groups = [{ ...leads.groups[0], ...standIn }];
     const status = regionStatus(region, [node('n1', { groups }), undefined, undefined, undefined]);
-    expect(statusText(status)).toContain('a copy of a group is missing: wipe no node until');
+    expect(statusText(status)).toContain(
+      'a replica of a group is missing: do not wipe any node until',
+    );
   });
 
   it('of nodes that say less, or nothing, is told all the same', () => {
@@ -113,7 +115,7 @@ describe('the status of a region', () => {
       '  CREATING  1         prices, led by n1',
       '',
       '  metadata  state',
-      '  m1        up        knows 4 parts in 5 KB, asked 7 times',
+      '  m1        up        4 partitions in 5 KB, 7 lookups',
       '  m2        down',
       '',
     ]);

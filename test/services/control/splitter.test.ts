@@ -10,5 +10,5 @@ it('splits no group while a node would take the items of a child for its own, or
   expect(whyNone([up, undefined, { ...up, node: 'n2' }])).toBeUndefined();
   expect(whyNone([up, { node: 'n2', mode: 'up' }])).toContain('n2 cannot split groups');
   const damaged = { ...up, node: 'n3', mode: 'quarantined' } as const;
-  expect(whyNone([up, damaged])).toContain('the log of n3 has damage');
+  expect(whyNone([up, damaged])).toContain('the log of n3 is damaged');
 });

@@ -45,7 +45,7 @@ it('takes a node for stopped only where nothing listens', async () => {
   ]);
   expect(upgradePlan(seen, program)).toMatchObject({
     verdict: 'wait',
-    reasons: ['n2 may run, and cannot be asked: it speaks plain HTTP', expect.any(String)],
+    reasons: ['n2 may be running but cannot be queried: it uses plain HTTP', expect.any(String)],
   });
 });
 

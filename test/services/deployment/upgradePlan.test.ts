@@ -66,7 +66,7 @@ it('lets no node go that alone joins two others', () => {
   });
   expect(upgradePlan(survey, next, 'n3')).toMatchObject({
     verdict: 'wait',
-    reasons: ['n1 has no link to n2', 'n2 has no link to n1'],
+    reasons: ['n1 has no connection to n2', 'n2 has no connection to n1'],
   });
   expect(upgradePlan(survey, next, 'n2').verdict).toBe('go');
 });
@@ -95,7 +95,7 @@ it('is not done before every process is seen to run the program', () => {
 
 it.each(['n2', 'e'])('lets no process go that cannot be asked: %s', (name) => {
   const survey = surveyOf({ ...all, [name]: { state: 'unknown', reasons: ['no answer'] } });
-  const why = `${name} may run, and cannot be asked: no answer`;
+  const why = `${name} may be running but cannot be queried: no answer`;
   const waits = { verdict: 'wait', reasons: expect.arrayContaining([why]) };
   expect([upgradePlan(survey, next), upgradePlan(survey, next, name)]).toMatchObject([
     waits,

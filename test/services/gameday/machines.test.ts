@@ -56,7 +56,7 @@ it('waits for a process that does not end no longer than its patience, nor than 
   };
   const machines = new Machines(wedged as unknown as DevRegion, 0, undefined);
   const impatient = new Waiting(realClock, new AbortController().signal, 0);
-  await expect(machines.stop(['n1'], impatient)).rejects.toThrow('n1 has not ended at SIGTERM');
+  await expect(machines.stop(['n1'], impatient)).rejects.toThrow('n1 did not exit on SIGTERM');
   const interrupted = new Waiting(realClock, AbortSignal.abort(new Error('Ctrl-C')), Infinity);
   await expect(machines.stop(['n1'], interrupted)).rejects.toThrow('Ctrl-C');
 });

@@ -53,7 +53,7 @@ it.each(['read', 'change', 'remove'] as const)('finds a lost update by %s', asyn
   await orders[deed]();
   await orders.read();
   expect(failed(customer)).toEqual([
-    expect.stringMatching(/^lost: .* version 2 was acknowledged, and version 1 was read$/),
+    expect.stringMatching(/^lost: .* version 2 was acknowledged, but version 1 was read$/),
   ]);
 });
 
@@ -80,7 +80,7 @@ it.each(['place', 'change', 'remove'] as const)(
     const error = 'ConditionalCheckFailedException';
     faults.push(() => Promise.resolve({ is: 'refused', error, body: { ...(Item && { Item }) } }));
     await orders[deed]();
-    expect(failed(customer)).toEqual([expect.stringMatching(/^answers: .* of which it holds$/)]);
+    expect(failed(customer)).toEqual([expect.stringMatching(/^answers: .* which satisfies it$/)]);
   },
 );
 

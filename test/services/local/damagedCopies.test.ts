@@ -52,10 +52,10 @@ it('stops, keeps everything, and serves again after a start', { timeout: limitMs
     });
     await touchAll(first.region, 'note');
     const refused = connect(first.region.nodes, 1, { timeoutMs: 500 });
-    await expect(refused.get('k0')).rejects.toThrow('no leader of k0');
+    await expect(refused.get('k0')).rejects.toThrow('no leader found for k0');
     refused.close();
     const health = await fetchPage(first.region.nodes[0]!.http, '/health');
-    expect(JSON.stringify(health)).toContain('wipe no node: start them again');
+    expect(JSON.stringify(health)).toContain('do not wipe any node: restart them');
   } finally {
     vi.restoreAllMocks();
     await first.close();

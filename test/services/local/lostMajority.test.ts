@@ -83,7 +83,7 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
   for (const id of ['n2', 'n3']) await end(id);
   expect((await look()).stuck.map(({ why }) => why)).toEqual(
     Array(groups).fill(
-      'no other node can take a copy: start n2 and n3 with an empty folder, or another node',
+      'no other node can host a replica: start n2 and n3 with an empty folder, or another node',
     ),
   );
   await cp(join(folder, 'n3'), join(folder, 'old'), { recursive: true });
@@ -98,10 +98,15 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
   const asked = await command();
   expect([asked.exitCode, asked.stdout]).toEqual([
     1,
-    expect.stringMatching(/What only n2 and n3 had is lost[^]*triad recover --lost n2,n3$/),
+    expect.stringMatching(
+      /Data that only n2 and n3 had will be lost[^]*triad recover --lost n2,n3$/,
+    ),
   ]);
   const unnamed = await command('--lost', 'n3');
-  expect([unnamed.exitCode, unnamed.stderr]).toEqual([2, expect.stringContaining('not name n2')]);
+  expect([unnamed.exitCode, unnamed.stderr]).toEqual([
+    2,
+    expect.stringContaining('must also name n2'),
+  ]);
   const forced = await command('--lost', 'n2,n3');
   expect([forced.exitCode, forced.stdout]).toEqual([0, '2 groups recovered.']);
   const read = await Promise.all(keys.map((key) => client.get(key)));
@@ -112,7 +117,9 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
   // What n3 had comes back all the same: nobody hears it, and it ends.
   await cp(join(folder, 'old'), join(folder, 'n3'), { recursive: true });
   await start('n3');
-  expect((await running.get('n3')!.failed).message).toMatch(/further than its folder is/);
+  expect((await running.get('n3')!.failed).message).toMatch(
+    /later log position than its folder contains/,
+  );
   expect(await client.get('k1')).toBe('after');
   client.close();
   await Promise.all([...running.keys()].map(end));
@@ -184,14 +191,18 @@ it('loses nothing where two logs in doubt are left', { timeout: limitMs }, async
   const asked = await command();
   expect([asked.exitCode, asked.stdout]).toEqual([
     1,
-    expect.stringMatching(/group 2: n1 and n2 go on without n3[^]*triad recover --lost n3$/),
+    expect.stringMatching(
+      /group 2: n1 and n2 would continue without n3[^]*triad recover --lost n3$/,
+    ),
   ]);
   const done = await command('--lost', 'n3');
   expect([done.exitCode, done.stdout]).toEqual([0, '2 groups recovered.']);
   const read = await Promise.all(keys.map((key) => client.get(key)));
   expect(read).toEqual(keys.map((key) => `of ${key}`));
   await start('n3');
-  expect((await running.get('n3')!.failed).message).toMatch(/further than its folder is/);
+  expect((await running.get('n3')!.failed).message).toMatch(
+    /later log position than its folder contains/,
+  );
   client.close();
   await Promise.all([...running.keys()].map(end));
   await rm(folder, { recursive: true });

@@ -74,10 +74,7 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
     flip(segments().at(-1)!);
     expect((await scrubbed()).verdict).toBe('differs');
     const { verdict, mended } = await scrubbed(true);
-    expect([verdict, mended]).toEqual([
-      'equal',
-      [expect.stringMatching(/written again from what n\d has/)],
-    ]);
+    expect([verdict, mended]).toEqual(['equal', [expect.stringMatching(/rewritten from n\d/)]]);
   });
 
   it('removes a damaged snapshot, and makes another', async () => {
@@ -100,7 +97,7 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
       const { copies } = await scrubbed();
       expect(copies.map(({ state }) => state).sort()).toEqual(['differs', 'equal', 'equal']);
     }, waits);
-    expect((await scrubbed(true)).mended).toEqual(['n2: its copy is built anew']);
+    expect((await scrubbed(true)).mended).toEqual(['n2: rebuilding its replica']);
     await vi.waitFor(async () => {
       const { verdict, copies } = await scrubbed();
       expect([verdict, copies.length]).toEqual(['equal', 3]);
@@ -114,7 +111,7 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
     // As if no log held it any more.
     const archive = new Archive(directoryStore(join(folder, 'archive')));
     const told = await mend(await scrubbed(), { links: [], archive, signal });
-    expect(told).toEqual([expect.stringContaining('cannot be brought back')]);
+    expect(told).toEqual([expect.stringContaining('cannot be restored')]);
     expect((await scrubbed()).verdict).toBe('equal');
   });
 });

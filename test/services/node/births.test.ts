@@ -331,7 +331,7 @@ describe('a group that splits', () => {
         await expect.poll(leadsNext, { timeout: 20_000 }).toBe(true);
         await close();
       });
-      const value = 'its members are others by now';
+      const value = 'its members have changed';
       expect(await o.splitParent()).toEqual({ status: 'failed', value });
       expect(items.range?.child).toBeNull();
     });

@@ -16,6 +16,6 @@ it('does not begin where the items leave while the archive is asked', async () =
   const archived = new Archive(diskStore(memoryDisk())).snapshots(group);
   vi.spyOn(archived, 'births').mockImplementationOnce(() => store.remove(group).then(() => []));
 
-  await expect(childBegins(archived, items, () => 1)).rejects.toThrow('has left');
+  await expect(childBegins(archived, items, () => 1)).rejects.toThrow('no longer on this node');
   expect([await archived.births(), await archived.slots()]).toEqual([[], []]);
 });

@@ -36,7 +36,7 @@ async function endedBy(code: string): Promise<Error> {
 it('is the limit of open files where that was reached, and the disk is not blamed', async () => {
   const end = endOf('/data/n1', await endedBy('EMFILE'));
   expect(end).toBeInstanceOf(FilesShort);
-  expect(end.message).toMatch(/ulimit -n.*start it again.*EMFILE/);
+  expect(end.message).toMatch(/ulimit -n.*restart.*EMFILE/);
   const said = new Error('IO error: 000009.ldb: Too many open files');
   expect(endOf('/data/n1', new StoreStopped('it failed', { cause: said }))).toBeInstanceOf(
     FilesShort,

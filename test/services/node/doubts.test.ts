@@ -70,7 +70,7 @@ describe('a group whose logs lack their ends', () => {
     expect(region.serving(1)).toEqual([]);
     const around = { others: 2, lacking: new Map([[1, 'lost' as const]]) };
     expect(nodeHealth(region.nodes.get('n3')!, around).reasons).toEqual([
-      expect.stringMatching(/group 1 lacks its end.*Do not wipe it.*triad recover/),
+      expect.stringMatching(/group 1 is truncated.*Do not wipe it.*triad recover/),
     ]);
     const [n1, n2] = region.nodes.get('n2')!.replicas.get(1)!.state.group.members;
     for (const node of ['n1', 'n3']) {

@@ -46,7 +46,7 @@ it('reads go on, writes fail with the reason, and come back with a disk', async 
   const refused = await outcomeOf(client.put('k', 'x'));
   const both = [leader, other].sort().join(', ');
   expect(refused).toBeInstanceOf(Unavailable);
-  expect((refused as Error).message).toContain(`takes no writes: the disks of ${both} are full`);
+  expect((refused as Error).message).toContain(`rejects writes: the disks of ${both} are full`);
 
   region.full.delete(other);
   await region.restart(other, leaseMs);

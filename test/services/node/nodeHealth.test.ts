@@ -29,21 +29,21 @@ describe('the health of a node', () => {
       'a copy that waits',
       { damagedGroups: [3], hosting: { stoppedGroups: [3], shortGroups: [] } },
       false,
-      'wipe no node',
+      'do not wipe any node',
     ],
-    ['no links', { connectedPeers: [] }, false, 'no link to any other node'],
+    ['no links', { connectedPeers: [] }, false, 'no connection to any other node'],
     [
-      'a log that cannot be read again',
+      'a log that cannot be scrubbed',
       { logFindings: { rotten: [], failure: new Error('EMFILE') } },
       true,
-      'could not be read again: EMFILE',
+      'could not be scrubbed: EMFILE',
     ],
     ['a slow disk', { slow: true }, true, 'its disk is slow'],
     [
       'a failing archive',
       { archiver: { failing: new Error('access denied'), sinceWorkedMs: 61_400 } },
       true,
-      'has taken nothing for 61 s, and logs grow: access denied',
+      'has stalled for 61 s and logs are growing: access denied',
     ],
   ])('with %s is told, and whether it is ready', (_, wrong, ready, reason) => {
     const health = nodeHealth({ ...well, ...wrong }, around);
@@ -57,7 +57,7 @@ describe('the health of a node', () => {
       const { ready, reasons } = nodeHealth(well, { ...around, certificateLeftMs });
       return ready && reasons.map((reason) => reason.split(':')[0]);
     });
-    const ends = ['ends in 29 days', 'ends in a day', 'has ended'];
+    const ends = ['expires in 29 days', 'expires in a day', 'has expired'];
     expect(told).toEqual([[], [], ...ends.map((text) => [`its certificate ${text}`])]);
   });
 
@@ -69,7 +69,7 @@ describe('the health of a node', () => {
   it('tells of damage where something is to be built anew, and not of what nobody needs', () => {
     const damaged: Looked = { ...well, mode: 'quarantined', damagedGroups: [3, 4] };
     const { ready, reasons } = nodeHealth(damaged, { ...around, lacking: new Map([[3, 'lost']]) });
-    expect([ready, reasons]).toEqual([false, [expect.stringContaining('of group 3 is damaged')]]);
+    expect([ready, reasons]).toEqual([false, [expect.stringContaining('for group 3 is damaged')]]);
     expect(nodeHealth(damaged, around).ready).toBe(true);
   });
 
@@ -81,14 +81,16 @@ describe('the health of a node', () => {
     ] as const);
     expect(nodeHealth(well, { ...around, lacking })).toEqual({
       ready: false,
-      reasons: ['it has no replica, and is to get one, of groups 1, 3', 'it is copying group 2'],
+      reasons: ['it is waiting for a new replica of groups 1, 3', 'it is copying group 2'],
       notes: [],
     });
   });
 
   it('is good where a copy is missing elsewhere, and warns of wiping another node', () => {
     const hosting = { stoppedGroups: [], shortGroups: [3] };
-    const notes = ['a copy of group 3 is missing: wipe no other node until it is built'];
+    const notes = [
+      'a replica of group 3 is missing: do not wipe any other node until it is rebuilt',
+    ];
     expect(nodeHealth({ ...well, hosting }, around)).toEqual({ ready: true, reasons: [], notes });
   });
 

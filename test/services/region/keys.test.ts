@@ -88,7 +88,7 @@ describe('a node with keys', () => {
     await make();
     await listen(new KeyFile(file('client')));
     await expect(asked(new KeyFile(file('n2.node')))).rejects.toThrow(
-      "of client in 'local', not of node",
+      "to client in 'local', not to node",
     );
   });
 
@@ -126,7 +126,7 @@ describe('the file of another process', () => {
     const keys = (): unknown => keysFor({ region, config, role: 'node', name: 'n1' });
     expect(keys()).toMatchObject({ identity: { name: 'n1' } });
     copyFileSync(file('n2.node', 'region.keys'), file('n1.node', 'region.keys'));
-    expect(keys).toThrow("is the file of n2 in 'local', not of n1 in 'local'");
+    expect(keys).toThrow("was issued to n2 in 'local', not to n1 in 'local'");
   });
 
   it('does not take the place of its own while it runs', async () => {
@@ -222,6 +222,6 @@ describe('a region that other machines reach', () => {
     const offering = { ...open, keys: 'offered' } as const;
     expect(() => asNode({ region: offering, isNew: true })).toThrow('"keys": "required"');
     expect(asNode({ region: offering, warn })?.isOffered).toBe(true);
-    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('keys are only offered'));
+    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('mTLS is optional'));
   });
 });

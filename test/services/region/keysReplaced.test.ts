@@ -128,7 +128,7 @@ it('tells at /health and in the log of an end that is near, and of a file that i
   vi.advanceTimersByTime(3 * lookMs);
   const reasons = warn.mock.calls.flat();
   expect(reasons).toEqual([
-    expect.stringContaining('ends in 5 days'),
+    expect.stringContaining('expires in 5 days'),
     expect.stringMatching(/m1.metadata.pem cannot be used.*another process/),
   ]);
   expect(await health()).toMatchObject({ healthy: false, reasons });

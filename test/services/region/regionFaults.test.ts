@@ -13,7 +13,7 @@ it('finds no fault with three members', () => {
 it('refuses a group of one member, which would never have a leader', () => {
   const alone = { ...group!, members: group!.members.slice(0, 1) };
   expect(regionFaults({ ...region, groups: [alone] })).toEqual([
-    'group 1 has one member, and elects no leader: give it three',
+    'group 1 has one member and cannot elect a leader: give it three',
   ]);
 });
 
@@ -29,6 +29,6 @@ it('refuses an instance of the metadata service that is called as a node is', ()
 
 it('refuses to wait for a canary in a zone that there is not', () => {
   expect(regionFaults({ ...region, canaries: [region.nodes[0]!.zone, 'mars'] })).toEqual([
-    '`canaries` names mars, which is the zone of no node',
+    '`canaries` names mars, but no node is in that zone',
   ]);
 });

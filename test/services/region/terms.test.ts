@@ -27,17 +27,17 @@ describe('two nodes', () => {
   it.each<[string, Partial<RegionConfig>, string]>([
     ['the region', { region: 'shop' }, 'region is local on n1 and shop on n2'],
     ['the number of groups', { groups: [first!] }, 'number of groups is 2 on n1 and 1 on n2'],
-    ['the members that a group began with', { groups: [first!, other] }, 'members in groups is '],
+    ['the members that a group began with', { groups: [first!, other] }, 'group membership is '],
     ['inMemory', { inMemory: false }, 'inMemory is true on n1 and false on n2'],
   ])('refuse each other where %s differs, and say what to do', (_, changed, text) => {
     const why = disagreement(own, termsOf({ ...region, ...changed }, 'n2', 'abc'));
     expect(why).toContain(text);
-    expect(why).toMatch(/\. Give n1 and n2 the region\.json that the region began with, and /);
+    expect(why).toMatch(/\. Give n1 and n2 the region's original region\.json, and /);
   });
 
   it('refuse each other where their data are of two regions of one name', () => {
     const why = disagreement(own, termsOf(region, 'n2', 'def'));
-    expect(why).toContain('the history of the region is abc on n1 and def on n2. ');
+    expect(why).toContain("the region's history ID is abc on n1 and def on n2. ");
     expect(disagreement(own, termsOf(region, 'n2', ''))).toBeUndefined();
   });
 
@@ -86,25 +86,27 @@ describe('the data of a node', () => {
     [
       'a group more',
       { groups: threeNodes(times, 3).groups },
-      'groups is 3 in region.json and 2 in its data',
+      'groups is 3 in region.json but 2 in its data',
     ],
-    ['a group less', { groups: [first!] }, 'groups is 1 in region.json and 2 in its data'],
+    ['a group less', { groups: [first!] }, 'groups is 1 in region.json but 2 in its data'],
     [
       'other members',
       { groups: [first!, other] },
       'the members of group 2 are n1-9 on n1 (storage)',
     ],
-    ['another name', { region: 'shop' }, "are of the region 'local', and region.json names 'shop'"],
+    [
+      'another name',
+      { region: 'shop' },
+      "belongs to the region 'local', but region.json names 'shop'",
+    ],
   ])('refuse a config with %s', (_, changed, text) => {
     const why = misfit(own, { ...region, ...changed }, 'n1');
     expect(why).toContain(text);
-    expect(why).toContain('Put back the region.json that the region began with');
+    expect(why).toContain("Restore the region's original region.json");
   });
 
   it('refuse another node, and take what may change', () => {
-    expect(misfit(own, region, 'n2')).toMatch(
-      /^the data in its folder are those of n1\. Start n1 /,
-    );
+    expect(misfit(own, region, 'n2')).toMatch(/^the data in its folder belongs to n1\. Start n1 /);
     const changed = { ...region, leaseMs: 500, groups: [...region.groups].reverse() };
     expect(misfit(own, changed, 'n1')).toBeUndefined();
   });
@@ -118,10 +120,14 @@ describe('the data of a node', () => {
 
   it('refuse the same where they have no identity yet, as far as their log tells', () => {
     expect(earlierMisfit(log({ 1: 'n1-1', 2: 'n1-1' }), region, 'n1')).toBeUndefined();
-    expect(earlierMisfit(log({ 1: 'n1-1', 3: 'n1-1' }), region, 'n1')).toContain('hold group 3');
-    expect(earlierMisfit(log({ 1: 'n1-1' }), region, 'n1')).toContain('has a group 2 that began ');
+    expect(earlierMisfit(log({ 1: 'n1-1', 3: 'n1-1' }), region, 'n1')).toContain(
+      'contains group 3',
+    );
+    expect(earlierMisfit(log({ 1: 'n1-1' }), region, 'n1')).toContain(
+      'lists group 2 with the initial replica ',
+    );
     expect(earlierMisfit(log({ 1: 'n2-1' }), region, 'n1')).toContain(
-      'those of n2: n2-1 of group 1',
+      'belongs to n2: n2-1 of group 1',
     );
     // One that lost its disk, and was given one replica anew so far.
     expect(earlierMisfit(log({ 1: 'n1-0a1b2c3d4e5f' }), region, 'n1')).toBeUndefined();

@@ -89,10 +89,10 @@ describe('codecs', () => {
   it('refuses numbers that no number holds exactly, and more than it was given', () => {
     const many = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
     expect(() => new ByteReader(many).count()).toThrow(Malformed);
-    expect(() => new ByteReader(Uint8Array.of(5, 65)).text()).toThrow('ends too soon');
+    expect(() => new ByteReader(Uint8Array.of(5, 65)).text()).toThrow('a string is truncated');
     const list = new ByteReader(Uint8Array.of(100, 1));
-    expect(() => list.list((each) => each.byte())).toThrow('ends too soon');
-    expect(() => new ByteReader(Uint8Array.of(1)).end()).toThrow('1 bytes too many');
+    expect(() => list.list((each) => each.byte())).toThrow('a list is truncated');
+    expect(() => new ByteReader(Uint8Array.of(1)).end()).toThrow('1 trailing bytes');
     expect(() => new ByteWriter().count(-1)).toThrow(RangeError);
   });
 });

@@ -86,7 +86,7 @@ describe('the records of a group', () => {
     const record = onlyOf(recordsOf(before, after, 1));
     const reader = new ImageReader();
     reader.add(record);
-    expect(() => reader.image).toThrow('the slots 1 to 1 are not there');
+    expect(() => reader.image).toThrow('slots 1 to 1 are missing');
     expect(() => reader.add(record)).toThrow(Malformed);
     const begun = new ImageReader();
     begun.add(replicaRecord('a-2'));

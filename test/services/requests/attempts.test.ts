@@ -12,7 +12,7 @@ it('names the number of groups where a node has another one, and no region witho
   const attempts = new Attempts([link], 1);
   attempts.note(link, { id: 1, status: 'refused', value: '8', leader: '' });
   expect(attempts.text).toBe(
-    'n1 at 127.0.0.1:1: has 8 groups, and the client was made for another number',
+    'n1 at 127.0.0.1:1: has 8 groups, but the client is configured for a different number',
   );
   expect(attempts.otherRegion).toBeUndefined();
 });

@@ -86,7 +86,7 @@ describe('a burst of writes', () => {
     const last = writes.at(-1)!.catch((error: Error) => error);
     const count = await outcomes(writes);
     expect(await last).toBeInstanceOf(Unavailable);
-    expect(((await last) as Error).message).toContain('Begin fewer at once');
+    expect(((await last) as Error).message).toContain('Start fewer operations at once');
     expect(count.get('ok')).toBeUndefined();
     client.close();
   });

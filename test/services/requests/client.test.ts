@@ -91,7 +91,9 @@ describe('a client', () => {
       const works = [wrong.put(key, 'w'), wrong.get(key), wrong.eventualGet(key)];
       for (const error of await Promise.all(works.map(failure))) {
         expect(error).toBeInstanceOf(WrongRegion);
-        expect(error.message).toMatch(/groups is 1 at n\d .* was made for 7: pass 1 to connect/);
+        expect(error.message).toMatch(
+          /groups is 1 at n\d .* is configured for 7: pass 1 to connect/,
+        );
       }
     }
     expect(await Promise.all(keys.map((key) => right.get(key)))).toEqual(keys.map(() => 'right'));
@@ -117,8 +119,8 @@ describe('a client', () => {
       // Whichever of them fails first.
       for (const error of await Promise.all(works.map(failure))) {
         expect(error).toBeInstanceOf(WrongRegion);
-        expect(error.message).toContain("of region 'shop'");
-        expect(error.message).toContain(`made for '${region ?? 'local'}'`);
+        expect(error.message).toContain("belong to region 'shop'");
+        expect(error.message).toContain(`configured for '${region ?? 'local'}'`);
         expect(error.message).toContain("pass { region: 'shop' } to connect");
       }
       wrong.close();
@@ -140,7 +142,9 @@ describe('a client', () => {
     for (const bytes of [all, all.subarray(3, 700), new Uint8Array()]) {
       await client.put('bytes', bytes);
       expect(await client.getBytes('bytes')).toEqual(Uint8Array.from(bytes));
-      await expect(client.get('bytes')).rejects.toThrow('bytes holds bytes: read it by getBytes');
+      await expect(client.get('bytes')).rejects.toThrow(
+        'bytes holds binary data: read it with getBytes',
+      );
       expect(await client.putIf('bytes', 'a text ✓', Buffer.from(bytes))).toBe(true);
       expect(await client.getBytes('bytes')).toEqual(new Uint8Array(Buffer.from('a text ✓')));
     }
@@ -191,7 +195,7 @@ describe('a client', () => {
       expect(error.message).toContain(`${id} at ${host}:${deadPort}: connect ECONNREFUSED`);
     }
     expect(error.message).toContain('in 1000 ms');
-    expect(error.message).toContain('is the region up');
+    expect(error.message).toContain('check that the region is up');
     client.close();
   });
 

@@ -20,21 +20,21 @@ const client = connect([{ id: 'n1', address: { host, port: 9 } }], 1, { wire });
 
 type Wrong = readonly [what: string, given: unknown, name: string, says: string];
 const texts = (bytesMax: number): readonly Wrong[] => [
-  ['undefined', undefined, 'TypeError', 'this one is undefined'],
-  ['a number', 7, 'TypeError', 'this one is number'],
-  ['an array', [1], 'TypeError', 'this one is object'],
-  ['a String object', Object('k'), 'TypeError', 'this one is object'],
-  ['a symbol', Symbol('k'), 'TypeError', 'this one is symbol'],
-  ['a function', () => 'k', 'TypeError', 'this one is function'],
-  ['half a surrogate pair', 'x\ud800', 'RangeError', 'half a surrogate pair at index 1'],
-  ['a pair the wrong way round', '\udc00\ud800', 'RangeError', 'surrogate pair at index 0'],
+  ['undefined', undefined, 'TypeError', 'but is undefined'],
+  ['a number', 7, 'TypeError', 'but is number'],
+  ['an array', [1], 'TypeError', 'but is object'],
+  ['a String object', Object('k'), 'TypeError', 'but is object'],
+  ['a symbol', Symbol('k'), 'TypeError', 'but is symbol'],
+  ['a function', () => 'k', 'TypeError', 'but is function'],
+  ['half a surrogate pair', 'x\ud800', 'RangeError', 'unpaired surrogate at index 1'],
+  ['a pair the wrong way round', '\udc00\ud800', 'RangeError', 'surrogate at index 0'],
   ['too many letters', 'k'.repeat(bytesMax + 1), 'RangeError', `more than ${bytesMax} bytes`],
   ['too many bytes', 'é'.repeat(bytesMax / 2 + 1), 'RangeError', `more than ${bytesMax} bytes`],
 ];
 const forKeys: readonly Wrong[] = [
   ...texts(keyBytesMax),
-  ['null', null, 'TypeError', 'this one is null'],
-  ['a buffer', Buffer.from('k'), 'TypeError', 'this one is object'],
+  ['null', null, 'TypeError', 'but is null'],
+  ['a buffer', Buffer.from('k'), 'TypeError', 'but is object'],
 ];
 const none: Wrong = ['null', null, 'TypeError', 'delete(key) removes a key'];
 
@@ -93,7 +93,7 @@ describe('a node', () => {
       return all;
     };
     expect(readRequest(new ByteReader(bytes(0x21))).key).toBe('key!');
-    expect(() => readRequest(new ByteReader(bytes(0xff)))).toThrow('not in UTF-8');
+    expect(() => readRequest(new ByteReader(bytes(0xff)))).toThrow('not valid UTF-8');
     expect(read(put('t', '\ufffd', '\ufffd')).key).toBe('\ufffd');
   });
 });

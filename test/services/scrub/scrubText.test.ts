@@ -41,7 +41,7 @@ describe('the text of a scrub', () => {
 
         group     slot      verdict   rebuilt
         2         9         partial   not rebuilt
-          n1 n1-1: equal to the other live copies
+          n1 n1-1: equal to the other live replicas
           no node n2-1: not read (its node does not answer)
           rebuilt from the archive: the region has no archive
         3         9         differs   4 items
@@ -50,7 +50,7 @@ describe('the text of a scrub', () => {
           the archive has lost the segment of slots 3 to 5
         1         9         equal     4 items
 
-      1 groups equal, 1 differ, 1 not wholly compared
+      1 groups equal, 1 differ, 1 not fully compared
       "
     `);
   });

@@ -30,6 +30,6 @@ it.each<[string, unknown]>([
 });
 
 it('refuses what is no list, and one that is too long', () => {
-  expect(() => read({})).toThrow('no list');
-  expect(() => read(Array(stepsMax + 1).fill(release))).toThrow('no list');
+  expect(() => read({})).toThrow('expected a list');
+  expect(() => read(Array(stepsMax + 1).fill(release))).toThrow('expected a list');
 });

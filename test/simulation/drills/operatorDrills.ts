@@ -168,7 +168,7 @@ const silentArchive: Drill = async (ground) => {
   const isTold = (): boolean =>
     [...machines.values()].some(({ node, around }) => {
       const reasons = node && around ? nodeHealth(node, around).reasons : [];
-      return reasons.some((reason) => reason.includes('the archive has taken nothing'));
+      return reasons.some((reason) => reason.includes('archiving has stalled'));
     });
   await ground.pass(stalledMs * 1_000);
   await ground.reach(isTold, 'a silent archive is not told');

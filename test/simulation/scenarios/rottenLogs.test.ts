@@ -76,7 +76,8 @@ it('is told where no archive takes the records, and mended by one start after th
     region.objects.times = { ...times.objects, failing: 1 };
     await writeAndRot(calm, client);
     await seconds(restSeconds);
-    const told = (): number => reasonsIn(calm).filter((why) => /log has been dam/.test(why)).length;
+    const told = (): number =>
+      reasonsIn(calm).filter((why) => /log is damaged on disk/.test(why)).length;
     for (const [mended, id] of storageNodes.entries()) {
       expect(told()).toBe(storageNodes.length - mended);
       expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
@@ -108,7 +109,7 @@ it('stops the group where all start before they have found it, and nothing is gi
     expect(ends.map(({ status }) => status)).toEqual(asked.map(() => 'rejected'));
     await seconds(20);
     expect(kept()).toEqual(atFirst);
-    const damaged = expect.stringContaining('of group 1 is damaged');
+    const damaged = expect.stringContaining('for group 1 is damaged');
     const seen = statuses(calm);
     expect(seen.slice(0, 3).map(({ reasons }) => reasons)).toEqual([
       [damaged],

@@ -84,7 +84,7 @@ it('refuses a split before it takes a number where a copy is missing, and says w
     region.powerOff('n2');
     await seconds(15);
     await expect(splitter.split(TableName)).rejects.toThrow(
-      /^group \d+ does not split: a copy is missing; try again once/,
+      /^group \d+ cannot split: a replica is missing; try again once/,
     );
     region.start('n2');
     await seconds(20);

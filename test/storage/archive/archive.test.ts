@@ -73,7 +73,7 @@ describe('the archive', () => {
         return store.put(name, name.endsWith('.segment') ? flipped : bytes);
       },
     };
-    await expect(new Archive(flipping).add(group, entriesOf(1, 3))).rejects.toThrow(/read back/);
+    await expect(new Archive(flipping).add(group, entriesOf(1, 3))).rejects.toThrow(/read-back/);
     expect(await new Archive(store).through(group)).toBe(0);
     expect(await new Archive(store).add(group, entriesOf(1, 3))).toBe(3);
   });

@@ -137,7 +137,9 @@ describe('a directory', () => {
     await store.put(nameOf(1, '-x'), Buffer.from('x'));
     await store.put(nameOf(2, '.manifest'), Buffer.from('x'));
     expect(readdirSync(path).sort()).toEqual([nameOf(1), nameOf(2)]);
-    await expect(store.put('short', Buffer.from('x'))).rejects.toThrow(/short is no name/);
+    await expect(store.put('short', Buffer.from('x'))).rejects.toThrow(
+      /short is not a valid object name/,
+    );
   });
 });
 

@@ -22,7 +22,7 @@ it('a bucket whose answer stops in its middle is given up, with the reason', asy
     endpoint: `http://127.0.0.1:${port}`,
   });
   await expect(store.get('group-0000000001-a')).rejects.toThrow(
-    /getting group-0000000001-a in the bucket some .* failed: Error: no whole answer in 0\.2 s/,
+    /getting group-0000000001-a in the bucket some .* failed: Error: no complete response in 0\.2 s/,
   );
   store.close?.();
   server.closeAllConnections();

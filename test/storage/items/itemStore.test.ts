@@ -336,11 +336,9 @@ describe('the item store on a disk', () => {
     await store.commit();
     store.apply(1, { first: 2, last: 2, writes: [write('a', '2')] });
     await engine.close();
-    await expect(store.commit()).rejects.toThrow(/nothing is tried again/);
+    await expect(store.commit()).rejects.toThrow(/failed permanently/);
     expect(store.durable(1)).toBe(1);
-    expect(() => store.apply(1, { first: 3, last: 3, writes: [] })).toThrow(
-      /nothing is tried again/,
-    );
+    expect(() => store.apply(1, { first: 3, last: 3, writes: [] })).toThrow(/failed permanently/);
   });
 
   it('says so where the disk is full, and goes on being read', async () => {
@@ -373,7 +371,7 @@ describe('the item store on a disk', () => {
     const occupied = newFolder();
     mkdirSync(occupied);
     writeFileSync(join(occupied, 'items'), 'a file');
-    await expect(onDisk(occupied)).rejects.toThrow(/does not open/);
+    await expect(onDisk(occupied)).rejects.toThrow(/cannot open/);
   });
 
   it('keeps its format readable for a disk that is only simulated', async () => {

@@ -150,7 +150,7 @@ describe('damage at rest', () => {
         else copy.files.get(name)?.cached.fill(7, 30, 40);
       }
       const before = await copy.list();
-      await expect(opened(copy)).rejects.toThrow(/no copy of the manifest/);
+      await expect(opened(copy)).rejects.toThrow(/no copy of the log's manifest/);
       expect(await copy.list()).toEqual(before);
     }
   });
@@ -258,7 +258,7 @@ describe('a quarantined group', () => {
     const damaged = flipAt(disk, [(offsets[4] ?? 0) + 70]);
     const { log } = await opened(damaged);
     const { sum } = entryOf(1, 2, 32);
-    await expect(log.repair(5, entryOf(0, 2, 32))).rejects.toThrow(/another group/);
+    await expect(log.repair(5, entryOf(0, 2, 32))).rejects.toThrow(/does not belong to group/);
     await expect(log.repair(5, { ...entryOf(1, 2, 32), sum: sum ^ 1 })).rejects.toThrow(/itself/);
     await expect(log.repair(4, entryOf(1, 2, 32))).rejects.toThrow(/not damaged/);
     await log.repair(5, entryOf(1, 2, 32));

@@ -49,7 +49,7 @@ describe('a disk that takes part of a write', () => {
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
     disk.taken = () => 0;
-    await expect(log.append(entryOf(0, 2, 100))).rejects.toThrow(/takes no more bytes/);
+    await expect(log.append(entryOf(0, 2, 100))).rejects.toThrow(/made no progress/);
     expect(log.mode).toBe('down');
   });
 });
@@ -102,7 +102,7 @@ describe('an fsync that fails', () => {
     await log.append(entryOf(0, 1, 100));
     const seen = failing(disk, /^sync \d+\.wal$/, code);
     const waiting = [2, 3, 4].map((slot) => log.append(entryOf(0, slot, 100)));
-    for (const one of waiting) await expect(one).rejects.toThrow(/nothing is tried again/);
+    for (const one of waiting) await expect(one).rejects.toThrow(/stopped after a disk failure/);
     expect([log.mode, log.durable]).toEqual(['down', 1]);
     disk.hook = () => undefined;
     await expect(log.append(entryOf(0, 5, 8))).rejects.toBeInstanceOf(LogStopped);
@@ -165,7 +165,7 @@ describe('more entries than may wait', () => {
   it('are refused, and those that wait are kept', async () => {
     const log = await LogFile.open(new SimulatedDisk(), { ...options, pendingMax: 3 });
     const appended = [1, 2, 3, 4].map((slot) => log.append(entryOf(0, slot, 8)));
-    await expect(appended[3]).rejects.toThrow(/3 entries wait already/);
+    await expect(appended[3]).rejects.toThrow(/3 entries are already pending/);
     expect(await Promise.all(appended.slice(0, 3))).toEqual([1, 2, 3]);
   });
 });
@@ -186,7 +186,7 @@ describe('a folder that another log has', () => {
     const disk = await realDisk(folder);
     for (const name of manifestNames) writeFileSync(join(folder, name), 'no manifest');
     for (let time = 0; time < 2; time += 1) {
-      await expect(LogFile.open(disk, options)).rejects.toThrow(/no copy of the manifest/);
+      await expect(LogFile.open(disk, options)).rejects.toThrow(/no copy of the log's manifest/);
     }
   });
 });

@@ -103,7 +103,7 @@ describe('truncation', () => {
         if (/^sync manifest/.test(operation)) throw Object.assign(new Error(code), { code });
       };
       await expect(log.truncate((group) => kept(group, { image: image(group) }))).rejects.toThrow(
-        /full|nothing is tried again/,
+        /full|stopped after a disk failure/,
       );
       disk.hook = () => undefined;
       expect([log.mode, log.segments.slice(0, before.length)]).toEqual([mode, before]);

@@ -25,7 +25,7 @@ interface Lane {
 
 function lanesOf({ service, canaries }: AvailabilityStatus): readonly Lane[] {
   const served = { by: 'at the endpoints', figures: service.served, isScaled: true };
-  const clients = { name: 'Clients', by: 'as they report', figures: service.clients };
+  const clients = { name: 'Clients', by: 'client-reported', figures: service.clients };
   return [
     { ...served, name: 'Reads', countOf: ({ read }) => read },
     { ...served, name: 'Writes', countOf: ({ write }) => write },
@@ -67,11 +67,11 @@ export function availabilitySection(status: AvailabilityStatus): Markup {
   const length = lengths.find((each) => each >= reach) ?? serviceWindows;
   const past =
     ended.length > 0 &&
-    markup`<details data-key="ended"><summary>Alarms that have ended (${ended.length})</summary>
+    markup`<details data-key="ended"><summary>Cleared alarms (${ended.length})</summary>
 <ul class="told quiet">${ended.map((alarm) => alarmItem(alarm, nowMs))}</ul></details>`;
   return markup`<section id="availability">
-<header><h2>Availability</h2><p>${length / windowsAnHour} hours, by 5 minutes, in UTC</p>
-<p class="legend"><span><i class="good"></i>none failed</span><span><i class="warn"></i>some</span><span><i class="bad"></i>below ${percent(availabilityMin)}</span></p></header>
+<header><h2>Availability</h2><p>${length / windowsAnHour} hours in 5-minute windows, UTC</p>
+<p class="legend"><span><i class="good"></i>no failures</span><span><i class="warn"></i>some failures</span><span><i class="bad"></i>below ${percent(availabilityMin)}</span></p></header>
 <div class="card lanes">${lanes.map((lane) => laneRow(lane, { length, nowMs }))}${axis(length, nowMs)}</div>${past}
 </section>`;
 }

@@ -44,9 +44,9 @@ export function operatorsPage(overview: Overview): Page {
 <style>${new Markup(pageStyle)}</style><script>${new Markup(pageScript)}</script></head>
 <body><nav><div><svg viewBox="0 0 24 24" aria-hidden="true">${sign}</svg><b>triad</b><span class="region">${region}</span>
 <span class="clock"><i class="dot good"></i>${time}</span></div>
-<p class="lost" role="alert">The control plane does not answer. This is how things stood at ${time}.</p></nav>
+<p class="lost" role="alert">The control plane is unreachable. Last updated at ${time}.</p></nav>
 <main>${summarySection(overview)}${availabilitySection(availability)}${zonesSection(overview)}${tablesSection(overview)}</main>
-<footer>Availability is the share of requests that did not fail; throttling and a client's own faults are no failures.
-All of this as <a href="overview">JSON</a>.</footer></body></html>`;
+<footer>Availability is the share of requests that did not fail; throttling and client errors do not count as failures.
+Also available as <a href="overview">JSON</a>.</footer></body></html>`;
   return { type: 'text/html; charset=utf-8', body: page.text, policy };
 }

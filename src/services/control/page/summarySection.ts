@@ -23,9 +23,10 @@ function noticesOf(overview: Overview): readonly string[] {
   const ends = certificateEnds(certificateLeftMs);
   return [
     leaderless > 0 && `${counted(leaderless, 'group')} without a leader`,
-    ...(scrub?.findings ?? []).map(({ group }) => `Copies of group ${group} differ`),
+    ...(scrub?.findings ?? []).map(({ group }) => `Replicas of group ${group} differ`),
     ...[...nodes, ...metadata].map(({ node, up }) => !up && `${node} does not answer`),
-    short > 0 && `A copy of ${counted(short, 'group')} is missing: wipe no node until it is built`,
+    short > 0 &&
+      `A replica of ${counted(short, 'group')} is missing: do not wipe any node until it is rebuilt`,
     ...nodes.flatMap(({ node, reasons }) => reasons.map((why) => `${node}: ${why}`)),
     ends !== undefined && `The control plane: ${ends}`,
   ].filter((notice) => notice !== false);
@@ -34,9 +35,8 @@ function noticesOf(overview: Overview): readonly string[] {
 export function verdictOf(overview: Overview): { readonly tone: Tone; readonly text: string } {
   const { alarms } = overview.availability;
   if (alarms.length > 0) return { tone: 'bad', text: counted(alarms.length, 'alarm') };
-  if (noticesOf(overview).length > 0)
-    return { tone: 'warn', text: 'No alarm, but not all is well' };
-  return { tone: 'good', text: 'All is well' };
+  if (noticesOf(overview).length > 0) return { tone: 'warn', text: 'Degraded, no alarms' };
+  return { tone: 'good', text: 'Healthy' };
 }
 
 function list(tone: Tone, items: readonly Markup[]): Markup {
@@ -64,11 +64,11 @@ function tiles({ availability, uses, tables = [] }: Overview): Markup {
   const partitions = tables.reduce((sum, table) => sum + table.partitions.length, 0);
   const splits = tables.reduce((sum, table) => sum + table.splits, 0);
   return markup`<dl class="tiles">
-${available('Reads available', 'read')}
-${available('Writes available', 'write')}
-${tile('Read units', rate(read), 'a second')}
-${tile('Write units', rate(write), 'a second')}
-${tile('Throttled', markup`<span class="${throttled > 0 && 'warn'}">${rate(throttled)}</span>`, 'requests a second')}
+${available('Read availability', 'read')}
+${available('Write availability', 'write')}
+${tile('Read units', rate(read), 'per second')}
+${tile('Write units', rate(write), 'per second')}
+${tile('Throttled', markup`<span class="${throttled > 0 && 'warn'}">${rate(throttled)}</span>`, 'requests per second')}
 ${tile('Partitions', amount(partitions), splits > 0 ? `${amount(splits)} splitting` : 'none splitting')}
 </dl>`;
 }
@@ -78,7 +78,8 @@ export function summarySection(overview: Overview): Markup {
   const { tone, text } = verdictOf(overview);
   const facts = [
     `${nodes.filter(({ up }) => up).length} of ${counted(nodes.length, 'node')} up`,
-    `${amount(groups.filter(({ leader }) => leader !== '').length)} of ${counted(groups.length, 'group')} led`,
+    `${amount(groups.filter(({ leader }) => leader !== '').length)} of ` +
+      `${counted(groups.length, 'group')} with a leader`,
     counted(tables.length, 'table'),
   ];
   const alarms = availability.alarms.map((alarm) => alarmItem(alarm, availability.nowMs));

@@ -37,7 +37,7 @@ function heatMap({ partitions }: TableRow): Markup {
   const shown = hottest(partitions, cellsMax).toSorted((a, b) => a.from - b.from);
   const cells = shown.map((each) => {
     const [x, width] = [each.from, each.until - each.from].map((at) => (at * mapWidth).toFixed(1));
-    const told = `partition ${each.group}: ${amount(each.read)} read and ${amount(each.write)} write units a second`;
+    const told = `partition ${each.group}: ${amount(each.read)} read and ${amount(each.write)} write units per second`;
     return markup`<rect class="${shadeOf(each)}" x="${x}" width="${width}" height="1"><title>${told}</title></rect>`;
   });
   return markup`<svg class="map" viewBox="0 0 ${mapWidth} 1" preserveAspectRatio="none" role="img" aria-label="${counted(partitions.length, 'partition')}">${cells}</svg>`;
@@ -47,7 +47,7 @@ const rate = (number: number, tone = ''): Markup =>
   markup`<span class="${number === 0 ? 'quiet' : tone}">${amount(number)}</span>`;
 
 function partitionTable({ partitions }: TableRow): Markup {
-  if (partitions.length === 0) return markup`<p>It has no groups of its own.</p>`;
+  if (partitions.length === 0) return markup`<p>This table has no dedicated partitions.</p>`;
   const rows = hottest(partitions, partitionsShownMax).map(
     (each) => markup`<tr><td><i class="${shadeOf(each)}"></i>${each.group}</td>
 <td>${each.leader || markup`<span class="bad">none</span>`}</td><td>${amount(100 * (each.until - each.from))} %</td>
@@ -55,7 +55,7 @@ function partitionTable({ partitions }: TableRow): Markup {
   );
   const more = partitions.length - rows.length;
   return markup`<table><thead><tr><th>Partition</th><th>Leader</th><th>Keys</th><th>Read</th><th>Write</th><th>Throttled</th></tr></thead>
-<tbody>${rows}</tbody></table>${more > 0 && markup`<p>… and ${amount(more)} more, none of them hotter</p>`}`;
+<tbody>${rows}</tbody></table>${more > 0 && markup`<p>… and ${amount(more)} more with equal or lower load</p>`}`;
 }
 
 function history(figures: Figures | undefined, nowMs: number): Markup {
@@ -66,7 +66,7 @@ function history(figures: Figures | undefined, nowMs: number): Markup {
 function clientsLine({ clients }: TableRow, nowMs: number): Markup | undefined {
   if (clients === undefined) return undefined;
   const { read, write } = clients.lately;
-  return markup`<p class="clients"><span>Its clients report ${share(read)} of reads and ${share(write)} of writes</span>${history(clients, nowMs)}</p>`;
+  return markup`<p class="clients"><span>Clients report success for ${share(read)} of reads and ${share(write)} of writes</span>${history(clients, nowMs)}</p>`;
 }
 
 function badges({ isAlarmed, status, splits }: TableRow): Markup {
@@ -85,14 +85,14 @@ ${cell('reads OK', share(served?.lately.read))}${cell('writes OK', share(served?
 </summary><div class="inside">${partitionTable(row)}${clientsLine(row, nowMs)}</div></details>`;
 }
 
-const head = markup`<div class="line head" aria-hidden="true"><span>Table</span><span>Partitions, by their keys</span>
+const head = markup`<div class="line head" aria-hidden="true"><span>Table</span><span>Partitions by key range</span>
 <span class="cell">Read units</span><span class="cell">Write units</span><span class="cell">Throttled</span>
 <span class="cell">Reads OK</span><span class="cell">Writes OK</span><span>Last 2 hours</span></div>`;
 
 const legend = markup`<p class="legend"><span>idle ${heatSteps.map((_, i) => markup`<i class="heat${i + 1}"></i>`)}at its limit</span><span><i class="warn"></i>throttled</span><span><i class="bad"></i>no leader</span></p>`;
 
 const empty = markup`<div class="card empty"><b>No tables yet</b>
-<p>Make one with any of DynamoDB's clients, at the endpoint of <code>triad dev --port 8000</code> or <code>triad endpoint</code>.</p></div>`;
+<p>Create one with any DynamoDB client, at the endpoint of <code>triad dev --port 8000</code> or <code>triad endpoint</code>.</p></div>`;
 
 export function tablesSection(overview: Overview): Markup {
   const rows = tableRows(overview);
@@ -104,10 +104,10 @@ export function tablesSection(overview: Overview): Markup {
   const more = rows.length - items.length;
   const note =
     overview.uses === undefined
-      ? 'what they consume is not known now'
-      : 'consumed and throttled, a second';
+      ? 'consumption data is unavailable'
+      : 'consumed capacity and throttled requests per second';
   return markup`<section id="tables"><header><h2>Tables</h2><p>${note}</p>${legend}
 <input type="search" placeholder="Find a table" aria-label="Find a table"></header>
-<div class="card tables">${head}${items}<p class="last" id="none" hidden>No table here has that in its name.</p>
-${more > 0 && markup`<p class="last">… and ${amount(more)} quieter ones: <code>triad status --json</code> has all</p>`}</div></section>`;
+<div class="card tables">${head}${items}<p class="last" id="none" hidden>No matching tables.</p>
+${more > 0 && markup`<p class="last">… and ${amount(more)} less busy tables: <code>triad status --json</code> lists all</p>`}</div></section>`;
 }

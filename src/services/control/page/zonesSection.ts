@@ -27,7 +27,7 @@ function canaryBadge(canary: CanaryStatus | undefined): Markup {
   const count = together(canary.lately);
   return badge(
     toneOf(count),
-    count.requests === 0 ? 'canary awaited' : `canary ${shareText(count)}`,
+    count.requests === 0 ? 'waiting for canary' : `canary ${shareText(count)}`,
   );
 }
 
@@ -40,7 +40,7 @@ export function zonesSection({ nodes, metadata = [], availability }: Overview): 
       .filter((node) => node.zone === zone)
       .map((node) => nodeRow(node, replicasMax));
     return markup`<div class="card zone"><header><h3>${zone}</h3>${canaryBadge(canary)}</header><ul>${rows}</ul>
-${hasFailed && markup`<p class="why">The canary's last failure was ${canary.why}</p>`}</div>`;
+${hasFailed && markup`<p class="why">Last canary failure: ${canary.why}</p>`}</div>`;
   });
   const up = metadata.filter((instance) => instance.up).length;
   const instances = `metadata service: ${up} of ${metadata.length} up`;

@@ -36,11 +36,11 @@ const ownerMs = 60_000;
 const settleMs = 1_000;
 
 const next =
-  'Name an archive that is empty as `archive` in region.json, the same for all nodes, or move away ' +
-  'what is there';
+  'Set `archive` in region.json to an empty location, the same on all ' +
+  'nodes, or move the existing contents away';
 
 const named = ({ region, history }: ArchiveOwner): string =>
-  `the region '${region}' (its history ${history})`;
+  `the region '${region}' (history ID ${history})`;
 
 export class ArchiveClaim {
   readonly #o: ArchiveClaimOptions;
@@ -87,7 +87,7 @@ export class ArchiveClaim {
     if (ours.history === '') throw new ForeignArchive(this.#unnamed);
     if (owner.region !== ours.region || owner.history !== ours.history) {
       throw new ForeignArchive(
-        `the archive at ${where} is that of ${named(owner)}, and this is ${named(ours)}. ${next}.`,
+        `the archive at ${where} belongs to ${named(owner)}, but this is ${named(ours)}. ${next}.`,
       );
     }
     this.#ownedUntilMs = clock.nowMs() + ownerMs;
@@ -97,8 +97,8 @@ export class ArchiveClaim {
   get #unnamed(): string {
     const { region } = this.#o.owner();
     return (
-      `nobody has told yet which history of the region '${region}' this is: its first storage node ` +
-      'does, once it has met all others. Start those that are down.'
+      `the history ID of the region '${region}' is not known yet: its first storage node ` +
+      'assigns it after contacting all other nodes. Start the nodes that are down.'
     );
   }
 
@@ -126,8 +126,8 @@ export class ArchiveClaim {
     }
     if (!isSame && !(await archive.isEmpty()) && !(await this.#isAnySame())) {
       throw new ForeignArchive(
-        `the archive at ${where} does not say whose it is, and nothing that it holds is known here ` +
-          `to be of ${named(ours)}. ${next}.`,
+        `the archive at ${where} has no owner record, and its contents ` +
+          `cannot be matched to ${named(ours)}. ${next}.`,
       );
     }
     await archive.own(ours);
@@ -154,7 +154,7 @@ export class ArchiveClaim {
     if (through > commit) {
       // Who follows may know less than its leader.
       if (!replica.serving) return false;
-      const why = `it ends at slot ${through}, and the group has chosen ${commit} slots`;
+      const why = `it ends at slot ${through}, but the group has chosen ${commit} slots`;
       throw new ForeignArchive(this.#another(group, why));
     }
     for await (const entries of archive.newestFirst(group)) {
@@ -162,7 +162,7 @@ export class ArchiveClaim {
         const is = isChosen(replica, entry.slot, commandOf(entry));
         if (is === undefined) continue;
         if (!is) {
-          const why = `at slot ${entry.slot} it has another command than the group's log`;
+          const why = `it differs from the group's log at slot ${entry.slot}`;
           throw new ForeignArchive(this.#another(group, why));
         }
         this.#compared.add(group);
@@ -175,9 +175,9 @@ export class ArchiveClaim {
   #another(group: number, why: string): string {
     const { where } = this.#o;
     return (
-      `the archive at ${where} is of another history than the nodes' data: of group ${group}, ${why}. ` +
-      `Another region wrote there, or the nodes were brought back from an older backup. ${next}. ` +
-      '`triad restore` gives a region of a backup an archive of its own.'
+      `the archive at ${where} has diverged from the nodes' data: in group ${group}, ${why}. ` +
+      `Another region wrote to it, or the nodes were restored from an older backup. ${next}. ` +
+      '`triad restore` gives a restored region its own archive.'
     );
   }
 }

@@ -331,7 +331,8 @@ export class Archiver {
       });
       // Another one that archives the group may have listed less; what is there counts.
       if (progress.through <= after) progress.through = await archive.through(group);
-      if (progress.through <= after) throw new Error(`group ${group}: the archive takes nothing`);
+      if (progress.through <= after)
+        throw new Error(`group ${group}: the archive is not accepting writes`);
       this.#slots += progress.through - after;
     }
     progress.seen = progress.through;
@@ -355,9 +356,9 @@ export class Archiver {
   ): Promise<ArchivedEntry[]> {
     if (after < log.base) {
       throw new ArchiveBehind(
-        `the archive of group ${group} ends at slot ${after}, and the group's logs begin after ` +
-          `slot ${log.base}: it has lost slots. Bring back the archive's objects; until then ` +
-          'nothing of the group is archived.',
+        `the archive of group ${group} has lost slots: it ends at slot ${after}, but the group's ` +
+          `logs begin after slot ${log.base}. Restore the archive's objects; the group cannot be ` +
+          'archived until then.',
       );
     }
     const entries: ArchivedEntry[] = [];

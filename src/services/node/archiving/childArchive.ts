@@ -20,7 +20,7 @@ export async function childBegins(
   const copy = items.snapshot();
   const birth = { slot: copy.slot, atMs: wallMs() };
   try {
-    if (copy.slot < base) throw new Error('its replica has left this node, and so have its items');
+    if (copy.slot < base) throw new Error('the replica and its items are no longer on this node');
     await archived.add(await copy.checksum(), copy.items());
     await archived.addBirth(birth);
   } finally {

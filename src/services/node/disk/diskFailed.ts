@@ -16,13 +16,14 @@ export class DiskFailed extends Error {
 function nextOf(folder: string, cause: Error): string {
   if (cause instanceof FolderBehind) {
     return (
-      `If this node alone was brought back, wipe ${folder} and start it: it gets its replicas anew. ` +
-      'If all were, wipe none: make the region anew from one backup, by triad restore.'
+      `If only this node was restored, wipe ${folder} and start it: its replicas will be ` +
+      'rebuilt. If all nodes were, wipe none of them: restore the region from a single backup ' +
+      'with triad restore.'
     );
   }
   return (
-    `The node has stopped, and others take its place. Replace the disk or wipe ${folder}, then ` +
-    'start the node: it gets its replicas anew.'
+    'The node has stopped, and other nodes take over. Replace the disk or wipe ' +
+    `${folder}, then start the node: its replicas will be rebuilt.`
   );
 }
 
@@ -32,8 +33,8 @@ export class FilesShort extends Error {
 
   constructor(cause: Error) {
     super(
-      'this process may open no more files: allow it more (ulimit -n, or LimitNOFILE in a unit of ' +
-        `systemd), and start it again. ${cause.message}`,
+      'the open file limit was reached: raise it (ulimit -n, or LimitNOFILE in ' +
+        `a systemd unit) and restart. ${cause.message}`,
       { cause },
     );
   }
@@ -53,7 +54,7 @@ export class ItemsSetAside extends Error {
   override readonly name = 'ItemsSetAside';
 
   constructor(cause: Error) {
-    super(`${cause.message}. Start the node again: it sets that store aside, and is built anew`, {
+    super(`${cause.message}. Restart the node: it will set that store aside and rebuild it`, {
       cause,
     });
   }

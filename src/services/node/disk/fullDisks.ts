@@ -25,5 +25,5 @@ export function whyNoWrites(node: string, group: FullGroup): string | undefined 
   if (full.length === 0 || (!full.includes(node) && canElect(group))) return undefined;
   const whose =
     full.length === 1 ? `the disk of ${full[0]} is` : `the disks of ${full.join(', ')} are`;
-  return `takes no writes: ${whose} full`;
+  return `rejects writes: ${whose} full`;
 }

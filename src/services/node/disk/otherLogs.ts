@@ -57,7 +57,7 @@ function readTold(json: string): Told {
   try {
     return toldSchema.parse(JSON.parse(json));
   } catch {
-    throw new Malformed('no position of a log');
+    throw new Malformed('invalid log position');
   }
 }
 
@@ -217,8 +217,8 @@ export class OtherLogs {
     if (isBehind(this.#place, told.known)) {
       behind(
         new FolderBehind(
-          `${node} knows ${self} to have been further than its folder is: it was brought back from ` +
-            'an older copy, or its disk has lost what it had synced',
+          `${node} has seen ${self} at a later log position than its folder contains: it was ` +
+            'restored from an older copy, or its disk lost synced writes',
         ),
       );
     } else if (told.isUnheard === true) {

@@ -143,8 +143,8 @@ export class OwnIdentity {
 
 function tooOld(kept: Kept): string | undefined {
   if (start(kept, { reads: program.reads, others: [] }) !== undefined) return undefined;
-  const reads = `this program reads up to ${formatText(program.reads)}`;
-  const next = 'Nothing was changed: start the program that ran here last, or a later one';
+  const reads = `this version only reads up to ${formatText(program.reads)}`;
+  const next = 'Nothing was changed: start the version that last ran here, or a later one';
   return `its folder is pinned to format ${kept.pinned}, and ${reads}. ${next}`;
 }
 

@@ -42,14 +42,14 @@ async function without(group: number, op: Without, node: ForcingNode): Promise<C
 async function fromCopy(group: number, op: Force, node: ForcingNode): Promise<CallResult> {
   const { replica, clock, others } = node;
   if (replica === undefined) return refused('it has no replica of the group');
-  if (replica.serving) return refused('the group has a leader that serves: nothing is lost');
+  if (replica.serving) return refused('the group has a serving leader and needs no recovery');
   const after = replica.state.commit;
   const commands = await archivedAfter(group, replica.state, node);
   await others?.giveUp(op.lost);
   const { epoch, members, storage } = op;
   const args = { epoch, members, storage, archived: { after, commands } };
   if (replica.force({ ...args, nowMs: clock.nowMs() })) return { status: 'ok', value: null };
-  return refused('its members have changed, or a lease may still hold: try again');
+  return refused('its members have changed, or a lease may still be valid: try again');
 }
 
 /** What the copy lacks of the slots up to `begins`, of which the archive has a snapshot and no entries. */
@@ -59,8 +59,8 @@ function unlisted(group: number, { epoch, opened, commit, log }: State, begins: 
   const isUnwritten = epoch === 1 && opened > 0 && commit === opened;
   if (isUnwritten && begins === commit + 1) return [log.length > commit ? log.at(begins) : noop];
   throw new Error(
-    `its copy ends at slot ${commit}, and the archive of group ${group} begins later, with a snapshot. ` +
-      'The archive has more than that copy: bring the region back by triad restore --to',
+    `its replica ends at slot ${commit}, but the archive of group ${group} begins with a ` +
+      'later snapshot. The archive is more complete: restore the region with triad restore --to',
   );
 }
 
@@ -72,7 +72,7 @@ async function archivedAfter(
   const of = await archive?.owner();
   if (archive === undefined || of === undefined) return [];
   if (of.region !== owner.region || of.history !== owner.history) {
-    throw new Error("the archive is another region's: name the right one");
+    throw new Error('the archive belongs to another region: correct `archive` in the config');
   }
   const through = await archive.through(group);
   const begins =
@@ -84,7 +84,7 @@ async function archivedAfter(
   if (through <= after) return commands;
   for await (const entry of archive.entries(group, after + 1, through)) {
     const command = commandOf(entry);
-    if (command === undefined) throw new Error(`slot ${entry.slot} is of a newer program`);
+    if (command === undefined) throw new Error(`slot ${entry.slot} was written by a newer version`);
     commands.push(command);
   }
   return commands;

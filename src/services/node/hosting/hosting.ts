@@ -115,7 +115,7 @@ export class Hosting {
         this.#groups.bear({ number, id, members, inDoubt: true }) !== undefined,
       host: (number, begun) =>
         this.#host(this.#groups.all.get(number)!, begun.id, { ...begun, begun }),
-      lost: (number) => this.#lost(number, new ItemsLost(`its items are not those of its log`)),
+      lost: (number) => this.#lost(number, new ItemsLost('its items do not match its log')),
     });
     const { doubts, births } = this;
     const { storage, damaged: tell } = o;

@@ -66,9 +66,9 @@ export class FormatGate {
     });
     const old = lacking.filter((node) => this.#met.has(node));
     if (old.length > 0)
-      return `${old.join(' and ')} cannot read what ${name} need: start this version there`;
+      return `${old.join(' and ')} cannot read the format that ${name} need: upgrade to this version`;
     const missing = lacking.length > 0 ? `: start ${lacking.join(' and ')}` : '';
-    return `${formatText(format)} comes into use once every node has pinned it${missing}`;
+    return `${formatText(format)} is enabled once every node has pinned it${missing}`;
   }
 
   #step(state: State): void {

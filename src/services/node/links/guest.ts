@@ -102,11 +102,12 @@ export function welcome(
   introductions: Introductions,
 ): Guest {
   const hello = readHello(content);
-  if (!isTrue(hello, link.identity)) throw new Malformed(`its keys are not those of ${hello.from}`);
+  if (!isTrue(hello, link.identity))
+    throw new Malformed(`its certificate does not belong to ${hello.from}`);
   const isPeer = hello.role === 'peer';
   const known = !isPeer || nodes.some(({ id }) => id === hello.from);
   const refused = hello.region !== region || !known;
-  if (refused && isPeer) throw new Malformed('of another region');
+  if (refused && isPeer) throw new Malformed('it belongs to another region');
   if (refused) {
     const answer = new ByteWriter();
     writeResponse(answer, { id: greetingId, status: 'refused', value: region, leader: '' });

@@ -86,7 +86,7 @@ export class Introductions {
       return atMs > sinceMs ? [why] : [];
     });
     if (this.#waiting.length === 0) return all;
-    const waits = `it begins, and waits for ${this.#founder} to tell it which region this is`;
+    const waits = `it is bootstrapping and waiting for the region's identity from ${this.#founder}`;
     return [...all, `${waits}. Start ${this.#founder}.`];
   }
 
@@ -123,7 +123,8 @@ export class Introductions {
 
   /** Once this node was told which region it is of; in the order in which it was asked for. */
   later(hear: () => void): void {
-    if (this.#waiting.length >= waitingMax) throw new Malformed('it was not told its region yet');
+    if (this.#waiting.length >= waitingMax)
+      throw new Malformed("it has not received the region's identity yet");
     this.#waiting.push(hear);
   }
 

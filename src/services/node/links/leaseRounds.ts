@@ -118,7 +118,7 @@ export class LeaseReader {
   read(from: ByteReader): ReadLeases {
     const tag = from.byte();
     const type = types[tag];
-    if (type === undefined) throw new Malformed(`no round of leases: ${tag}`);
+    if (type === undefined) throw new Malformed(`unknown lease round tag: ${tag}`);
     const number = from.count();
     const sentAtMs = from.count();
     if (from.flag()) {
@@ -131,7 +131,7 @@ export class LeaseReader {
     }
     from.end();
     const list = this.#lists[tag];
-    if (list?.number !== number) throw new Malformed(`no list ${number} of leases came before`);
+    if (list?.number !== number) throw new Malformed(`unknown lease list ${number}`);
     const { leases, round } = list;
     const each: ReadLeases['each'] = (take) => {
       for (const { group, ballot, from: grantor } of leases) {

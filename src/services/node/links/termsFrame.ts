@@ -22,6 +22,6 @@ export function termsIn(frame: Buffer): Terms | undefined {
   if (!frame.subarray(0, mark.length).equals(mark)) return undefined;
   const { message } = readMessage(new ByteReader(frame));
   const terms = message.type === 'question' ? readTerms(message.from) : undefined;
-  if (terms === undefined) throw new Malformed('no terms');
+  if (terms === undefined) throw new Malformed('malformed handshake terms');
   return terms;
 }

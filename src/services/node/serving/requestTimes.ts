@@ -61,10 +61,10 @@ export class RequestTimes {
     const total = 'triad_requests_total';
     const seconds = 'triad_request_seconds';
     return [
-      `# HELP ${total} Requests of clients, by what they asked for and how they were answered`,
+      `# HELP ${total} Client requests, by operation and outcome`,
       `# TYPE ${total} counter`,
       ...kinds.flatMap((kind) => this.#answersOf(total, kind)),
-      `# HELP ${seconds} How long their answers took on this node`,
+      `# HELP ${seconds} Request latency on this node, in seconds`,
       `# TYPE ${seconds} histogram`,
       ...kinds.flatMap((kind) => this.#secondsOf(seconds, kind)),
       '',

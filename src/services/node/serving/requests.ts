@@ -154,10 +154,10 @@ export class Requests {
       this.#o.answers.add(link, { id, status, value: more ?? value, leader });
     };
     if (isChange(op)) {
-      if (!isControl) throw new Malformed('only the control plane changes members');
+      if (!isControl) throw new Malformed('only the control plane may change membership');
       this.#change(group, op).then(done, () => undefined);
     } else if (isScrub(op)) {
-      if (!isControl) throw new Malformed('only the control plane asks for copies');
+      if (!isControl) throw new Malformed('only the control plane may request copies');
       this.#scrub(group, op).then(done, () => undefined);
     } else this.#callOrDamaged(request, done);
   }
@@ -311,7 +311,7 @@ export class Requests {
 
   async #split(group: number, op: Split): Promise<CallResult> {
     const replica = this.#o.replicas.get(group);
-    if (replica === undefined) return { status: 'failed', value: 'the group is not here' };
+    if (replica === undefined) return { status: 'failed', value: 'the group is not on this node' };
     // Whoever asks does so again: all nodes pin it within a moment.
     const why = this.#o.whyNotWritten('splits');
     if (why !== undefined) return { status: 'unknown', value: why };

@@ -100,7 +100,7 @@ export async function answerScrub(
       return serving ? ok(loadOf(await items.size(ask.enough), heat, items.range)) : failed;
     case 'wrong':
       if (id !== ask.replica) return failed;
-      damaged('a scrub found it to differ from the other copies, and from the archive');
+      damaged('a scrub found that it differs from the other replicas and the archive');
       return ok(null);
     case 'again':
       return archiver !== undefined && (await archivedAgain(archiver, replica, ask))

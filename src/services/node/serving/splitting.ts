@@ -18,7 +18,7 @@ import type { Hosting } from '../hosting/hosting.ts';
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 
-export const copyMissing = 'a copy is missing; try again once triad status shows none missing';
+export const copyMissing = 'a replica is missing; try again once triad status shows none missing';
 
 const refused = (why: string): CallResult => ({ status: 'failed', value: why });
 
@@ -66,7 +66,7 @@ export async function splitGroup(
   if (group.storage.length < group.members.length) return refused(copyMissing);
   const ask = { generation, at, group: child, members: membersOf(replica.state) };
   const fences = await appliedFences(items);
-  if (fences.slot < replica.state.log.base) return refused('its log was cut just now');
+  if (fences.slot < replica.state.log.base) return refused('its log was just truncated');
   return new Promise((done) => {
     const { calls } = replica;
     const call = { token: `split ${child}`, key: rangeKey };
@@ -81,8 +81,8 @@ export async function splitGroup(
         },
       },
       (result) => {
-        const others = replica.state.epoch === epoch ? 'places' : 'members';
-        done(result.status === 'failed' ? refused(`its ${others} are others by now`) : result);
+        const others = replica.state.epoch === epoch ? 'key ranges' : 'members';
+        done(result.status === 'failed' ? refused(`its ${others} have changed`) : result);
       },
     );
   });

@@ -66,12 +66,13 @@ function endedText(ended: readonly number[], { hosting }: Looked): string[] {
   const damaged = ended.filter((group) => !overdue.has(group));
   const said: string[] = [];
   if (damaged.length > 0) {
-    said.push(`what it kept of ${numbersOf(damaged)} is damaged, and not built anew yet`);
+    said.push(`its data for ${numbersOf(damaged)} is damaged and has not been rebuilt yet`);
   }
   if (doubtful.length > 0) {
     said.push(
-      `its log of ${numbersOf(doubtful)} lacks its end, and it waits for all other members. Do not ` +
-        'wipe it: start those, or run triad recover where one is lost for good',
+      `its log for ${numbersOf(doubtful)} is truncated, so it is waiting for all other ` +
+        'members. Do not wipe it: start those members, or run triad recover if one is ' +
+        'permanently lost',
     );
   }
   return said;
@@ -83,12 +84,13 @@ function logText({ logFindings }: Looked): string[] {
   const said: string[] = [];
   if (rotten.length > 0) {
     said.push(
-      `its log has been damaged on the disk (${rotten.slice(0, namedMax).join(', ')}): that ends once ` +
-        'the archive has those records. If it stays, start this node again, alone and while all others ' +
-        'are ready: what it lacks is built anew from them. Keep the only member of a group running, and mend the archive',
+      `its log is damaged on disk (${rotten.slice(0, namedMax).join(', ')}); this clears once ` +
+        'those records are archived. If it persists, restart only this node while all others are ' +
+        "ready, and it will rebuild the missing data from them. If it is a group's only member, " +
+        'keep it running and repair the archive',
     );
   }
-  if (failure !== undefined) said.push(`its log could not be read again: ${failure.message}`);
+  if (failure !== undefined) said.push(`its log could not be scrubbed: ${failure.message}`);
   return said;
 }
 
@@ -111,9 +113,9 @@ export function nodeHealth(
   const { mode, slow, damagedGroups, connectedPeers, archiver } = node;
   const stoppedGroups = node.hosting?.stoppedGroups ?? [];
   if (mode === 'readOnly') {
-    unready.push('its disk is full: it takes no writes; make room, and start it again');
+    unready.push('its disk is full, so it rejects writes: free some space and restart it');
   }
-  if (mode === 'down') unready.push('its log has stopped: it is about to end');
+  if (mode === 'down') unready.push('its log has stopped: the node is about to exit');
   // What is damaged of a group that this node is to hold nothing of is of no use to anybody.
   const ended = damagedGroups.filter((group) => {
     return !stoppedGroups.includes(group) && lacking.has(group);
@@ -121,25 +123,26 @@ export function nodeHealth(
   unready.push(...endedText(ended, node));
   if (stoppedGroups.length > 0) {
     unready.push(
-      `what it keeps of ${numbersOf(stoppedGroups)} was found damaged: it is built anew once most ` +
-        'other copies are whole; until then nothing of it is lost. Where those were found damaged ' +
-        'too, wipe no node: start them again, and they serve what is right',
+      `its data for ${numbersOf(stoppedGroups)} was found damaged; it is retained, and rebuilt ` +
+        'once most other replicas are healthy. If those are damaged too, do not wipe any node: ' +
+        'restart them, and they will serve their intact data',
     );
   }
-  if (others > 0 && connectedPeers.length === 0) unready.push('it has no link to any other node');
+  if (others > 0 && connectedPeers.length === 0)
+    unready.push('it has no connection to any other node');
   unready.push(...(node.introductions?.refusals ?? []));
   const told = new Set(ended);
   unready.push(...lackingOf(new Map([...lacking].filter(([group]) => !told.has(group)))));
   const reasons = [...unready, ...logText(node)];
-  if (slow) reasons.push('its disk is slow: its groups are led elsewhere');
+  if (slow) reasons.push('its disk is slow: leadership moves to other nodes');
   if (archiver?.failing !== undefined) {
     const seconds = Math.round(archiver.sinceWorkedMs / 1_000);
     const why = archiver.failing.message;
-    reasons.push(`the archive has taken nothing for ${seconds} s, and logs grow: ${why}`);
+    reasons.push(`archiving has stalled for ${seconds} s and logs are growing: ${why}`);
   }
   const ofKeys = [certificateEnds(certificateLeftMs?.()), unusableKeys?.()];
   reasons.push(...ofKeys.flatMap((why) => why ?? []));
   const short = node.hosting?.shortGroups ?? [];
-  const note = `a copy of ${numbersOf(short)} is missing: wipe no other node until it is built`;
+  const note = `a replica of ${numbersOf(short)} is missing: do not wipe any other node until it is rebuilt`;
   return { ready: unready.length === 0, reasons, notes: short.length > 0 ? [note] : [] };
 }

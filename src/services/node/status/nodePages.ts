@@ -25,21 +25,25 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
   gauge('groups_led', 'Groups this node leads', () => {
     return replicas().filter(({ lasting }) => lasting.phase === 'leader').length;
   });
-  gauge('slots_behind', 'Slots in logs that are not known to be chosen', () =>
+  gauge('slots_behind', 'Log slots not yet known to be committed', () =>
     replicas().reduce((sum, { lasting: { log, commit } }) => sum + log.length - commit, 0),
   );
-  gauge('peers_connected', 'Other nodes this one has a link to', () => node.connectedPeers.length);
-  gauge('replicas_read_only', 'Replicas that take nothing, since the disk is full', () => {
+  gauge(
+    'peers_connected',
+    'Peer nodes that this node is connected to',
+    () => node.connectedPeers.length,
+  );
+  gauge('replicas_read_only', 'Replicas that reject writes because the disk is full', () => {
     return node.mode === 'readOnly' ? node.replicas.size : 0;
   });
   gauge(
     'groups_quarantined',
-    'Groups damaged here, in the log or the items, not built anew',
+    'Groups with a damaged log or items on this node, not yet rebuilt',
     () => {
       return node.damagedGroups.length;
     },
   );
-  gauge('disk_slow', '1 while the disk is slow, and groups are led elsewhere', () => {
+  gauge('disk_slow', '1 while the disk is slow and leadership is moved to other nodes', () => {
     return Number(node.slow);
   });
 }
@@ -47,13 +51,13 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
 /** Of the passes in which the log is read again. */
 function logMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
-  gauge('log_files_damaged', 'Files of the log that the next start would find damaged', () => {
+  gauge('log_files_damaged', 'Log files that are currently damaged on disk', () => {
     return node.logFindings?.rotten.length ?? 0;
   });
-  gauge('log_scrub_age_seconds', 'Since all of the log was last read', () => {
+  gauge('log_scrub_age_seconds', 'Seconds since the last complete scrub of the log', () => {
     return (node.logFindings?.ageMs ?? 0) / 1_000;
   });
-  counter(registry, 'log_damage_found_total', 'Files of the log that were found damaged', () => {
+  counter(registry, 'log_damage_found_total', 'Log files found damaged since startup', () => {
     return node.logFindings?.found ?? 0;
   });
 }
@@ -61,13 +65,13 @@ function logMetrics(node: StorageNode, registry: Registry): void {
 /** Of the copies of items. */
 function copyMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
-  gauge('copies_made', 'Copies of items from other nodes under way', () => {
+  gauge('copies_made', 'Incoming replica copies in progress', () => {
     return node.hosting?.copies?.made.running ?? 0;
   });
-  gauge('copies_served', 'Copies of items to other nodes under way', () => {
+  gauge('copies_served', 'Outgoing replica copies in progress', () => {
     return node.hosting?.copies?.served.running ?? 0;
   });
-  gauge('copies_waiting', 'Copies of items, made or served, that wait their turn', () => {
+  gauge('copies_waiting', 'Incoming and outgoing replica copies that are queued', () => {
     const { made, served } = node.hosting?.copies ?? {};
     return (made?.waiting ?? 0) + (served?.waiting ?? 0);
   });
@@ -76,17 +80,25 @@ function copyMetrics(node: StorageNode, registry: Registry): void {
 function archiveMetrics({ archiver }: StorageNode, registry: Registry): void {
   if (archiver === undefined) return;
   const gauge = gaugesOf(registry);
-  gauge('archived_slots', 'Slots archived since the start', () => archiver.slots);
-  gauge('archive_lag_slots', 'Chosen slots of groups led here that are not archived', () => {
-    return archiver.lag;
-  });
-  gauge('archive_failing', '1 while the archive takes nothing', () => {
+  gauge('archived_slots', 'Log slots archived since startup', () => archiver.slots);
+  gauge(
+    'archive_lag_slots',
+    'Committed slots not yet archived, in groups that this node leads',
+    () => {
+      return archiver.lag;
+    },
+  );
+  gauge('archive_failing', '1 while archiving is failing', () => {
     return Number(archiver.failing !== undefined);
   });
-  gauge('archive_last_success_age_seconds', 'Since the archive last did as it was asked', () => {
-    return archiver.sinceWorkedMs / 1_000;
-  });
-  counter(registry, 'archive_failures_total', 'Attempts to archive that failed', () => {
+  gauge(
+    'archive_last_success_age_seconds',
+    'Seconds since the last successful archive operation',
+    () => {
+      return archiver.sinceWorkedMs / 1_000;
+    },
+  );
+  counter(registry, 'archive_failures_total', 'Failed archive attempts', () => {
     return archiver.failures;
   });
 }
@@ -115,8 +127,8 @@ function spaceMetrics(space: () => Promise<Space>, registry: Registry): void {
       },
     });
   };
-  of('free', 'Room on the disk of this node', ({ freeBytes }) => freeBytes);
-  of('size', 'Size of the disk of this node', ({ sizeBytes }) => sizeBytes);
+  of('free', 'Free disk space on this node, in bytes', ({ freeBytes }) => freeBytes);
+  of('size', 'Disk size on this node, in bytes', ({ sizeBytes }) => sizeBytes);
 }
 
 const gaugesOf =
@@ -147,10 +159,14 @@ export function nodePages(
   for (const metrics of [nodeMetrics, logMetrics, copyMetrics, archiveMetrics])
     metrics(node, registry);
   if (space !== undefined) spaceMetrics(space, registry);
-  gaugesOf(registry)('certificate_left_seconds', 'Until its certificate ends; +Inf: none', () => {
-    return (around.certificateLeftMs?.() ?? Infinity) / 1_000;
-  });
-  counter(registry, 'elections_won_total', 'Groups that this node has come to lead', () => {
+  gaugesOf(registry)(
+    'certificate_left_seconds',
+    'Seconds until the mTLS certificate expires; +Inf without one',
+    () => {
+      return (around.certificateLeftMs?.() ?? Infinity) / 1_000;
+    },
+  );
+  counter(registry, 'elections_won_total', 'Times this node became the leader of a group', () => {
     return notices.elected;
   });
   return {

@@ -55,33 +55,33 @@ export class Notices {
     if (mode === this.#mode) return;
     this.#mode = mode;
     const groups = damagedGroups.slice(0, namedMax);
-    if (mode === 'readOnly') this.#logger.error('the disk is full: this node takes no writes');
+    if (mode === 'readOnly') this.#logger.error('the disk is full: this node rejects writes');
     if (mode === 'quarantined') {
-      const why = 'records of the log are damaged: these groups are built anew from other nodes';
+      const why = 'log records are damaged: rebuilding these groups from other nodes';
       this.#logger.error({ groups, all: damagedGroups.length }, why);
     }
-    if (mode === 'up') this.#logger.info('the log is whole again');
+    if (mode === 'up') this.#logger.info('the log has been repaired');
   }
 
   #lookAtFiles(): void {
     const { rotten = [], found = 0 } = this.#node.logFindings ?? {};
     if (found > this.#found) {
-      const why = 'files of the log have been damaged on the disk: look after that disk';
+      const why = 'log files are damaged on disk: check the disk';
       this.#logger.error({ files: rotten.slice(0, namedMax), found }, why);
       this.#found = found;
       this.#isRotten = true;
     }
     if (!this.#isRotten || rotten.length > 0) return;
     this.#isRotten = false;
-    this.#logger.info('the damaged files have left the log, and nothing was lost');
+    this.#logger.info('the damaged log files were removed without data loss');
   }
 
   #lookAtPace(): void {
     const { slow } = this.#node;
     if (slow === this.#slow) return;
     this.#slow = slow;
-    if (slow) this.#logger.warn('the disk is slow: its groups are led elsewhere');
-    else this.#logger.info('the disk is as fast as it was');
+    if (slow) this.#logger.warn('the disk is slow: leadership moves to other nodes');
+    else this.#logger.info('disk speed is back to normal');
   }
 
   #lookAtLeaders(): void {
@@ -95,7 +95,7 @@ export class Notices {
     this.#elected += gained.length;
     if (gained.length + lost.length === 0) return;
     const named = { gained: gained.slice(0, namedMax), lost: lost.slice(0, namedMax) };
-    this.#logger.info({ leads: led.size, ...named }, 'this node leads other groups than before');
+    this.#logger.info({ leads: led.size, ...named }, 'leadership changed');
   }
 
   close(): void {

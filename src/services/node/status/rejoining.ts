@@ -17,14 +17,14 @@ import { UnheardLeaders } from './unheardLeaders.ts';
 
 /** What a node still lacks of a group, as an operator is told. */
 export const lacks = {
-  unknown: 'nobody has said yet who holds',
-  lost: 'it has no replica, and is to get one, of',
+  unknown: 'membership is not yet known for',
+  lost: 'it is waiting for a new replica of',
   copying: 'it is copying',
-  short: 'a copy is missing, and may be built here, of',
-  leaderless: 'nobody leads yet',
-  unheard: 'it hears no leader of',
+  short: 'it may have to rebuild a missing replica of',
+  leaderless: 'there is no leader yet for',
+  unheard: 'it cannot reach the leader of',
   behind: 'it is not up to date with',
-  granted: 'a lease that it gave before it was started may still hold of',
+  granted: 'a lease granted before its restart may still be valid for',
 } as const;
 export type Lack = keyof typeof lacks;
 

@@ -55,7 +55,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
 
   it('says of an empty region that all is well, and how tables come', async () => {
     await open(overviewOf({ tables: 0 }));
-    expect(await texts('h1, .empty b')).toEqual(['All is well', 'No tables yet']);
+    expect(await texts('h1, .empty b')).toEqual(['Healthy', 'No tables yet']);
     expect(await texts('.zone li b')).toEqual(['n1', 'n2', 'n3', 'l1']);
   });
 

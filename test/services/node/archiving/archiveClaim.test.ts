@@ -107,7 +107,7 @@ describe('an archive', () => {
     await archived(archive, 'one', { 1: leading(logOf('a', 20)) });
     const { through, why } = await archived(archive, 'two', { 1: leading(logOf('b', length)) });
     expect([through, why]).toEqual([[0], expect.any(ForeignArchive)]);
-    expect(why?.message).toContain("is that of the region 'shop' (its history one), and this is ");
+    expect(why?.message).toContain("belongs to the region 'shop' (history ID one), but this is ");
     expect(await archive.through(1)).toBe(20);
   });
 
@@ -126,7 +126,7 @@ describe('an archive', () => {
     const brought = leading(CommandLog.of([...log.slice(1, 7), ...since]));
     const { through, why } = await archived(archive, 'one', { 1: brought });
     expect([through, why?.name]).toEqual([[0], 'ForeignArchive']);
-    expect(why?.message).toMatch(/another history than the nodes' data.*older backup/);
+    expect(why?.message).toMatch(/diverged from the nodes' data.*older backup/);
     expect(await archive.through(1)).toBe(20);
   });
 });
@@ -180,7 +180,7 @@ describe('an archive that does not say whose it is', () => {
   it('goes on being used by a region whose history has no name yet', async () => {
     const archive = await earlier(log);
     const { through, why } = await archived(archive, '', { 1: leading(more), 2: leading(log) });
-    expect([through, why?.message]).toEqual([[30, 0], expect.stringContaining('nobody has told')]);
+    expect([through, why?.message]).toEqual([[30, 0], expect.stringContaining('is not known yet')]);
     expect(await archive.owner()).toBeUndefined();
   });
 });

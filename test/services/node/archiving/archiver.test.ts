@@ -292,7 +292,9 @@ describe('the archiver', () => {
       diskStore(memoryDisk()),
     );
     await pass(2 * segmentAgeMs);
-    expect(told[0]).toMatch(/group 1 ends at slot 0, .* begin after slot 6.*Bring back/);
+    expect(told[0]).toMatch(
+      /group 1 has lost slots: it ends at slot 0, .* begin after slot 6.*Restore/,
+    );
     expect([archiver.archivedOf(1), await archive.through(1)]).toEqual([0, 0]);
   });
 

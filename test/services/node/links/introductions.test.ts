@@ -71,7 +71,7 @@ describe('nodes that meet', () => {
     await meets(n1, n2);
     expect(why()).toContain('once every node has pinned it: start n3');
     n1.introductions.meet('n3', undefined);
-    expect(why()).toBe('n3 cannot read what transactions need: start this version there');
+    expect(why()).toBe('n3 cannot read the format that transactions need: upgrade to this version');
     await meets(n1, n3);
     expect(await kept()).toEqual([0, 0, 0]);
     expect(why()).toMatch(/has pinned it$/);
@@ -121,8 +121,10 @@ describe('nodes that meet', () => {
   it('do not hear a program that reads less than is in use', async () => {
     const [n1, n2] = [await begun('n1', true), await begun('n2', false)];
     const behind = { ...n2.introductions.terms, formats: { reads: 3, pinned: 0, inUse: 0 } };
-    expect(n1.introductions.meet('n2', behind)).toContain('is in use, and n2 reads up to format 3');
-    expect(n1.introductions.meet('n3', undefined)).toContain('n3 reads up to format 0');
+    expect(n1.introductions.meet('n2', behind)).toContain(
+      'is in use, but n2 only reads up to format 3',
+    );
+    expect(n1.introductions.meet('n3', undefined)).toContain('n3 only reads up to format 0');
   });
 
   it('go on with all that earlier programs beside them have written', async () => {
@@ -154,11 +156,13 @@ describe('nodes that meet', () => {
     await meets(n2, old);
     expect([historyOf(n2), n2.introductions.refusals]).toEqual([
       '',
-      [expect.stringContaining('waits for n1 to tell it which region this is. Start n1.')],
+      [expect.stringContaining("waiting for the region's identity from n1. Start n1.")],
     ]);
     await meets(n2, n1);
     expect(historyOf(n2)).toBe(historyOf(n1));
-    expect(n2.refused).toEqual([expect.stringContaining('are of another region of this name')]);
+    expect(n2.refused).toEqual([
+      expect.stringContaining('has data from another region with the same name'),
+    ]);
     expect(n2.introductions.refusals).toEqual(n2.refused);
   });
 
