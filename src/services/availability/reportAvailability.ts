@@ -1,7 +1,8 @@
 /**
- * What `bisim/availability` gives to programs that use AWS's client for JavaScript: it counts what the caller saw,
- * and tells the endpoint. What must hold: no call is changed, held up or failed by it, and it keeps no program from
- * ending.
+ * Client-side availability reporting for the AWS SDK for JavaScript. It never changes, delays or
+ * fails a call, and does not keep the process alive.
+ *
+ * @module bisim/availability
  */
 import { realClock } from '../../world/clock.ts';
 import { reportTarget } from './report.ts';
@@ -16,8 +17,9 @@ export interface AwsClient {
   readonly middlewareStack: object;
 }
 
+/** The handle that {@link reportAvailability} returns. */
 export interface Reporting {
-  /** Tells what is not told yet, if it can within five seconds, and counts no more. Never rejects. */
+  /** Stops counting and sends any unreported counts, waiting up to five seconds. Never rejects. */
   close(): Promise<void>;
 }
 
@@ -52,6 +54,7 @@ interface Parts {
   };
 }
 
+/** The interval between reports, in milliseconds. */
 export const clientReportMs = 10_000;
 const sendMs = 5_000;
 const counting = 'triadAvailability';
@@ -95,9 +98,11 @@ async function send({ config }: Parts, to: Destination, report: Report): Promise
 }
 
 /**
- * Has a client count its reads and writes of items by table, and report the sums to its endpoint every ten seconds.
- * A call has failed where, after the client's own retries, its caller got a status of 500 or more, no answer, or one
- * that could not be read. Throws where the client reports already.
+ * Adds middleware that counts a client's item reads and writes per table, and reports the totals to
+ * its endpoint every ten seconds. A call counts as failed if, after the SDK's own retries, it ends
+ * with a 5xx status, no response or an unreadable response.
+ *
+ * @throws If reporting is already enabled on this client.
  */
 export function reportAvailability(client: AwsClient): Reporting {
   const parts = client as Parts;

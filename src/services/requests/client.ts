@@ -1,9 +1,6 @@
 /**
- * A client of a region: strong and eventual reads, writes and conditional writes. It finds the
- * leader of a key's group and tries again, a write under one token, until its time is over. What
- * must hold: an operation is reported failed only where it had no effect; where that is not known,
- * `OutcomeUnknown` says so. Keys take 2 KB and values 1 MB; what is no text, or larger, is refused
- * before anything is sent: a TypeError or a RangeError.
+ * The native client. Invariant: an operation is reported as failed only if it had no effect; when
+ * that is not known, it rejects with `OutcomeUnknown`.
  */
 import { ageFromNow } from '../../world/age.ts';
 import type { BothClocks } from '../../world/age.ts';
@@ -31,33 +28,38 @@ import { unlessAborted } from './unlessAborted.ts';
 import { bytesOf, keptAs, textOf } from './values.ts';
 import type { Value } from './values.ts';
 
+/** Options for {@link connect} and {@link find}. */
 export interface ClientOptions extends KeysOptions {
-  /** Its name, as its config says; `local` unless given, as `triad dev` names one. */
+  /** The region's name in its config. Default: `local`, the name that `triad dev` uses. */
   readonly region?: string;
-  /** How long one operation is tried. */
+  /** Time limit for one operation, including retries, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
+  /** Replaces the network transport, for simulation. Default: TCP, with mTLS if keys are given. */
   readonly wire?: Wire;
+  /** Replaces the monotonic clock and timers, for simulation. */
   readonly clock?: Clock;
-  /** Beside a `clock` that is given: one that goes on while the machine sleeps. */
+  /**
+   * Wall-clock time to go with a custom `clock`. It must advance while the machine is suspended.
+   */
   readonly wallMs?: () => number;
 }
 
-/** Of one operation. */
+/** Options for a single operation. */
 export interface CallOptions {
-  /** How long it is tried; the client's own unless given. */
+  /** Time limit, including retries, in milliseconds. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Aborted, the operation fails with its reason; a write may have happened by then, or may still. */
+  /** Rejects the operation with the signal's reason. An aborted write may still be applied. */
   readonly signal?: AbortSignal;
 }
 
 export type { NodeAddress };
 
-/** The write may have happened, or may still happen. */
+/** A write got no definite response. It may have been applied, or may be applied later. */
 export class OutcomeUnknown extends Error {
   override readonly name = 'OutcomeUnknown';
 }
 
-/** No leader was found in time; the operation had no effect. */
+/** The operation could not be served in time. It had no effect and is safe to retry. */
 export class Unavailable extends Error {
   override readonly name: string = 'Unavailable';
 }
@@ -67,7 +69,7 @@ export class GroupGone extends Unavailable {
   override readonly name = 'GroupGone';
 }
 
-/** The nodes are of another region than the client was told; the operation had no effect. */
+/** The region's name or group count differs from the client's. The operation had no effect. */
 export class WrongRegion extends Unavailable {
   override readonly name = 'WrongRegion';
 }
@@ -110,6 +112,14 @@ const busyMsMax = 640;
 const isLast = (outcome: ReturnType<typeof outcomeOf>, unsure: boolean): boolean =>
   outcome === 'ok' || outcome === 'failed' || (outcome === 'throttled' && !unsure);
 
+/**
+ * A key-value client for one region. It routes each operation to the key's replication group and
+ * retries until the time limit. A retried write is applied at most once.
+ *
+ * Operations reject with {@link Unavailable} if they had no effect, and with {@link OutcomeUnknown}
+ * if a write may have been applied. Keys are limited to 2 KB and values to 1 MB; invalid arguments
+ * are rejected with a `TypeError` or `RangeError` before anything is sent.
+ */
 export class Client {
   readonly #nodes: KnownNodes;
   readonly #links: readonly NodeLink[];
@@ -149,37 +159,50 @@ export class Client {
     }
   }
 
-  /** The number of the group that holds a key. */
+  /** Returns the number of the replication group that stores `key`. */
   groupOf(key: string): number {
     checkKey(key);
     return groupOf(key, this.#groups);
   }
 
+  /**
+   * Strongly consistent (linearizable) read. Returns `null` if the key does not exist.
+   *
+   * @throws TypeError if the value is binary; use {@link Client.getBytes}.
+   */
   async get(key: string, o?: CallOptions): Promise<string | null> {
     return textOf(key, (await this.#run(key, { kind: 'get' }, o)).value);
   }
 
-  /** What was put as bytes; of a text its UTF-8. */
+  /** Like {@link Client.get}, but returns bytes. A string value is encoded as UTF-8. */
   async getBytes(key: string, o?: CallOptions): Promise<Uint8Array | null> {
     return bytesOf(key, (await this.#run(key, { kind: 'get' }, o)).value);
   }
 
-  /** From any storage replica: maybe not the newest value. */
+  /** Eventually consistent read from any storage replica. The value may be stale. */
   async eventualGet(key: string, o?: CallOptions): Promise<string | null> {
     return textOf(key, (await this.#run(key, { kind: 'eventualGet' }, o)).value);
   }
 
+  /** Writes `value`, and resolves once a quorum of replicas has stored it. */
   async put(key: string, value: Value, o?: CallOptions): Promise<void> {
     const kept = keptAs(value);
     checkValue(kept);
     await this.#run(key, { kind: 'put', token: randomName(), value: kept }, o);
   }
 
+  /** Deletes `key`. Deleting a key that does not exist succeeds. */
   async delete(key: string, o?: CallOptions): Promise<void> {
     await this.#run(key, { kind: 'put', token: randomName(), value: null }, o);
   }
 
-  /** Writes if the key has the expected value, null for none; tells whether it had. */
+  /**
+   * Compare-and-set: writes `value` only if the current value equals `expected`.
+   *
+   * @param value - The new value, or `null` to delete the key.
+   * @param expected - The required current value, or `null` if the key must not exist.
+   * @returns Whether the write was applied.
+   */
   async putIf(
     key: string,
     value: Value | null,
@@ -193,17 +216,17 @@ export class Client {
     return (await this.#run(key, op, o)).status === 'ok';
   }
 
-  /** For what stands in its group by another rule than a key: see itemClient.ts. */
+  /** Low-level, for the DynamoDB endpoint: sends an item operation to the given group. */
   async ask(group: number, key: string, op: ItemOp, o: AskOptions = {}): Promise<Response> {
     return this.#run(key, op, o, group);
   }
 
-  /** The nodes that answer clients, as far as it knows. */
+  /** IDs of the storage nodes that this client currently knows. */
   get nodes(): readonly string[] {
     return this.#links.map(({ id }) => id);
   }
 
-  /** What is asked of a node, and of no group; undefined: it did not answer. */
+  /** Low-level: queries a node rather than a group. Returns `undefined` if it does not respond. */
   async askNode(node: string, key: string, timeoutMs: number): Promise<string | null | undefined> {
     const link = this.#nodes.linkOf(node);
     const answer = await link?.ask({ group: timeGroup, key, op: { kind: 'get' } }, timeoutMs);
@@ -382,6 +405,7 @@ export class Client {
     return sleep(this.#clock, ms);
   }
 
+  /** Closes all connections. Pending operations reject. */
   close(): void {
     this.#closed = true;
     for (const limiters of Object.values(this.#limiters))
@@ -390,7 +414,13 @@ export class Client {
   }
 }
 
-/** A client of the region whose nodes these are; links are made as they are needed. */
+/**
+ * Creates a client from a region's config. Connections are opened on first use.
+ *
+ * @param nodes - The `nodes` of region.json.
+ * @param groups - The number of `groups` in region.json.
+ * @throws RangeError if `groups` is not a positive integer or `nodes` has no storage node.
+ */
 export function connect(
   nodes: readonly NodeAddress[],
   groups: number,

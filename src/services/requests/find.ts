@@ -1,7 +1,4 @@
-/**
- * A client that is told one address of a region, that of its control plane, and learns the rest there.
- * Nothing that it does later needs the control plane.
- */
+/** Discovers a region's nodes through its control plane. */
 import type { Address } from '../../world/wire.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import { readAddress } from '../region/readAddress.ts';
@@ -15,7 +12,13 @@ interface Told {
   readonly groups: readonly unknown[];
 }
 
-/** `control`: HOST:PORT, as `triad status` takes it. */
+/**
+ * Creates a client by fetching the region's config from its control plane. The client does not need
+ * the control plane afterwards.
+ *
+ * @param control - The control plane's address, as HOST:PORT.
+ * @throws {@link Unavailable} if the control plane does not respond.
+ */
 export async function find(
   control: string,
   options: Omit<ClientOptions, 'region'> = {},

@@ -1,11 +1,14 @@
-/** By what a client proves who it is, to a region that has keys. */
+/** Client authentication for regions that use mTLS. */
 import { KeyFile, readKeys } from '../../world/keys.ts';
 import type { KeyRing } from '../../world/keys.ts';
 
 export interface KeysOptions {
-  /** The path of `client.pem`, which `triad keys` makes. It is read again when it was replaced. */
+  /** Path to the `client.pem` that `triad keys` creates. It is reloaded when it changes. */
   readonly keysFile?: string;
-  /** Its text instead: such a client is refused once that has ended, or the authority has changed. */
+  /**
+   * The contents of `client.pem`, instead of `keysFile`. It is never reloaded, so the client is
+   * rejected once the certificate expires or the certificate authority is rotated.
+   */
   readonly keys?: string;
 }
 

@@ -8,10 +8,13 @@ import { readAddress } from '../region/readAddress.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import type { NodeLink } from './nodeLink.ts';
 
+/** A node, as listed in region.json. */
 export interface NodeAddress {
+  /** The node's ID, such as `n1`. */
   readonly id: string;
+  /** The node's `address` in the config, not its `http` address. */
   readonly address: Address;
-  /** A host of log replicas has no answers for clients. */
+  /** Default: `storage`. The client ignores `log` nodes, which serve no requests. */
   readonly role?: 'storage' | 'log';
 }
 

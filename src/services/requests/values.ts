@@ -3,6 +3,8 @@
  * Unicode leaves to programs, and so does a text that begins with that mark itself. What must hold: what
  * was put as bytes comes back as the same bytes, and is never taken for a text, nor a text for bytes.
  */
+
+/** A value to store: a well-formed Unicode string, or binary data. */
 export type Value = string | Uint8Array;
 
 const mark = '\ufdd0';
