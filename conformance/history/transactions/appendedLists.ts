@@ -11,7 +11,7 @@ export class AppendedLists {
   /** Interned key -> the longest list seen, as interned elements. */
   readonly #longest = new Map<number, readonly number[]>();
 
-  /** Notes what a read saw before its transaction's own elements. */
+  /** Records a read. All reads of a key must be prefixes of one list. */
   observe(key: number, list: readonly number[]): ListFault | undefined {
     if (new Set(list).size < list.length) return 'duplicate-elements';
     const known = this.#longest.get(key) ?? [];

@@ -149,7 +149,8 @@ export class DependencyReader {
       this.#tell('internal', 'appended to the key and then saw', key, seen, [access]);
       return list.at(-1) ?? 0;
     }
-    const fault = lists.observe(key, before);
+    // The transaction's own elements count too: they show where its version lies in the order.
+    const fault = lists.observe(key, list);
     if (fault !== undefined) {
       const what =
         fault === 'duplicate-elements' ? 'saw an element twice in' : 'and others disagree on';
