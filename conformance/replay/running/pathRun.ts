@@ -147,8 +147,10 @@ class PathRun<S> {
       if (probed.has(key)) continue;
       const taken = await session.perform(call, choice);
       const shown = await session.look();
-      // Where the model can do it, a step that is said to be taken must be seen.
-      if (session.isUnchanged() && !(taken && probe.allowed.length > 0)) continue;
+      // A refusal, or another outcome of the same call, is the right response to a disabled action.
+      const isOtherOutcome = session.done?.label.action !== call.label.action;
+      const declined = !taken || (isOtherOutcome && probe.allowed.length === 0);
+      if (declined && session.isUnchanged()) continue;
       const allowed = probe.allowed.some((row) => world.reader.equal(shown, row, 0));
       if (!taken || !allowed) session.forbid(session.done?.label ?? call.label, choice, taken);
       probed.add(key);

@@ -140,7 +140,10 @@ export class Session<S> {
         const taken = await this.perform(call, choice);
         if (!taken && !each) continue;
         await this.look();
-        if (!this.isUnchanged()) this.forbid(this.done?.label ?? call.label, choice, taken);
+        const done = (this.done ?? call).label;
+        // A step that the code reports needs an edge, even if it leaves the state unchanged.
+        const lacksEdge = taken && this.reached(graph.labels.indexOf(done)).length === 0;
+        if (lacksEdge || !this.isUnchanged()) this.forbid(done, choice, taken);
       }
     }
     if (asked && !each) await this.look();
@@ -157,6 +160,9 @@ export class Session<S> {
     const { graph } = this.world;
     const name = callText(graph, label);
     const same = edgesOf(this.world, this.nodes, graph.labels.indexOf(label)).length > 0;
+    const hint = this.isUnchanged()
+      ? ' (the state is unchanged, but a disabled action must return false)'
+      : '';
     throw new Rejected({
       kind: taken ? 'forbidden' : 'mutated',
       summary: !taken
@@ -165,7 +171,7 @@ export class Session<S> {
           ? this.isUnchanged()
             ? `the subject says that it took ${name}, and shows nothing of it: it answers before it acts, or observe does not wait`
             : `the code's ${name} leads where the model's does not`
-          : `the code can do ${name} here, the model cannot`,
+          : `the code can do ${name} here, the model cannot${hint}`,
       label,
       ...(choice !== undefined && { choice }),
       rows: [this.shown.slice()],
