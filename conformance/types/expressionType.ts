@@ -6,7 +6,7 @@
 import { childText, child, type XmlElement } from '../spec/xml.ts';
 import { placeOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { atType } from './exceptType.ts';
-import { builtinType, standardModules, standardType } from './operatorTypes.ts';
+import { boundsOf, builtinType, standardModules, standardType } from './operatorTypes.ts';
 import { join, noType, setOf, type SetType, type TlaType, unknownType } from './tlaType.ts';
 
 /** Parameters and bound names, by SANY's numbers. */
@@ -14,25 +14,6 @@ export type Scope = ReadonlyMap<string, TlaType>;
 
 export const emptyScope: Scope = new Map();
 const depthMax = 40;
-
-interface Bound {
-  readonly ids: readonly string[];
-  readonly isTuple: boolean;
-  readonly domain: XmlElement;
-}
-
-/** The names a quantifier binds, by number; unlike `binders` of the syntax, those without bounds are left out. */
-export function boundsOf(expression: XmlElement): Bound[] {
-  const all = child(expression, 'boundSymbols')?.children ?? [];
-  return all.flatMap((bound) => {
-    const ids = bound.children
-      .filter((each) => each.name === 'FormalParamNodeRef')
-      .map((each) => childText(each, 'UID'));
-    const domain = bound.children.at(-1);
-    if (bound.name !== 'bound' || !domain) return [];
-    return [{ ids, isTuple: child(bound, 'tuple') !== undefined, domain }];
-  });
-}
 
 export class ExpressionTypes {
   readonly syntax: SpecSyntax;

@@ -2,9 +2,9 @@
  * What TLA+'s own operators and those of the standard modules make of the types of their operands.
  */
 import type { Definition } from '../spec/syntax.ts';
-import { childText, type XmlElement } from '../spec/xml.ts';
+import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { exceptType } from './exceptType.ts';
-import { boundsOf, type ExpressionTypes, type Scope } from './expressionType.ts';
+import type { ExpressionTypes, Scope } from './expressionType.ts';
 import {
   booleanType,
   type FunctionType,
@@ -24,6 +24,25 @@ export const standardModules = new Set(
 );
 
 const naturals: TlaType = { kind: 'integer', min: 0 };
+
+interface Bound {
+  readonly ids: readonly string[];
+  readonly isTuple: boolean;
+  readonly domain: XmlElement;
+}
+
+/** The names a quantifier binds, by number; unlike `binders` of the syntax, those without bounds are left out. */
+export function boundsOf(expression: XmlElement): Bound[] {
+  const all = child(expression, 'boundSymbols')?.children ?? [];
+  return all.flatMap((bound) => {
+    const ids = bound.children
+      .filter((each) => each.name === 'FormalParamNodeRef')
+      .map((each) => childText(each, 'UID'));
+    const domain = bound.children.at(-1);
+    if (bound.name !== 'bound' || !domain) return [];
+    return [{ ids, isTuple: child(bound, 'tuple') !== undefined, domain }];
+  });
+}
 
 type Rule = (types: ExpressionTypes, expression: XmlElement, scope: Scope) => TlaType;
 

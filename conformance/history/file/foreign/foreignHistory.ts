@@ -16,7 +16,7 @@ import { isJepsen, JepsenEvents } from './jepsen.ts';
 import { NamedRecords } from './namedFields.ts';
 import { isPorcupine, PorcupineOperations } from './porcupine.ts';
 import { loggedRecords } from './loggedRecords.ts';
-import { pieceRecords } from './pieceRecords.ts';
+import { firstIn, pieceRecords } from './pieceRecords.ts';
 
 /** One record of a file, and the line it begins on. */
 export interface Placed {
@@ -72,11 +72,6 @@ export async function readForeign(
     ...adapter?.suggested,
   };
   if (Object.keys(suggested).length > 0) reader.suggest(suggested);
-}
-
-/** What a history begins with, where its own objects tell it. */
-export function firstIn({ init, initial }: Fields): unknown {
-  return init ?? initial ?? undefined;
 }
 
 /** Lines of a recorder that tell of the run, as where a fault began: nobody did anything there. */

@@ -6,7 +6,6 @@ import { HistoryError } from '../../operation.ts';
 import type { Fields } from './adapter.ts';
 import { EdnReader } from './edn.ts';
 import { fieldsNamed } from './fieldNames.ts';
-import { firstIn } from './foreignHistory.ts';
 import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';
 import { NoObject, PieceReader } from './pieces.ts';
 import type { Piece } from './pieces.ts';
@@ -118,3 +117,8 @@ function isDone(record: object): boolean {
 
 const isObject = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The initial value that a record declares, if any. */
+export function firstIn({ init, initial }: Fields): unknown {
+  return init ?? initial ?? undefined;
+}
