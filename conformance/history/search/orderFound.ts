@@ -21,6 +21,16 @@ export function* orderFound(
   parts: readonly Partition[],
   untilMs: number,
 ): Turns<Operation[] | undefined> {
+  const rows = yield* linearizedRows(columns, model, parts, untilMs);
+  return rows?.map((row) => operationAt(columns, row));
+}
+
+export function* linearizedRows(
+  columns: Columns,
+  model: Model,
+  parts: readonly Partition[],
+  untilMs: number,
+): Turns<number[] | undefined> {
   const rows: number[] = [];
   const moments: number[] = [];
   for (const partition of parts) {
@@ -44,5 +54,5 @@ export function* orderFound(
     }
   }
   const order = [...rows.keys()].sort((a, b) => (moments[a] as number) - (moments[b] as number));
-  return order.map((at) => operationAt(columns, rows[at] as number));
+  return order.map((at) => rows[at] as number);
 }

@@ -21,14 +21,19 @@ interface Written {
 }
 
 /** The first eventual read of a value no write can have left by then, if there is one. */
-export function eventualReads(columns: Columns, init: unknown = null): StrangeRead | undefined {
+export function eventualReads(
+  columns: Columns,
+  init: unknown = null,
+  inRealTime = true,
+): StrangeRead | undefined {
   if (!columns.eventual.includes(1)) return undefined;
   const keys = writtenByKey(columns);
   const begun = columns.table.intern(init);
   for (let row = 0; row < columns.count; row += 1) {
     if (columns.eventual[row] !== 1 || columns.status[row] !== OK) continue;
     const seen = columns.result[row];
-    if (seen === 0 || seen === begun || canHaveBeenWritten(columns, keys, row)) continue;
+    const end = inRealTime ? (columns.end[row] as number) : Number.MAX_VALUE;
+    if (seen === 0 || seen === begun || canHaveBeenWritten(columns, keys, row, end)) continue;
     const operation = operationAt(columns, row);
     return {
       verdict: 'violation',
@@ -68,10 +73,10 @@ function canHaveBeenWritten(
   columns: Columns,
   keys: ReadonlyMap<number, Written>,
   read: number,
+  end: number,
 ): boolean {
   const written = keys.get(columns.key[read] as number);
   if (written === undefined) return false;
-  const end = columns.end[read] as number;
   const seen = columns.result[read] as number;
   if ((written.first.get(seen) ?? Infinity) <= end) return true;
   return written.appends.some(

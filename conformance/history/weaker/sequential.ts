@@ -13,6 +13,8 @@ import type { CheckOptions, HistoryResult } from '../linearizability.ts';
 import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import { distinguishing } from '../models/lookedAt.ts';
+import { eventualReads } from './eventualReads.ts';
+import { linearizationGuide, withTiesBroken } from './programOrder.ts';
 import { alone, inputOf } from './sequentialInput.ts';
 import { SequentialSearch } from './sequentialSearch.ts';
 import { attemptSteps, whySequential } from './sequentialWhy.ts';
@@ -51,12 +53,31 @@ function* searchedTurns(
 ): Turns<HistoryResult> {
   const { limitMs = Infinity, maxSteps = Infinity, maxMemoryBytes = Infinity, seed = 1 } = options;
   const untilMs = performance.now() + limitMs;
-  const easy = { maxSteps: Math.min(maxSteps, 1_000_000), limitMs: limitMs / 2, explainMs: 0 };
-  const linear = yield* checkingTurns(columns, model, easy);
-  const counts = { operations: columns.count, steps: linear.steps };
-  if (linear.verdict === 'ok') return { verdict: 'ok', ...counts };
+  const untied = withTiesBroken(columns);
+  const easyMs = limitMs / 2 / (untied.length + 1);
+  const easy = { maxSteps: Math.min(maxSteps, 1_000_000), limitMs: easyMs, explainMs: 0 };
+  const counts = { operations: columns.count, steps: 0 };
+  for (const timed of untied.length > 0 ? untied : [columns]) {
+    const linear = yield* checkingTurns(timed, model, easy);
+    counts.steps += linear.steps;
+    if (linear.verdict === 'ok') return { verdict: 'ok', ...counts };
+  }
+  // The search skips eventual reads, but they too must return a value that was written.
+  const unwritten = eventualReads(columns, model.init, false);
+  if (unwritten !== undefined) return { ...unwritten, ...counts };
   const budget = { maxSteps, untilMs, maxMemoryBytes };
   const whole = yield* inputOf(columns, model);
+  // Breaking ties may have excluded the valid orders; they then lie close to a linearization.
+  if (untied.length > 0 && (yield* checkingTurns(columns, model, easy)).verdict === 'ok') {
+    const guide = yield* linearizationGuide(columns, model, whole, untilMs);
+    const search = new SequentialSearch(whole, seed, guide);
+    const found = yield* search.run({
+      ...budget,
+      maxSteps: Math.min(maxSteps, easy.maxSteps + columns.count),
+    });
+    counts.steps += search.steps;
+    if (found === 'ok') return { verdict: 'ok', ...counts };
+  }
   for (const input of [...alone(whole), whole]) {
     const small = input === whole ? budget : { ...budget, maxSteps: attemptSteps };
     const search = new SequentialSearch(input, seed);

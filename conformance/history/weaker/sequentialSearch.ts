@@ -39,6 +39,9 @@ export interface SequentialBudget {
   readonly maxMemoryBytes: number;
 }
 
+/** Selects and orders the operations to try next, given each session's progress. */
+export type Guide = (candidates: number[], heads: Int32Array, isTaken: Uint8Array) => number[];
+
 interface Frame {
   readonly candidates: readonly number[];
   next: number;
@@ -57,6 +60,10 @@ export class SequentialSearch {
   readonly #taken: { op: number; before: number; at: number }[] = [];
   readonly #visited = new Visited(1024);
   readonly #sessionOf: Int32Array;
+  readonly #guide: Guide | undefined;
+  readonly #isTaken: Uint8Array;
+  /** Length of the common prefix of `best` and the current order. */
+  #shared = 0;
   #left: number;
   #low = 0;
   #high = 0;
@@ -65,7 +72,10 @@ export class SequentialSearch {
   /** The states of all partitions after `best`. */
   bestStates: Int32Array;
 
-  constructor(input: SequentialInput, seed: number) {
+  /** A `guide` may exclude valid orders, so only `ok` is conclusive. */
+  constructor(input: SequentialInput, seed: number, guide?: Guide) {
+    this.#guide = guide;
+    this.#isTaken = new Uint8Array(input.operations.length);
     this.#input = input;
     this.#seed = seed;
     this.#heads = new Int32Array(input.sessions.length);
@@ -122,12 +132,16 @@ export class SequentialSearch {
       }
     }
     if (this.#taken.length > this.best.length) {
-      this.best = this.#taken.map(({ op }) => op);
+      this.best.length = this.#shared;
+      for (const { op } of this.#taken.slice(this.#shared)) this.best.push(op);
+      this.#shared = this.best.length;
       this.bestStates = this.#states.slice();
     }
     if (this.#left === 0) return 'done';
     if (!this.#visited.add(this.#low, this.#high, 0)) return undefined;
-    return { candidates: this.#candidates(), next: 0, mark };
+    const all = this.#candidates();
+    const candidates = this.#guide?.(all, this.#heads, this.#isTaken) ?? all;
+    return { candidates, next: 0, mark };
   }
 
   /** By their calls, as most histories are nearly linearizable; of unknown outcome last. */
@@ -179,10 +193,12 @@ export class SequentialSearch {
     }
     this.#move(part, this.#after(op));
     this.#hash(op, -1);
+    this.#isTaken[op] = 1;
     this.#taken.push({ op, before, at });
   }
 
   #undo(mark: number): void {
+    this.#shared = Math.min(this.#shared, mark);
     while (this.#taken.length > mark) {
       const { op, before, at } = this.#taken.pop() as { op: number; before: number; at: number };
       const session = this.#sessionOf[op] as number;
@@ -190,6 +206,7 @@ export class SequentialSearch {
         this.#heads[session] = (this.#heads[session] as number) - 1;
         this.#left += 1;
       } else this.#used[at] = 0;
+      this.#isTaken[op] = 0;
       this.#move(this.#operation(op).part, before);
       this.#hash(op, -1);
     }
