@@ -39,7 +39,7 @@ export async function checkHistory(
     }
     case 'session': {
       const { checkSessions } = await import('./weaker/sessions.ts');
-      return checkSessions(operationsOf(columns), consistency.guarantees, init);
+      return checkSessions(operationsOf(columns), consistency.guarantees, init, options);
     }
     case 'staleness':
       return staleness(columns, consistency.bound, init);

@@ -11,16 +11,20 @@
  * With the order that is certain (log positions, else a write that ended before another began)
  * they hold iff the whole is free of cycles: then any order that extends it is one the store may
  * have chosen. What holds across keys is causal consistency (causal.ts). A read that several writes
- * may have served is no part of a cycle: it fails only where each is too old (brokenPairs.ts).
+ * may have served is left out of that graph, and its key is decided by search (sessionSearch.ts).
  */
 import type { SessionGuarantee } from '../consistency.ts';
+import { showValue } from '../interner.ts';
 import { operationText } from '../why/operationText.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Operation } from '../operation.ts';
 import { brokenPairs } from './brokenPairs.ts';
+import { pushTo } from '../transactions/keyWriters.ts';
+import { SessionSearch } from './sessionSearch.ts';
+import type { KeyConstraints } from './sessionSearch.ts';
 import { VersionGraph } from './versionGraph.ts';
 import type { Because, Chain, VersionArc } from './versionGraph.ts';
-import { endOf, versionsOf, withoutRetries } from './versions.ts';
+import { endOf, sessionsOf, versionsOf, withoutRetries } from './versions.ts';
 import type { Versions } from './versions.ts';
 
 interface Breach {
@@ -34,14 +38,70 @@ export function checkSessions(
   history: readonly Operation[],
   guarantees: readonly SessionGuarantee[],
   init: unknown = null,
+  { limitMs }: { readonly limitMs?: number } = {},
 ): HistoryResult {
   const versions = versionsOf(withoutRetries(history), false, init);
   const counts = { operations: history.length, steps: 0 };
   const found =
     strangeRead(versions) ?? brokenPair(versions, guarantees) ?? brokenOrder(versions, guarantees);
   return found === undefined
-    ? { verdict: 'ok', ...counts }
+    ? { ...searchAmbiguousKeys(versions, guarantees, limitMs), ...counts }
     : { verdict: 'violation', ...counts, ...found };
+}
+
+/** Decides the keys on which some read has more than one possible source. */
+export function searchAmbiguousKeys(
+  versions: Versions,
+  guarantees: readonly SessionGuarantee[],
+  limitMs = 10_000,
+): Omit<HistoryResult, 'operations' | 'steps'> {
+  // Monotonic writes alone do not constrain reads.
+  if (guarantees.every((each) => each === 'monotonic-writes')) return { verdict: 'ok' };
+  const { operations, keys, makers, source } = versions;
+  const untilMs = performance.now() + limitMs;
+  const byKey = new Map<number, number[]>();
+  keys.forEach((key, at) => pushTo(byKey, key, at));
+  for (const members of byKey.values()) {
+    const ambiguous = members.find((at) => makers[at] !== undefined && source[at] === undefined);
+    if (ambiguous === undefined) continue;
+    const search = new SessionSearch(versions, constraintsOf(versions, members, guarantees));
+    const verdict = search.run(untilMs);
+    if (verdict === 'ok') continue;
+    const read = operations[search.blockedRead] ?? (operations[ambiguous] as Operation);
+    const { key } = read;
+    if (verdict === 'unknown') {
+      const reason = `time limit reached while ordering the writes to ${showValue(key)}: raise the limit, or write unique values`;
+      return { verdict, key, reason, spent: 'time' };
+    }
+    const anomaly = guarantees.join(' and ');
+    const reason = `${anomaly} is broken: no order of the writes explains ${operationText(read)} together with the other reads`;
+    return { verdict, key, anomaly, reason, operationsInvolved: [read] };
+  }
+  return { verdict: 'ok' };
+}
+
+/** Like the graph of `brokenOrder`, but each read has its own node instead of its source's. */
+function constraintsOf(
+  versions: Versions,
+  members: readonly number[],
+  guarantees: readonly SessionGuarantee[],
+): KeyConstraints {
+  const graph = new VersionGraph(2 * members.length);
+  const operations = members.map((at) => versions.operations[at] as Operation);
+  const writes: Write[] = [];
+  for (const session of sessionsOf(operations)) {
+    const chains = chainsOf(graph);
+    for (const index of session) {
+      const [at, by] = [members[index] as number, operations[index] as Operation];
+      const reads = versions.makers[at] !== undefined && versions.source[at] !== -2;
+      if (reads) addRead(chains, 2 * index + 1, by);
+      if (versions.writes[at] !== true) continue;
+      addWrite(chains, 2 * index, by);
+      writes.push({ version: 2 * index, by });
+    }
+  }
+  addWriteOrder(graph, writes);
+  return { members, size: graph.size, arcs: graph.arcs([...certain, ...guarantees]) };
 }
 
 /** A read of what nobody wrote, or of what was written only after it ended. */
@@ -137,20 +197,26 @@ function addSession(graph: VersionGraph, versions: Versions, session: readonly n
     const chains = byKey.get(key) ?? chainsOf(graph);
     byKey.set(key, chains);
     if (from !== undefined && from !== -2) {
-      const version = from === -1 ? operations.length + key : from;
-      chains['read-your-writes'].follow(version, operation);
-      chains['monotonic-reads'].follow(version, operation);
-      chains['monotonic-reads'].lead(version, operation);
-      chains['writes-follow-reads'].lead(version, operation);
+      addRead(chains, from === -1 ? operations.length + key : from, operation);
     }
-    if (writes[at] !== true) continue;
-    chains['monotonic-writes'].follow(at, operation);
-    chains['writes-follow-reads'].follow(at, operation);
-    // What may take effect later, or never, is not certainly before what comes next.
-    if (operation.status !== 'ok') continue;
-    chains['read-your-writes'].lead(at, operation);
-    chains['monotonic-writes'].lead(at, operation);
+    if (writes[at] === true) addWrite(chains, at, operation);
   }
+}
+
+function addRead(chains: Record<SessionGuarantee, Chain>, version: number, by: Operation): void {
+  chains['read-your-writes'].follow(version, by);
+  chains['monotonic-reads'].follow(version, by);
+  chains['monotonic-reads'].lead(version, by);
+  chains['writes-follow-reads'].lead(version, by);
+}
+
+function addWrite(chains: Record<SessionGuarantee, Chain>, version: number, by: Operation): void {
+  chains['monotonic-writes'].follow(version, by);
+  chains['writes-follow-reads'].follow(version, by);
+  // A write of unknown outcome may take effect after the session's later operations, or never.
+  if (by.status !== 'ok') return;
+  chains['read-your-writes'].lead(version, by);
+  chains['monotonic-writes'].lead(version, by);
 }
 
 function chainsOf(graph: VersionGraph): Record<SessionGuarantee, Chain> {
@@ -180,13 +246,17 @@ function addCertain(graph: VersionGraph, { operations, keys, writes }: Versions)
     const first = graph.chain('initial');
     first.lead(operations.length + key, undefined);
     for (const { version, by } of all) first.follow(version, by);
-    const placed = all.filter(({ by }) => by.position !== undefined);
-    const unplaced = all.filter(({ by }) => by.position === undefined);
-    addOrder(graph.chain('position'), { earlier: placed, later: placed }, byPosition);
-    // Where both have a position, that decides.
-    addOrder(graph.chain('real time'), { earlier: unplaced, later: all }, byTime);
-    addOrder(graph.chain('real time'), { earlier: placed, later: unplaced }, byTime);
+    addWriteOrder(graph, all);
   }
+}
+
+function addWriteOrder(graph: VersionGraph, all: readonly Write[]): void {
+  const placed = all.filter(({ by }) => by.position !== undefined);
+  const unplaced = all.filter(({ by }) => by.position === undefined);
+  addOrder(graph.chain('position'), { earlier: placed, later: placed }, byPosition);
+  // Where both have a position, that decides.
+  addOrder(graph.chain('real time'), { earlier: unplaced, later: all }, byTime);
+  addOrder(graph.chain('real time'), { earlier: placed, later: unplaced }, byTime);
 }
 
 /** One write is before another where it ends before that begins. */

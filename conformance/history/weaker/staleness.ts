@@ -12,7 +12,7 @@ import type { BrokenPair } from './brokenPairs.ts';
 import { NextWrites } from './nextWrites.ts';
 import { operationText } from '../why/operationText.ts';
 import type { Operation } from '../operation.ts';
-import { brokenOrder } from './sessions.ts';
+import { brokenOrder, searchAmbiguousKeys } from './sessions.ts';
 import { overMakers, versionsOf, withoutRetries } from './versions.ts';
 import type { Versions } from './versions.ts';
 
@@ -33,7 +33,8 @@ export interface BrokenGuarantee {
 }
 
 export interface StalenessReport {
-  readonly verdict: 'ok' | 'violation';
+  /** `unknown` occurs only with `sessions`, if the search for a write order exceeds 10 seconds. */
+  readonly verdict: 'ok' | 'violation' | 'unknown';
   /** Eventual reads of a value that was there by their end. */
   readonly reads: number;
   readonly staleReads: number;
@@ -61,8 +62,10 @@ export function checkStaleness(
     (pair && breach(pair).reason) ??
     (sessions.length === 0 ? undefined : brokenOrder(versions, sessions)?.reason) ??
     tooStale(measures.worst, bounds.staleness);
-  const verdict = reason === undefined ? 'ok' : 'violation';
-  return { verdict, ...measures, broken, ...(reason === undefined ? {} : { reason }) };
+  if (reason !== undefined) return { verdict: 'violation', ...measures, broken, reason };
+  const searched = searchAmbiguousKeys(versions, sessions);
+  const report = { verdict: searched.verdict, ...measures, broken };
+  return searched.reason === undefined ? report : { ...report, reason: searched.reason };
 }
 
 function measured(versions: Versions): Pick<StalenessReport, 'reads' | 'staleReads' | 'worst'> {

@@ -41,6 +41,14 @@ export class VersionGraph {
     this.#size = versions;
   }
 
+  get size(): number {
+    return this.#size;
+  }
+
+  arcs(reasons: readonly Because[]): ChainArc[] {
+    return this.#arcs.filter(({ because }) => reasons.includes(because));
+  }
+
   chain(because: Because): Chain {
     let link: number | undefined;
     return {
@@ -59,7 +67,7 @@ export class VersionGraph {
 
   /** Versions of which each must come before the next, and the last before the first. */
   cycle(reasons: readonly Because[]): VersionArc[] | undefined {
-    const arcs = this.#arcs.filter(({ because }) => reasons.includes(because));
+    const arcs = this.arcs(reasons);
     for (const members of components(this.#size, arcs)) {
       const versions = new Set(members.filter((node) => node < this.#versions));
       if (versions.size < 2) continue;

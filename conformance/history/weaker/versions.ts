@@ -116,19 +116,27 @@ function begunBy(
   return low;
 }
 
-/** Nothing reads from itself, nor from what its process began on its answer, even at the same time. */
+/** Whether timing lets `reader` see `writer`, which must not be itself or later in its process. */
+export function canServe(
+  operations: readonly Operation[],
+  writer: number,
+  reader: number,
+): boolean {
+  const read = operations[reader] as Operation;
+  const { process, invoke } = operations[writer] as Operation;
+  const isOwnNext = process === read.process && writer > reader && invoke === read.return;
+  return writer !== reader && !isOwnNext && invoke <= endOf(read);
+}
+
 function firstTwo(
   operations: readonly Operation[],
   { writers, begun }: Makers,
   at: number,
 ): number[] {
-  const read = operations[at] as Operation;
   const found: number[] = [];
   for (let next = 0; next < begun && found.length < 2; next += 1) {
     const writer = writers[next] as number;
-    const { process, invoke } = operations[writer] as Operation;
-    const isOwnNext = process === read.process && writer > at && invoke === read.return;
-    if (writer !== at && !isOwnNext) found.push(writer);
+    if (canServe(operations, writer, at)) found.push(writer);
   }
   return found;
 }
@@ -180,7 +188,7 @@ function seenBy({ op, status, value, result }: Operation): { value: unknown } | 
   return op === 'cas' && result === true ? { value: (value as unknown[])[0] } : undefined;
 }
 
-function sessionsOf(operations: readonly Operation[]): number[][] {
+export function sessionsOf(operations: readonly Operation[]): number[][] {
   const sessions = new Map<string, number[]>();
   operations.forEach(({ process }, at) => {
     const name = `${typeof process}:${process}`;

@@ -1,0 +1,227 @@
+/**
+ * Decides session guarantees on a key where several writes could have served a read, by a
+ * depth-first search for an order of the writes. Reads need no branching: a read only ever holds
+ * back later operations, so the earliest version that can serve it is always the best choice.
+ */
+import type { Arc } from '../transactions/transactionCycles.ts';
+import { canServe, endOf } from './versions.ts';
+import type { Makers, Versions } from './versions.ts';
+
+/** A read, a write, or a link that only passes an ordering constraint on. */
+interface Node {
+  readonly id: number;
+  readonly successors: Node[];
+  /** The number of predecessors that are not done. */
+  waiting: number;
+  done: boolean;
+  access?: Access;
+}
+
+interface Access {
+  readonly node: Node;
+  /** Index into `Versions.operations`. */
+  readonly at: number;
+  readonly end: number;
+  /** Undefined for a write. */
+  readonly makers: Makers | undefined;
+  /** Undefined for a write of a value that is never read. */
+  readonly value: Value | undefined;
+}
+
+/** The accesses to one value: writes ordered by call, reads by return. */
+interface Value {
+  readonly writes: Access[];
+  readonly reads: Access[];
+  readonly readyReads: Set<Access>;
+  /** Everything before these indexes is done. */
+  nextWrite: number;
+  nextRead: number;
+}
+
+/** Ordering constraints on one key. Nodes 2n and 2n + 1 are the write and the read of `members[n]`. */
+export interface KeyConstraints {
+  readonly members: readonly number[];
+  readonly size: number;
+  readonly arcs: readonly Arc[];
+}
+
+/** Bounds the memory of the dead-end cache; beyond it the search only gets slower. */
+const cachedCharactersMax = 50_000_000;
+
+export class SessionSearch {
+  readonly #versions: Versions;
+  readonly #nodes: Node[];
+  readonly #values = new Map<readonly number[], Value>();
+  readonly #readyWrites = new Set<Access>();
+  /** The nodes that are done, in order. */
+  readonly #trail: Node[] = [];
+  /** States without a solution, by the length of their trail. */
+  readonly #deadEnds = new Map<number, Set<string>>();
+  #cachedCharacters = 0;
+  /** The latest read that some attempted order left without a version, for the report. */
+  blockedRead = -1;
+
+  constructor(versions: Versions, { members, size, arcs }: KeyConstraints) {
+    this.#versions = versions;
+    this.#nodes = Array.from({ length: size }, (_, id) => ({
+      id,
+      successors: [],
+      waiting: 0,
+      done: false,
+    }));
+    for (const { from, to } of arcs) {
+      this.#nodes[from]!.successors.push(this.#nodes[to]!);
+      this.#nodes[to]!.waiting += 1;
+    }
+    this.#addAccesses(members);
+  }
+
+  #addAccesses(members: readonly number[]): void {
+    const { operations, makers, source, writes } = this.#versions;
+    const written = new Map<number, Value>();
+    for (const [index, at] of members.entries()) {
+      const candidates = makers[at];
+      if (candidates === undefined || source[at] === -2) continue;
+      let value = this.#values.get(candidates.writers);
+      if (value === undefined) {
+        value = { writes: [], reads: [], readyReads: new Set(), nextWrite: 0, nextRead: 0 };
+        this.#values.set(candidates.writers, value);
+        for (const writer of candidates.writers) written.set(writer, value);
+      }
+      const node = this.#nodes[2 * index + 1]!;
+      node.access = { node, at, end: endOf(operations[at]!), makers: candidates, value };
+      value.reads.push(node.access);
+    }
+    for (const [index, at] of members.entries()) {
+      if (writes[at] !== true) continue;
+      const [node, value] = [this.#nodes[2 * index]!, written.get(at)];
+      node.access = { node, at, end: endOf(operations[at]!), makers: undefined, value };
+      value?.writes.push(node.access);
+    }
+    for (const { reads } of this.#values.values()) reads.sort((a, b) => a.end - b.end);
+  }
+
+  run(untilMs: number): 'ok' | 'violation' | 'unknown' {
+    const roots = this.#nodes.filter(({ waiting }) => waiting === 0);
+    for (const node of roots) this.#readySet(node)?.add(node.access!);
+    this.#advance(roots, ({ makers }) => makers?.isInitial === true);
+    if ([...this.#values.values()].some((value) => this.#strandsRead(value))) return 'violation';
+    const frames: { readonly choice: number; readonly undo: () => void }[] = [];
+    let choice = 0;
+    while (this.#trail.length < this.#nodes.length) {
+      if (performance.now() >= untilMs) return 'unknown';
+      const write = this.#choices()[choice];
+      if (write === undefined) this.#recordDeadEnd();
+      else {
+        frames.push({ choice, undo: this.#place(write) });
+        choice = 0;
+        if (!this.#strandsRead(write.value) && !this.#isDeadEnd()) continue;
+      }
+      const frame = frames.pop();
+      if (frame === undefined) return 'violation';
+      frame.undo();
+      choice = frame.choice + 1;
+    }
+    return 'ok';
+  }
+
+  /** The writes worth trying next. Most histories are nearly linearizable, so the most urgent come first. */
+  #choices(): Access[] {
+    const ready = [...this.#readyWrites];
+    // A write that no remaining read needs can only unblock others.
+    const unread = ready.filter(({ value }) => value?.nextRead === value?.reads.length);
+    if (unread.length > 0) return unread.slice(0, 1);
+    const ranked = ready.flatMap((write) => {
+      let due = write.end;
+      for (const read of write.value!.readyReads) {
+        if (read.end < due && this.#serves(write, read)) due = read.end;
+      }
+      // A write of unknown outcome that blocks nothing can wait until a read needs it.
+      return due === Infinity && write.node.successors.length === 0 ? [] : [{ write, due }];
+    });
+    ranked.sort((a, b) => a.due - b.due || a.write.end - b.write.end || a.write.at - b.write.at);
+    return ranked.map(({ write }) => write);
+  }
+
+  #serves(write: Access, read: Access): boolean {
+    return (
+      read.makers !== undefined &&
+      read.value === write.value &&
+      canServe(this.#versions.operations, write.at, read.at)
+    );
+  }
+
+  /** Makes `write` the next version and serves every read it can. Returns the inverse. */
+  #place(write: Access): () => void {
+    const { value } = write;
+    const mark = this.#trail.length;
+    const cursors = value && { nextRead: value.nextRead, nextWrite: value.nextWrite };
+    const pending = [write, ...(value?.readyReads ?? [])].map(({ node }) => node);
+    this.#advance(pending, (access) => access === write || this.#serves(write, access));
+    return () => {
+      this.#rewind(mark);
+      if (value !== undefined) Object.assign(value, cursors);
+    };
+  }
+
+  #advance(pending: Node[], canComplete: (access: Access) => boolean): void {
+    for (const node of pending) {
+      if (node.access !== undefined && !canComplete(node.access)) continue;
+      node.done = true;
+      this.#readySet(node)?.delete(node.access!);
+      this.#trail.push(node);
+      for (const next of node.successors) {
+        next.waiting -= 1;
+        if (next.waiting > 0) continue;
+        this.#readySet(next)?.add(next.access!);
+        pending.push(next);
+      }
+    }
+  }
+
+  #rewind(mark: number): void {
+    for (const node of this.#trail.splice(mark).reverse()) {
+      for (const next of node.successors) {
+        next.waiting += 1;
+        this.#readySet(next)?.delete(next.access!);
+      }
+      node.done = false;
+      this.#readySet(node)?.add(node.access!);
+    }
+  }
+
+  #readySet({ access }: Node): Set<Access> | undefined {
+    if (access === undefined) return undefined;
+    return access.makers === undefined ? this.#readyWrites : access.value?.readyReads;
+  }
+
+  /** Updates the cursors of `value`; true if an unserved read has no write left that began in time. */
+  #strandsRead(value: Value | undefined): boolean {
+    if (value === undefined) return false;
+    while (value.writes[value.nextWrite]?.node.done === true) value.nextWrite += 1;
+    while (value.reads[value.nextRead]?.node.done === true) value.nextRead += 1;
+    const read = value.reads[value.nextRead];
+    if (read === undefined || read.makers!.begun > value.nextWrite) return false;
+    this.blockedRead = Math.max(this.blockedRead, read.at);
+    return true;
+  }
+
+  /** The ready nodes determine which nodes are done. */
+  #state(): string {
+    const reads = [...this.#values.values()].flatMap(({ readyReads }) => [...readyReads]);
+    return Int32Array.from([...this.#readyWrites, ...reads], ({ node }) => node.id)
+      .sort()
+      .join();
+  }
+
+  #isDeadEnd(): boolean {
+    return this.#deadEnds.get(this.#trail.length)?.has(this.#state()) ?? false;
+  }
+
+  #recordDeadEnd(): void {
+    if (this.#cachedCharacters > cachedCharactersMax) return;
+    const [depth, state] = [this.#trail.length, this.#state()];
+    this.#cachedCharacters += state.length;
+    this.#deadEnds.set(depth, (this.#deadEnds.get(depth) ?? new Set<string>()).add(state));
+  }
+}
