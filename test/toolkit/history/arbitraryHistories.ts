@@ -1,0 +1,141 @@
+/** fast-check arbitraries for small histories with tied timestamps, failures and unknown outcomes. */
+import fc from 'fast-check';
+import type { Operation } from '../../../conformance/history.ts';
+import { valueAfter } from './isolationOracle.ts';
+import type { Part } from './transactionOracle.ts';
+
+interface Timing {
+  readonly process: number;
+  readonly pause: number;
+  readonly duration: number;
+  readonly status: Operation['status'];
+}
+
+const timing: fc.Arbitrary<Timing> = fc.record({
+  process: fc.nat(2),
+  pause: fc.nat(2),
+  duration: fc.nat(4),
+  status: fc.nat(11).map((n) => (n < 10 ? 'ok' : n === 10 ? 'info' : 'fail')),
+});
+
+const key = fc.constantFrom('x', 'x', 'y');
+const oneIn = (n: number): fc.Arbitrary<boolean> => fc.nat(n - 1).map((each) => each === n - 1);
+
+/** Runs the operations of each process one after another. */
+function scheduler(): (
+  next: Timing,
+) => Pick<Operation, 'process' | 'invoke' | 'return' | 'status'> {
+  const clocks = [0, 0, 0];
+  return ({ process, pause, duration, status }) => {
+    const invoke = clocks[process]! + pause;
+    clocks[process] = invoke + duration;
+    return { process, invoke, return: status === 'info' ? null : invoke + duration, status };
+  };
+}
+
+export const workloads = ['registers', 'registers with deletes', 'lists'] as const;
+
+const transactionPlan = fc.record({
+  timing,
+  /** The number of latest commits that the snapshot misses. */
+  lag: fc.constantFrom(0, 0, 1, 2),
+  steps: fc.array(
+    fc.record({
+      key,
+      isRead: fc.boolean(),
+      isDelete: oneIn(3),
+      /** The transactions that a faulty read sees instead of the snapshot. */
+      sees: fc.oneof(
+        { weight: 6, arbitrary: fc.constant(undefined) },
+        { weight: 1, arbitrary: fc.array(fc.nat(59), { maxLength: 3 }) },
+      ),
+      /** A write that a faulty read misses, which may be its own transaction's. */
+      misses: fc.nat(60).map((n) => 60 - n),
+    }),
+    { minLength: 1, maxLength: 4 },
+  ),
+});
+
+/** Transactions on a database that has stale snapshots, no conflict detection and faulty reads. */
+export function transactionHistories(
+  workload: (typeof workloads)[number],
+): fc.Arbitrary<Operation[]> {
+  return fc.array(transactionPlan, { minLength: 2, maxLength: 6 }).map((plans) => {
+    const schedule = scheduler();
+    const bodies = plans.map(({ steps }, index) =>
+      steps.map((step, at): Part => {
+        const value = 4 * index + at + 1;
+        if (step.isRead) return ['r', step.key, null];
+        if (workload === 'lists') return ['append', step.key, value];
+        return ['w', step.key, workload !== 'registers' && step.isDelete ? null : value];
+      }),
+    );
+    return plans.map((plan, index): Operation => {
+      const value = bodies[index]!;
+      const snapshot = bodies.filter(
+        (_, other) => other < index - plan.lag && plans[other]!.timing.status !== 'fail',
+      );
+      const result = plan.steps.flatMap((step, at) => {
+        if (!step.isRead) return [];
+        const seen = step.sees?.map((other) => bodies[other % bodies.length]!) ?? snapshot;
+        const parts = [...seen.flat(), ...value.slice(0, at)];
+        return [
+          valueAfter(
+            parts.filter((part) => part[2] !== step.misses),
+            step.key,
+          ),
+        ];
+      });
+      const isAnswered = plan.timing.status === 'ok';
+      return { ...schedule(plan.timing), op: 'txn', value, result: isAnswered ? result : null };
+    });
+  });
+}
+
+export interface RegisterWorkload {
+  /** Values are written more than once, and null is written too. */
+  readonly repeats?: boolean;
+  /** Some writes have a log position. */
+  readonly positions?: boolean;
+  /** Some writes are compare-and-set operations that succeed. */
+  readonly cas?: boolean;
+}
+
+const registerPlan = fc.record({
+  timing,
+  key,
+  isRead: fc.boolean(),
+  isCas: oneIn(5),
+  repeated: fc.constantFrom(1, 2, null),
+  position: fc.option(fc.nat(4), { freq: 3 }),
+  source: fc.nat(59),
+  /** Lets the read return a failed or future write. */
+  isWild: oneIn(8),
+});
+
+/** Reads and writes of two registers, where a read returns an arbitrary version. */
+export function registerHistories(workload: RegisterWorkload): fc.Arbitrary<Operation[]> {
+  return fc.array(registerPlan, { minLength: 4, maxLength: 9 }).map((plans) => {
+    const schedule = scheduler();
+    const operations = plans.map((plan, index): Operation => {
+      const common = { ...schedule(plan.timing), key: plan.key, result: null };
+      if (plan.isRead) return { ...common, op: 'get', value: null };
+      const write = { ...common, op: 'put', value: workload.repeats ? plan.repeated : index + 1 };
+      const { position } = plan;
+      const hasPosition = workload.positions && position !== null && write.status === 'ok';
+      return hasPosition ? { ...write, position } : write;
+    });
+    return operations.map((operation, index): Operation => {
+      const { source, isWild, isRead, isCas } = plans[index]!;
+      if (operation.status !== 'ok') return operation;
+      const values = operations
+        .filter((each) => each.op === 'put' && each.key === operation.key && each !== operation)
+        .filter((each) => isWild || (each.status !== 'fail' && each.invoke <= operation.return!))
+        .map(({ value }) => value);
+      const seen = [null, ...values, ...values][source % (2 * values.length + 1)];
+      if (isRead) return { ...operation, result: seen };
+      if (!workload.cas || !isCas) return operation;
+      return { ...operation, op: 'cas', value: [seen, operation.value], result: true };
+    });
+  });
+}

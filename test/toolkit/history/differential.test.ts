@@ -1,0 +1,99 @@
+/** Every consistency level below linearizability against a brute force of its definition. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  checkCausal,
+  checkSequential,
+  checkSessions,
+  checkStaleness,
+  checkTransactions,
+  kv,
+} from '../../../conformance/history.ts';
+import type { Operation } from '../../../conformance/history.ts';
+import { isolationLevels, sessionGuarantees } from '../../../conformance/history/consistency.ts';
+import { registerHistories, transactionHistories, workloads } from './arbitraryHistories.ts';
+import { causalityHolds } from './causalOracle.ts';
+import { sequentialOrderExists } from './consistencyOracle.ts';
+import { isolationHolds } from './isolationOracle.ts';
+import { guaranteesHold, worstStaleness } from './sessionOracle.ts';
+
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const numRuns = process.env['BISIM_LONG'] === '1' ? 10_000 : 150;
+
+function expectAgreement(
+  histories: fc.Arbitrary<Operation[]>,
+  check: (history: Operation[]) => { readonly verdict: string },
+  holds: (history: Operation[]) => boolean,
+): void {
+  const counts = { ok: 0, violation: 0 };
+  const agrees = fc.property(histories, (history) => {
+    const expected = holds(history) ? 'ok' : 'violation';
+    counts[expected] += 1;
+    expect(check(history).verdict).toBe(expected);
+  });
+  fc.assert(agrees, { seed, numRuns, unbiased: true });
+  // Agreement means little unless both verdicts occur.
+  expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(numRuns / 100);
+}
+
+const withoutFailed = (history: Operation[]): Operation[] =>
+  history.filter(({ status }) => status !== 'fail');
+
+const byKey = (history: Operation[]): Operation[][] =>
+  ['x', 'y'].map((key) => withoutFailed(history).filter((each) => each.key === key));
+
+describe.each(workloads)('transactions on %s', (workload) => {
+  it.each(isolationLevels)('%s', (level) => {
+    expectAgreement(
+      transactionHistories(workload),
+      (history) => checkTransactions(history, level),
+      (history) => isolationHolds(history, level),
+    );
+  });
+});
+
+it.each(['causal', 'causal-convergence', 'causal-memory'] as const)('%s', (level) => {
+  expectAgreement(
+    registerHistories({}),
+    (history) => checkCausal(history, level),
+    (history) => causalityHolds(history, level),
+  );
+});
+
+describe.each([
+  ['unique', false],
+  ['repeated', true],
+])('registers with %s values', (_, repeats) => {
+  const versioned = fc.oneof(
+    registerHistories({ repeats, cas: true }),
+    registerHistories({ repeats, cas: true, positions: true }),
+  );
+
+  it('sequential', () => {
+    expectAgreement(
+      registerHistories({ repeats }),
+      (history) => checkSequential(history, kv),
+      (history) => sequentialOrderExists(withoutFailed(history)),
+    );
+  });
+
+  for (const guarantees of [...sessionGuarantees.map((each) => [each]), sessionGuarantees]) {
+    it(`session=${guarantees.join()}`, () => {
+      expectAgreement(
+        versioned,
+        (history) => checkSessions(history, guarantees),
+        (history) => byKey(history).every((part) => guaranteesHold(part, guarantees)),
+      );
+    });
+  }
+
+  it.each([0, 2])('staleness=%i', (staleness) => {
+    const isKnown = ({ op, status }: Operation): boolean => op !== 'get' || status === 'ok';
+    expectAgreement(
+      versioned.map((history) => history.map((each) => ({ ...each, eventual: each.op === 'get' }))),
+      (history) => checkStaleness(history, { staleness }),
+      (history) =>
+        byKey(history.filter(isKnown)).every((part) => worstStaleness(part) <= staleness),
+    );
+  });
+});

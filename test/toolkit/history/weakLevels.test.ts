@@ -1,0 +1,114 @@
+/** Violations of weak consistency levels that are easy to miss, and long histories that must still pass. */
+import { describe, expect, it } from 'vitest';
+import {
+  checkSequential,
+  checkSessions,
+  checkStaleness,
+  checkTransactions,
+  kv,
+} from '../../../conformance/history.ts';
+import type { Operation } from '../../../conformance/history.ts';
+import { isolationLevels, sessionGuarantees } from '../../../conformance/history/consistency.ts';
+import { randomFrom } from './generator.ts';
+import type { Part } from './transactionOracle.ts';
+
+function put(process: number, value: unknown, invoke: number): Operation {
+  return { process, op: 'put', key: 'x', value, invoke, return: invoke + 1, status: 'ok' };
+}
+
+function get(process: number, result: unknown, invoke: number): Operation {
+  return { ...put(process, null, invoke), op: 'get', result };
+}
+
+/** Appends the process number to each key and reads the given list back. */
+function appendAndRead(process: number, lists: Record<string, number[]>): Operation {
+  const value = Object.keys(lists).flatMap((key): Part[] => [
+    ['append', key, process],
+    ['r', key, null],
+  ]);
+  return {
+    process,
+    op: 'txn',
+    value,
+    result: Object.values(lists),
+    invoke: 0,
+    return: 1,
+    status: 'ok',
+  };
+}
+
+/** Twenty clients of a correct store, each calling at the instant its last call returned. */
+function closedLoop(keys: number): Operation[] {
+  const random = randomFrom(1);
+  const store = new Map<number, number>();
+  const clocks = new Map<number, number>();
+  return Array.from({ length: 3000 }, (_, step): Operation => {
+    const [process, key, value] = [random(20), random(keys), random(8)];
+    const [invoke, end] = [clocks.get(process) ?? 0, Math.floor(step / 10)];
+    clocks.set(process, end);
+    if (value >= 4) return { ...get(process, store.get(key) ?? null, invoke), key, return: end };
+    store.set(key, value);
+    return { ...put(process, value, invoke), key, return: end };
+  });
+}
+
+describe('a list read after the transaction’s own append', () => {
+  it.each(isolationLevels)('must not fork at %s', (level) => {
+    const history = [appendAndRead(1, { x: [1] }), appendAndRead(2, { x: [2] })];
+    expect(checkTransactions(history, level).anomalies[0]?.anomaly).toBe('incompatible-order');
+  });
+
+  it('orders that append before the ones it does not show', () => {
+    const reader = appendAndRead(1, { x: [1], y: [2, 1] });
+    const writer = { ...appendAndRead(2, {}), value: ['x', 'y'].map((key) => ['append', key, 2]) };
+    expect(checkTransactions([reader, writer], 'read-committed').anomalies[0]?.anomaly).toBe('G0');
+  });
+});
+
+describe('sequential consistency', () => {
+  it('keeps program order when timestamps touch', () => {
+    expect(checkSequential([put(1, 1, 0), get(1, null, 1)], kv).verdict).toBe('violation');
+    expect(checkSequential([put(1, 1, 0), get(2, null, 1)], kv).verdict).toBe('ok');
+  });
+
+  it('keeps program order for a write of unknown outcome', () => {
+    const unanswered: Operation = { ...put(1, 2, 1), return: null, status: 'info' };
+    const reads = [get(2, 2, 0), get(2, 1, 1)];
+    const history = [put(1, 1, 0), unanswered, ...reads, put(1, 3, 1)];
+    expect(checkSequential(history, kv).verdict).toBe('violation');
+  });
+
+  it('requires that an eventual read returns a written value', () => {
+    const read = { ...get(1, 7, 0), eventual: true };
+    expect(checkSequential([read, put(2, 1, 5)], kv).verdict).toBe('violation');
+    expect(checkSequential([read, put(2, 7, 5)], kv).verdict).toBe('ok');
+  });
+
+  it('accepts a long history recorded with a coarse clock', () => {
+    expect(checkSequential(closedLoop(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+  });
+
+  it('accepts such a history when it is grouped by process', () => {
+    const history = closedLoop(200).sort((a, b) => Number(a.process) - Number(b.process));
+    expect(checkSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+  });
+});
+
+describe('session guarantees with repeated values', () => {
+  const sessions = ['monotonic-reads'] as const;
+  const goesBack = [put(1, 1, 0), put(1, 2, 2), put(1, 2, 4), get(2, 2, 6), get(2, 1, 8)];
+
+  it('are violated if every choice of sources violates them', () => {
+    expect(checkSessions(goesBack, sessions).anomaly).toBe('monotonic-reads');
+    expect(checkStaleness(goesBack, { sessions }).verdict).toBe('violation');
+  });
+
+  it('are inconclusive when the search runs out of time', () => {
+    const result = checkSessions(goesBack, sessions, null, { limitMs: 0 });
+    expect(result).toMatchObject({ verdict: 'unknown', spent: 'time' });
+  });
+
+  it('hold in a long history of a correct store', () => {
+    expect(checkSessions(closedLoop(2), sessionGuarantees).verdict).toBe('ok');
+  });
+});
