@@ -113,7 +113,7 @@ function* sweep(
   zones: Zones,
 ): Turns<ZoneClash | null> {
   const { first, last } = zones;
-  const { entryOp } = partition;
+  const { entryOp, infoAt, definite } = partition;
   let inside = machine.initial;
   let until = last[machine.initial] as number;
   for (let entry = 0; entry < entryOp.length; entry += 1) {
@@ -136,6 +136,11 @@ function* sweep(
       until = end;
     } else if (at >= 0 && entry === end && end < begin && begin < until) {
       return clash(zones, inside, state);
+    } else if (entry === begin && begin < until) {
+      // A write of unknown outcome has no entry, yet its call may be the last one of its zone.
+      const info = (zones.writer[state] as number) - definite;
+      const isCalledInside = info >= 0 && (infoAt[info] as number) > (first[inside] as number);
+      if (isCalledInside) return clash(zones, inside, state);
     }
   }
   return null;

@@ -1,8 +1,9 @@
-/** Every consistency level below linearizability against a brute force of its definition. */
+/** Every consistency level against a brute force of its definition. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   checkCausal,
+  checkLinearizable,
   checkSequential,
   checkSessions,
   checkStaleness,
@@ -15,6 +16,7 @@ import { registerHistories, transactionHistories, workloads } from './arbitraryH
 import { causalityHolds } from './causalOracle.ts';
 import { sequentialOrderExists } from './consistencyOracle.ts';
 import { isolationHolds } from './isolationOracle.ts';
+import { isLinearizable } from './oracle.ts';
 import { guaranteesHold, worstStaleness } from './sessionOracle.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -68,6 +70,14 @@ describe.each([
     registerHistories({ repeats, cas: true }),
     registerHistories({ repeats, cas: true, positions: true }),
   );
+
+  it('linearizable', () => {
+    expectAgreement(
+      registerHistories({ repeats, cas: true }),
+      (history) => checkLinearizable(history, kv),
+      isLinearizable,
+    );
+  });
 
   it('sequential', () => {
     expectAgreement(

@@ -1,6 +1,7 @@
-/** Violations of weak consistency levels that are easy to miss, and long histories that must still pass. */
+/** Violations of consistency levels that are easy to miss, and long histories that must still pass. */
 import { describe, expect, it } from 'vitest';
 import {
+  checkLinearizable,
   checkSequential,
   checkSessions,
   checkStaleness,
@@ -63,6 +64,15 @@ describe('a list read after the transaction’s own append', () => {
     const writer = { ...appendAndRead(2, {}), value: ['x', 'y'].map((key) => ['append', key, 2]) };
     expect(checkTransactions([reader, writer], 'read-committed').anomalies[0]?.anomaly).toBe('G0');
   });
+});
+
+it('does not linearize a write of unknown outcome before its call', () => {
+  const verdict = (invoke: number): string => {
+    const unanswered: Operation = { ...put(2, 2, invoke), return: null, status: 'info' };
+    const history = [put(1, 1, 0), unanswered, { ...get(3, 2, 0), return: 3 }, get(3, 1, 4)];
+    return checkLinearizable(history, kv).verdict;
+  };
+  expect([1, 2, 3].map(verdict)).toEqual(['ok', 'violation', 'violation']);
 });
 
 describe('sequential consistency', () => {
