@@ -58,7 +58,7 @@ export function findConfig(from: string, named?: string): string {
   if (named !== undefined) {
     const path = resolve(from, named);
     if (existsSync(path)) return path;
-    throw new UsageError('no-config', `there is no config ${path}`, 'Correct --config.');
+    throw new UsageError('no-config', `config file not found: ${path}`, 'Correct --config.');
   }
   for (let folder = resolve(from); ; folder = dirname(folder)) {
     const found = configNames.map((name) => join(folder, name)).find((path) => existsSync(path));
@@ -67,8 +67,8 @@ export function findConfig(from: string, named?: string): string {
   }
   throw new UsageError(
     'no-config',
-    `there is no bisim.config.ts in ${resolve(from)} or above`,
-    'Write one: export default defineConfig({ rooms: [{ specs, binding }] }), or name it by --config.',
+    `there is no bisim.config.ts in ${resolve(from)} or its parent directories`,
+    'Create one with export default defineConfig({ rooms: [{ specs, binding }] }), or pass --config.',
   );
 }
 
@@ -79,8 +79,8 @@ export async function loadConfig(path: string, cacheFolder?: string): Promise<Lo
   if (!read.success) {
     throw new UsageError(
       'bad-config',
-      `${path} is not a config:\n${z.prettifyError(read.error)}`,
-      'Correct the config; defineConfig gives its types.',
+      `${path} is not a valid config:\n${z.prettifyError(read.error)}`,
+      'Correct the config; use defineConfig to have it type-checked.',
     );
   }
   return { path: resolve(path), root: dirname(resolve(path)), config: read.data };

@@ -151,7 +151,7 @@ export function checkBinding(
     throw new BindingError(
       'unknown-ignored-action',
       `binding ${binding.name} ignores ${list(strange)}, which the spec's Next lacks. ${both}`,
-      '`ignored` names actions of the spec that the code does not have',
+      '`ignored` must list spec actions that the code does not implement',
     );
   }
   const missing = [...spec.actions].filter((name) => !bound.has(name) && !ignored.has(name));
@@ -159,7 +159,7 @@ export function checkBinding(
     throw new BindingError(
       'missing-action',
       `binding ${binding.name} lacks ${list(missing)}. ${both}`,
-      `add ${list(missing)} to its actions, or name what the code does not have in \`ignored\``,
+      `add ${list(missing)} to its actions, or list unimplemented actions in \`ignored\``,
     );
   }
   const unknown = [...bound].filter((name) => !spec.actions.has(name));
@@ -167,15 +167,15 @@ export function checkBinding(
     throw new BindingError(
       'unknown-action',
       `binding ${binding.name} names ${list(unknown)}, which the spec's Next lacks. ${both}`,
-      'name actions as Next does, or remove the entry',
+      'use the action names from Next, or remove the entry',
     );
   }
   const choices = Object.keys(binding.choices ?? {}).filter((name) => !bound.has(name));
   if (choices.length > 0) {
     throw new BindingError(
       'unknown-choices',
-      `binding ${binding.name} has choices for ${list(choices)}, which are no actions. ${both}`,
-      'name choices as the actions they belong to',
+      `binding ${binding.name} has choices for ${list(choices)}, which are not actions. ${both}`,
+      'key each entry of `choices` by the name of its action',
     );
   }
   const hidden = (binding.hidden ?? []).filter((name) => !spec.variables.includes(name));
@@ -183,7 +183,7 @@ export function checkBinding(
     throw new BindingError(
       'unknown-hidden-variable',
       `binding ${binding.name} hides ${list(hidden)}. The spec has: ${list(spec.variables)}.`,
-      'hidden names variables of the spec that the code does not have',
+      '`hidden` must list spec variables that the code does not have',
     );
   }
 }
@@ -211,7 +211,7 @@ export function refuseArrayState<S>(
   throw new BindingError(
     'array-state',
     `the state of binding ${name} is an array, and an array is read as several states`,
-    'make the state an object that holds the array: { items: […] }',
+    'wrap the array in an object: { items: […] }',
   );
 }
 
@@ -230,15 +230,15 @@ export function checkView(
     throw new BindingError(
       'missing-variable',
       `the view of binding ${binding.name} lacks ${list(missing)}. ${both}`,
-      'add them to the view; what the code does not have goes into `hidden`',
+      'add them to the view, or list variables that the code does not have in `hidden`',
     );
   }
   const unknown = [...seen].filter((name) => !expected.includes(name));
   if (unknown.length > 0) {
     throw new BindingError(
       'unknown-variable',
-      `the view of binding ${binding.name} has ${list(unknown)}, which it must not. ${both}`,
-      'take them out of the view: the spec lacks them, or `hidden` names them',
+      `the view of binding ${binding.name} has ${list(unknown)}, which is not allowed. ${both}`,
+      'remove them from the view: they are not spec variables, or are listed in `hidden`',
     );
   }
 }

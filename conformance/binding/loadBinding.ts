@@ -45,7 +45,7 @@ export async function loadAnyBinding(
   throw new UsageError(
     'no-binding',
     `${path} exports ${found.length} bindings, not one`,
-    'Export what defineBinding or defineRunningBinding returns, one binding a file.',
+    'Export exactly one result of defineBinding or defineRunningBinding per file.',
   );
 }
 
@@ -63,7 +63,7 @@ export async function loadBinding(path: string, cacheFolder?: string): Promise<A
   if (!isRunning(binding)) return binding;
   throw new UsageError(
     'running-binding',
-    `${path} binds code that runs; here a pure binding is needed`,
-    'Bind pure functions by defineBinding, or use bisim replay.',
+    `${path} exports a running binding, but a pure binding is needed`,
+    'Bind pure functions with defineBinding, or use bisim replay.',
   );
 }

@@ -178,7 +178,11 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
         if (!flags.watch) return checkVerb(spec, flags, context);
         const { watchVerb } = await import('./check/watchVerb.ts');
         if (flags.json || (flags.reporter ?? []).some(({ kind }) => kind !== 'text'))
-          throw new UsageError('flags', '--watch prints text', 'Leave out --json and --reporter.');
+          throw new UsageError(
+            'flags',
+            '--watch prints text only',
+            'Remove --json and --reporter.',
+          );
         const print = (text: string): void => void process.stdout.write(text);
         return watchVerb(spec, flags, { ...context, print });
       });

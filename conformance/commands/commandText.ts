@@ -5,12 +5,12 @@
 import type { ApplicationText } from '@stricli/core';
 import { ArgumentScannerError, formatMessageForArgumentScannerError, text_en } from '@stricli/core';
 
-const help = 'Run bisim --help, or bisim VERB --help, for what there is.';
+const help = 'Run bisim --help or bisim COMMAND --help for usage.';
 
 export const commandText: ApplicationText = {
   ...text_en,
   noCommandRegisteredForInput: (given) =>
-    said(text_en.noCommandRegisteredForInput(given).replace('No command', 'no verb'), help),
+    said(text_en.noCommandRegisteredForInput(given).replace('No command', 'no subcommand'), help),
   exceptionWhileParsingArguments: (exception) => {
     if (!(exception instanceof ArgumentScannerError)) return said(messageOf(exception), help);
     let next = help;
@@ -23,7 +23,7 @@ export const commandText: ApplicationText = {
     return said(text, next);
   },
   exceptionWhileLoadingCommandFunction: (exception) =>
-    said(`this verb cannot be loaded: ${messageOf(exception)}`, 'Install bisim anew.'),
+    said(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
   exceptionWhileRunningCommand: (exception) => said(messageOf(exception), help),
   commandErrorResult: (error) => said(messageOf(error), help),
 };

@@ -39,7 +39,7 @@ export const completionCommand = buildCommand<Record<never, never>, [Shell?], Co
 function shellNamed(input: string): Shell {
   const found = shells.find((name) => name === input);
   if (found !== undefined) return found;
-  throw new UsageError('no-shell', `there is no script for ${input}`, 'Use bash, zsh or fish.');
+  throw new UsageError('no-shell', `unsupported shell ${input}`, 'Use bash, zsh or fish.');
 }
 
 /** One proposal a line for what was typed, the last word being under way. */

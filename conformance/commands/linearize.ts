@@ -22,7 +22,7 @@ const text = (input: string): string => input;
 
 const whole = (input: string): number => {
   if (/^[1-9]\d{0,2}$/.test(input)) return Number(input);
-  throw new RangeError(`${input} is no number of threads`);
+  throw new RangeError(`${input} is not a valid number of threads`);
 };
 
 export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({

@@ -8,8 +8,12 @@ export function wholeNumber(min: number, max: number): (input: string) => number
   return (input) => {
     const value = /^\d{1,15}$/.test(input) ? Number(input) : Number.NaN;
     if (value >= min && value <= max) return value;
-    const next = `Give a whole number from ${min} to ${max}.`;
-    throw new UsageError('number', `${JSON.stringify(input)} is no such number`, next);
+    const next = `Use an integer from ${min} to ${max}.`;
+    throw new UsageError(
+      'number',
+      `${JSON.stringify(input)} is not an integer in the allowed range`,
+      next,
+    );
   };
 }
 
@@ -19,8 +23,8 @@ export function parseWorkers(input: string): number | 'auto' {
 
 function parseSha256(input: string): string {
   if (/^[\da-f]{64}$/i.test(input)) return input.toLowerCase();
-  const next = 'Give its 64 hexadecimal digits: sha256sum FILE tells them.';
-  throw new UsageError('sha256', `${JSON.stringify(input)} is no SHA-256`, next);
+  const next = 'Pass the 64 hexadecimal digits that sha256sum FILE prints.';
+  throw new UsageError('sha256', `${JSON.stringify(input)} is not a valid SHA-256`, next);
 }
 
 /** Timers of Node end at 24 days. */
@@ -41,7 +45,7 @@ export function parseSimulate(input: string): SimulateFlag {
     const [name = '', value = ''] = part.split('=');
     if (name !== 'num' && name !== 'depth' && name !== 'seed') {
       const next = 'Write --simulate num=1000,depth=100,seed=1.';
-      throw new UsageError('simulate', `--simulate knows no ${name}`, next);
+      throw new UsageError('simulate', `--simulate has no option ${name}`, next);
     }
     const [min, max] = limits[name];
     flag[name] = wholeNumber(min, max)(value);

@@ -64,7 +64,7 @@ export async function checkHistory(
 
 async function staleness(columns: Columns, bound: number, init: unknown): Promise<HistoryResult> {
   if (!columns.eventual.includes(1)) {
-    throw new HistoryError('no read is marked "eventual": true, so none can be too stale');
+    throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
   }
   const { eventualReads } = await import('./weaker/eventualReads.ts');
   const strange = eventualReads(columns, init);

@@ -142,7 +142,7 @@ export class ColumnBuilder {
       throw new HistoryError(`operation ${row}: status ${status} without a return`);
     }
     if (!Number.isFinite(this.#invoke[row]) || (end !== null && !Number.isFinite(end))) {
-      throw new HistoryError(`operation ${row}: expected numbers as its times`);
+      throw new HistoryError(`operation ${row}: expected numeric timestamps`);
     }
     if (end !== null && end < (this.#invoke[row] as number)) {
       throw new HistoryError(`operation ${row}: returns at ${end}, before its invoke`);
@@ -215,8 +215,8 @@ export class ColumnBuilder {
     if (before === this.table.intern(result)) return;
     const [one, other] = [showValue(this.table.value(before)), showValue(result)];
     throw new HistoryError(
-      `retries of one operation (one token) were answered ${one} and then ${other}; ` +
-        'where both answers are right they are operations of their own, without a token',
+      `retries of one operation (same token) returned ${one} and then ${other}; ` +
+        'if both results are correct, record them as separate operations without a token',
     );
   }
 

@@ -92,7 +92,7 @@ function guaranteesOf(value: string | undefined): readonly SessionGuarantee[] {
     const found = sessionGuarantees.find((each) => each === name);
     if (found !== undefined) return found;
     throw new HistoryError(
-      `no session guarantee "${name}"; there are ${sessionGuarantees.join(', ')}`,
+      `unknown session guarantee "${name}"; expected one of ${sessionGuarantees.join(', ')}`,
     );
   });
 }
@@ -100,11 +100,11 @@ function guaranteesOf(value: string | undefined): readonly SessionGuarantee[] {
 function boundOf(value: string | undefined): number {
   const bound = Number(value);
   if (value !== undefined && /^\d+$/.test(value) && Number.isSafeInteger(bound)) return bound;
-  throw new HistoryError('staleness needs a bound in the unit of the times: staleness=500');
+  throw new HistoryError('staleness needs a bound in the time unit of the history: staleness=500');
 }
 
 function unknownName(text: string): HistoryError {
   return new HistoryError(
-    `no consistency model "${text}"; there are ${consistencyNames.join(', ')}`,
+    `unknown consistency model "${text}"; expected one of ${consistencyNames.join(', ')}`,
   );
 }

@@ -144,7 +144,8 @@ export function* toldTurns(
   };
 }
 
-const noOrder = 'legal, but the limit has passed before an order was written down: give it longer';
+const noOrder =
+  'the history is valid, but the time limit was reached before an order was produced: raise the limit';
 
 function undecided(
   columns: Columns,
@@ -164,7 +165,7 @@ function undecided(
     spent,
     undecided: open,
     reason:
-      `the budget of ${spent} is spent: key ${showValue(first.key)} is undecided, ` +
+      `${spent} limit reached: key ${showValue(first.key)} is undecided, ` +
       `${first.placed} of ${first.of} operations placed${others}`,
   };
 }

@@ -66,7 +66,7 @@ export async function linearizeFiles(
   paths: readonly string[],
   options: LinearizeOptions,
 ): Promise<LinearizeResult> {
-  if (paths.length === 0) throw new HistoryError('no history file is given');
+  if (paths.length === 0) throw new HistoryError('no history file was specified');
   const files: FileResult[] = [];
   for (const file of paths) {
     for (const each of await linearizeEach(file, options)) files.push(each);
@@ -102,7 +102,7 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
   const { recover = false, name = file } = options;
   const read = { recover, name, ...(given === undefined ? {} : { model: given }) };
   const columns = await readHistoryFile(file, read);
-  if (columns.count === 0) throw new HistoryError(`${name}: the history has no operation`);
+  if (columns.count === 0) throw new HistoryError(`${name}: the history has no operations`);
   if (columns.status.subarray(0, columns.count).every((status) => status === FAIL)) {
     throw new HistoryError(`${name}: every operation failed, so there is nothing to check`);
   }
@@ -159,10 +159,12 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
 /** What the level asks has to stand in the file. */
 function refuseUntold(told: Suggested, asked: Consistency, name: string): void {
   if (told.nameless === true && asksWho(asked)) {
-    throw new HistoryError(`${name}: no field says who did what: name it "process"`);
+    throw new HistoryError(`${name}: no field contains the process: name it "process"`);
   }
   if (told.timeless === true && asksWhen(asked)) {
-    throw new HistoryError(`${name}: nothing says when: ask for a level without real time`);
+    throw new HistoryError(
+      `${name}: the history has no timestamps: choose a level that does not depend on real time`,
+    );
   }
 }
 
@@ -199,16 +201,19 @@ async function whateverTexts(
   const notes = [
     ...(found === undefined
       ? []
-      : ['reads saw words for nothing that nobody wrote: they are null']),
+      : [
+          'reads returned placeholders for a missing value that were never written: treated as null',
+        ]),
     ...(texts === undefined ? [] : [numbersRead]),
   ];
   return { ...told, notes: [...(told.notes ?? []), ...notes] };
 }
 
-const numbersRead = 'reads saw texts where numbers were written: numbers count as their texts';
+const numbersRead =
+  'reads returned strings where numbers were written: numbers are compared as strings';
 
 const slow =
-  "the limit has passed within one call of the model's functions: a longer --limit may decide, or a faster step";
+  'time limit reached inside a call to the model: raise --limit, or make its step function faster';
 
 /** An error of the check with the file, and the line where there is one. */
 function placed(cause: unknown, name: string, { line }: Columns): unknown {
@@ -228,12 +233,12 @@ function bandsFrom({ origin }: Columns, bands: readonly Band[]): readonly Band[]
 }
 
 function originNote({ origin }: Columns): string[] {
-  return origin === undefined ? [] : [`times are counted from ${origin}, the first one`];
+  return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
 }
 
 function tornNote({ torn }: Columns): string[] {
   if (torn === undefined) return [];
-  return [`line ${torn} is cut off and left out; what was open there is of unknown outcome`];
+  return [`line ${torn} is truncated and was skipped; pending operations have an unknown outcome`];
 }
 
 async function fitting(columns: Columns, name: string, init: unknown): Promise<Model> {
@@ -256,7 +261,9 @@ function overTransactions(asked: Consistency, { name }: Model, isTimeless: boole
   if (asked.kind === 'linearizable' || asked.kind === 'sequential') {
     return { kind: 'transactions', level: 'strong-session-serializable' };
   }
-  throw new HistoryError(`transactions are held to one of ${isolationLevels.join(', ')}`);
+  throw new HistoryError(
+    `transactions must be checked against one of ${isolationLevels.join(', ')}`,
+  );
 }
 
 async function transactions(): Promise<Model> {
@@ -285,7 +292,7 @@ async function chosen(model: string | Model | undefined): Promise<Model | undefi
   const { modelNamed, modelNames } = await import('./models/models.ts');
   const found = modelNamed(model);
   if (found !== undefined) return found;
-  throw new HistoryError(`no model "${model}"; there are ${modelNames.join(', ')}`);
+  throw new HistoryError(`unknown model "${model}"; expected one of ${modelNames.join(', ')}`);
 }
 
 /** The verdict on one file and its reason, for people. */

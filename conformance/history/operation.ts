@@ -90,14 +90,16 @@ export function historyOf(events: readonly HistoryEvent[]): Operation[] {
       if (slot !== undefined) {
         throw new HistoryError(
           `event ${at}: process ${event.process} invokes ${event.op} while its ` +
-            `${(operations[slot] as Operation).op} is still open`,
+            `${(operations[slot] as Operation).op} is still pending`,
         );
       }
       open.set(event.process, operations.length);
       operations.push(opened(event, at));
     } else {
       if (slot === undefined) {
-        throw new HistoryError(`event ${at}: process ${event.process} returns from nothing`);
+        throw new HistoryError(
+          `event ${at}: process ${event.process} returns, but has no pending operation`,
+        );
       }
       open.delete(event.process);
       operations[slot] = closed(operations[slot] as Operation, event, at);

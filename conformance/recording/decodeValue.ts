@@ -31,7 +31,7 @@ const shown = (json: unknown): string => {
 
 /** `at` is where the value stands, for the error. */
 export function decodeValue(json: unknown, at: string, o: Decoding, depth = 0): TlaValue {
-  if (depth > depthMax) return refuse(at.slice(0, 200), 'nested too deep');
+  if (depth > depthMax) return refuse(at.slice(0, 200), 'nested too deeply');
   switch (typeof json) {
     case 'boolean':
       return json;
@@ -39,22 +39,25 @@ export function decodeValue(json: unknown, at: string, o: Decoding, depth = 0): 
       return integer(Number.isSafeInteger(json) ? json : NaN, at, shown(json));
     case 'string':
       if (o.modelValues.has(json)) return modelValue(json);
-      return /\p{Surrogate}/u.test(json) ? refuse(at, 'no well-formed Unicode string') : json;
+      return /\p{Surrogate}/u.test(json) ? refuse(at, 'not a well-formed Unicode string') : json;
     case 'object':
-      if (json === null) return refuse(at, 'null, which is no TLA+ value');
+      if (json === null) return refuse(at, 'null, which is not a TLA+ value');
       if (Array.isArray(json)) {
         return json.map((each, i) => decodeValue(each, `${at}[${i}]`, o, depth + 1));
       }
       return decodeObject(json as Json, at, o, depth + 1);
     default:
-      return refuse(at, `${typeof json}, which is no TLA+ value`);
+      return refuse(at, `${typeof json}, which is not a TLA+ value`);
   }
 }
 
 function integer(value: number, at: string, text: string): number {
-  if (Number.isNaN(value)) return refuse(at, `${text}, which is no whole number`);
+  if (Number.isNaN(value)) return refuse(at, `${text}, which is not an integer`);
   if (Math.abs(value) <= integerMax) return value;
-  return refuse(at, `${text}: TLC's integers end at ±${integerMax}; record what is relative`);
+  return refuse(
+    at,
+    `${text}: TLC's integers are limited to ±${integerMax}; record relative values`,
+  );
 }
 
 function list(json: unknown, at: string): readonly unknown[] {
@@ -74,7 +77,7 @@ function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaVa
     }
     return record;
   }
-  if (names.length > 1) return refuse(at, `${shown(json)}, which is no value of ITF`);
+  if (names.length > 1) return refuse(at, `${shown(json)}, which is not an ITF value`);
   switch (first) {
     case '#bigint':
       return bigInteger(inner, at);
@@ -87,13 +90,13 @@ function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaVa
     case '#map':
       return new Map(list(inner, at).map((pair) => decodePair(pair, at, o, depth)));
     default:
-      return refuse(at, `${shown(json)}, which is no value of ITF`);
+      return refuse(at, `${shown(json)}, which is not an ITF value`);
   }
 }
 
 function bigInteger(json: unknown, at: string): number {
   if (typeof json !== 'string' || !/^-?\d{1,40}$/.test(json)) {
-    return refuse(at, `${shown(json)}, which is no whole number`);
+    return refuse(at, `${shown(json)}, which is not an integer`);
   }
   return integer(Number(json), at, json);
 }
@@ -105,7 +108,7 @@ function decodePair(
   depth: number,
 ): readonly [TlaValue, TlaValue] {
   const pair = list(json, at);
-  if (pair.length !== 2) refuse(at, `a function with ${shown(json)} for a pair`);
+  if (pair.length !== 2) refuse(at, `a function with ${shown(json)} instead of a pair`);
   return [
     decodeValue(pair[0], `a key of ${at}`, o, depth),
     decodeValue(pair[1], `a value of ${at}`, o, depth),

@@ -17,7 +17,7 @@ export class NotRecordableError extends Error {
 const depthMax = 200;
 
 function refuse(what: string, at: string): never {
-  throw new NotRecordableError(`${at} is ${what}, which is no TLA+ value`);
+  throw new NotRecordableError(`${at} is ${what}, which is not a TLA+ value`);
 }
 
 /** `at` is where the value stands, for the error. */
@@ -25,7 +25,7 @@ export const encodeValue = (value: TlaValue, at: string): JsonValue => encodePar
 
 /** `around` are the values that hold it, outermost first. */
 function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
-  if (around.length > depthMax) refuse('nested too deep', at.slice(0, 200));
+  if (around.length > depthMax) refuse('nested too deeply', at.slice(0, 200));
   switch (typeof value) {
     case 'boolean':
       return value;

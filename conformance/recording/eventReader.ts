@@ -22,7 +22,7 @@ type Json = Record<string, unknown>;
 const kinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
 const versionRead = 1;
 const next =
-  'A recording begins with {"bisim":"trace","version":1,"process":"NAME"}; then one line an action: docs/bisim/recordings.md.';
+  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action. See docs/bisim/recordings.md.';
 const fields = ['action', 'args', 'changed', 'partial', 'process', 'clock', 'heard', 'heardFrom'];
 const spanFields = ['begin', 'end'];
 /** What a recorder says at `maxBytes`: the one end that was asked for. */
@@ -107,13 +107,11 @@ export class EventReader {
 
   #noHeader(): never {
     const what = this.#line === 0 ? 'the file is empty' : 'there is no header line';
-    this.fail(`${what}: no recording`, 1);
+    this.fail(`${what}: not a recording`, 1);
   }
 
   #tornAt(line: number): void {
-    this.#notes.push(
-      `${this.#o.name}:${line}: this line is torn, as a crash leaves it; it is passed over`,
-    );
+    this.#notes.push(`${this.#o.name}:${line}: skipped a truncated line, probably left by a crash`);
   }
 
   #failBroken(): never {
@@ -140,17 +138,19 @@ export class EventReader {
       const reason = String(json['reason']).slice(0, 300);
       this.#notes.push(`${this.#o.name}:${this.#line}: the recorder stopped here: ${reason}`);
       if (!atItsLimit.test(reason))
-        this.#doubts.push(`${this.#o.name}:${this.#line}: what came after was not recorded`);
+        this.#doubts.push(`${this.#o.name}:${this.#line}: later events were not recorded`);
       return;
     }
     if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
     if (json['version'] !== versionRead) {
-      this.fail(`a recording of version ${JSON.stringify(json['version'])}; this reads version 1`);
+      this.fail(
+        `unsupported recording version ${JSON.stringify(json['version'])}; expected version 1`,
+      );
     }
     const { process, run, state, constants, clock } = json;
     if (typeof clock === 'number') this.#began = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
-    if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is no string');
+    if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
     if (this.#header === undefined) {
       this.#header = { process, run };
       if (state !== undefined) this.#takeStart(state);
@@ -158,12 +158,12 @@ export class EventReader {
       return;
     }
     const { process: was, run: ran } = this.#header;
-    if (process !== was || run !== ran) this.fail(`the header is of another process or run`);
+    if (process !== was || run !== ran) this.fail(`the header belongs to another process or run`);
     if (constants !== undefined) this.#takeConstantsAgain(constants);
     // A crash changes variables, and the step that says so may be the next line: no state is known here.
-    const unread = state === undefined ? '' : '; its state is not compared, only that of events';
+    const unread = state === undefined ? '' : '; the state in this header is not checked';
     this.#notes.push(
-      `${this.#o.name}:${this.#line}: the process began to record again here${unread}`,
+      `${this.#o.name}:${this.#line}: the process restarted its recording here${unread}`,
     );
   }
 
@@ -173,7 +173,7 @@ export class EventReader {
     for (const [name, value] of again) {
       if (table.intern(this.#constants.get(name) ?? value) !== table.intern(value))
         this.#notes.push(
-          `${this.#o.name}:${this.#line}: the constant ${name} differs; the first header's counts`,
+          `${this.#o.name}:${this.#line}: the constant ${name} differs; using the value from the first header`,
         );
     }
     this.#constants = new Map([...again, ...this.#constants]);
@@ -188,8 +188,8 @@ export class EventReader {
     const { name, meant } = misspeltIn(json) ?? {};
     if (name === undefined) return;
     if (!mayBeOwn.includes(name.toLowerCase()))
-      this.fail(`\`${name}\` would not be read: write \`${meant}\``);
-    const note = `${this.#o.name}: \`${name}\` is not read; \`${meant}\` would be`;
+      this.fail(`unknown field \`${name}\`: did you mean \`${meant}\`?`);
+    const note = `${this.#o.name}: \`${name}\` is ignored; did you mean \`${meant}\`?`;
     if (!this.#notes.includes(note)) this.#notes.push(note);
   }
 
@@ -199,10 +199,10 @@ export class EventReader {
     const last = this.#events.at(-1)?.clock;
     const before = last ?? -1;
     if (typeof clock !== 'number' || !Number.isSafeInteger(clock) || clock < 0) {
-      this.fail(`the clock is ${JSON.stringify(clock)}, no whole number`);
+      this.fail(`the clock is ${JSON.stringify(clock)}, not an integer`);
     }
-    if (clock <= before) this.fail(`the clock goes from ${before} to ${clock}: it must grow`);
-    if (typeof process !== 'string') this.fail('the process is no string');
+    if (clock <= before) this.fail(`the clock goes from ${before} to ${clock}: it must increase`);
+    if (typeof process !== 'string') this.fail('the process is not a string');
     const actions = this.#actions(json);
     this.#checkSpelling(json);
     const span = this.#span(json);
@@ -230,10 +230,12 @@ export class EventReader {
     const isEarlier = (each: unknown): boolean =>
       Number.isSafeInteger(each) && (each as number) < clock;
     if (!Array.isArray(heard) || !heard.every(isEarlier)) {
-      this.fail(`heard is ${JSON.stringify(heard)}, no list of clocks before ${clock}`);
+      this.fail(`heard is ${JSON.stringify(heard)}; expected a list of clocks before ${clock}`);
     }
     if (!isObject(heardFrom) || !Object.values(heardFrom).every(isEarlier)) {
-      this.fail(`heardFrom is ${JSON.stringify(heardFrom)}, no clocks before ${clock} by process`);
+      this.fail(
+        `heardFrom is ${JSON.stringify(heardFrom)}; expected clocks before ${clock}, keyed by process`,
+      );
     }
     return {
       ...('heard' in json && { heard: heard as number[] }),
@@ -257,7 +259,7 @@ export class EventReader {
     if (!isTimed) return undefined;
     if (!Number.isFinite(begin) || !Number.isFinite(end) || (begin as number) > (end as number)) {
       this.fail(
-        `begin is ${JSON.stringify(begin)} and end ${JSON.stringify(end)}, no two numbers in order`,
+        `begin is ${JSON.stringify(begin)} and end ${JSON.stringify(end)}; expected numbers with begin <= end`,
       );
     }
     return { begin: begin as number, end: end as number };
@@ -269,7 +271,7 @@ export class EventReader {
       const strange = Object.keys(json).find((name) => ![...fields, ...spanFields].includes(name));
       // An event without a name may be any step: nothing would be checked of a line of another kind.
       if (strange !== undefined)
-        this.fail(`an event has its name in \`action\`, and no \`${strange}\``);
+        this.fail(`the event name belongs in \`action\`, not in \`${strange}\``);
       return [];
     }
     const all = Array.isArray(action) ? (action as unknown[]) : [action];
@@ -283,13 +285,13 @@ export class EventReader {
   #args(args: unknown, actions: readonly string[]): ReadonlyMap<string, TlaValue>[] {
     if (args === undefined) return [];
     if (!Array.isArray(args)) return [this.#values(args, 'args')];
-    if (args.length !== actions.length) this.fail('as many arguments as actions are needed');
+    if (args.length !== actions.length) this.fail('expected one set of arguments per action');
     return args.map((each) => this.#values(each, 'args'));
   }
 
   #changed(changed: unknown): ReadonlyMap<string, RecordedChange> | undefined {
     if (changed === undefined) return undefined;
-    if (!isObject(changed)) this.fail('changed is no object of variables');
+    if (!isObject(changed)) this.fail('changed must be an object keyed by variable');
     const all = new Map<string, RecordedChange>();
     for (const [name, json] of Object.entries(changed)) all.set(name, this.#change(json, name));
     return all;
@@ -300,7 +302,7 @@ export class EventReader {
       return { kind: 'is', value: this.#value(json, name) };
     }
     const parts = json['#change'];
-    if (!Array.isArray(parts)) this.fail(`${name}: #change is no list`);
+    if (!Array.isArray(parts)) this.fail(`${name}: #change must be a list`);
     return { kind: 'parts', parts: parts.map((part) => this.#part(part, name)) };
   }
 
@@ -308,24 +310,24 @@ export class EventReader {
     const kind = isObject(json) ? kinds.filter((each) => each in json) : [];
     const path = isObject(json) ? (json['at'] ?? []) : undefined;
     if (!isObject(json) || kind.length !== 1 || !Array.isArray(path)) {
-      this.fail(`${name}: a change of a part has a path \`at\` and one of ${kinds.join(', ')}`);
+      this.fail(`${name}: a partial change needs a path \`at\` and one of ${kinds.join(', ')}`);
     }
     const [one] = kind as [ChangeKind];
     const value = this.#value(json[one], name);
     if ((one === 'add' || one === 'remove') && !(value instanceof Set)) {
-      this.fail(`${name}: what is added or removed is a set`);
+      this.fail(`${name}: add and remove take a set`);
     }
     if (one === 'append' && !Array.isArray(value)) {
-      this.fail(`${name}: what is appended is a list`);
+      this.fail(`${name}: append takes a list`);
     }
     if (one === 'drop' && !(typeof value === 'number' && value >= 0)) {
-      this.fail(`${name}: what is dropped is a count`);
+      this.fail(`${name}: drop takes a count`);
     }
     return { kind: one, path: path.map((key) => this.#value(key, `a key of ${name}`)), value };
   }
 
   #values(json: unknown, what: string): ReadonlyMap<string, TlaValue> {
-    if (!isObject(json)) this.fail(`${what} is no object of values by name`);
+    if (!isObject(json)) this.fail(`${what} must be an object keyed by name`);
     const all = new Map<string, TlaValue>();
     for (const [name, each] of Object.entries(json)) all.set(name, this.#value(each, name));
     return all;

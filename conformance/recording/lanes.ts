@@ -67,7 +67,7 @@ function refuseCircle(waiting: readonly RecordedEvent[]): never {
   const places = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
   throw new UsageError(
     'circular',
-    `by their times and messages each of ${places.join(', ')} comes after another of them`,
-    'Times need one clock: leave `begin` and `end` out where machines differ, and say `heardFrom`.',
+    `timestamps and messages order these events in a cycle: ${places.join(', ')}`,
+    'Timestamps need a shared clock. Across machines, omit `begin` and `end` and use `heardFrom`.',
   );
 }

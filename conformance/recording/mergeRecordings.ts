@@ -79,7 +79,8 @@ function unknownSenders(
     const strangers = Object.keys(heardFrom).filter((name) => !known.has(name));
     for (const name of strangers) known.add(name);
     return strangers.map(
-      (name) => `${file}:${line}: no recording is of ${name}: what it did before is not waited for`,
+      (name) =>
+        `${file}:${line}: process ${name} has no recording, so its earlier events impose no order`,
     );
   });
 }
@@ -94,8 +95,8 @@ function constantsOf(recordings: readonly Recording[]): Values {
       if (other !== undefined && table.intern(other.value) !== table.intern(value)) {
         throw new UsageError(
           'constants',
-          `${other.file} and ${file} are of one run and differ in the constant ${name}`,
-          'Give recordings of different runs different names of `run`.',
+          `${other.file} and ${file} belong to the same run but differ in the constant ${name}`,
+          'Give each run a distinct `run` name.',
         );
       }
       all.set(name, { value, file });

@@ -45,7 +45,7 @@ export async function readRecording(path: string, o: ReadRecording): Promise<Rec
     if (reader.count > eventsMax) {
       throw new UsageError(
         'too-long',
-        `${o.name} holds more than ${eventsMax} events`,
+        `${o.name} contains more than ${eventsMax} events`,
         'Record shorter runs, each from a known state (the recorder’s `state`).',
       );
     }

@@ -38,7 +38,7 @@ export function stateRecording(trace: NamedTrace, file: string): Recording {
   });
   const start = { file, line: 0, values: stateAt(0) };
   const notes =
-    trace.loop === undefined ? [] : [`${file}: its loop is not looked at, only its steps`];
+    trace.loop === undefined ? [] : [`${file}: only its steps are checked, not its loop`];
   return { file, process: file, run: undefined, constants: new Map(), start, events, notes };
 }
 
@@ -48,8 +48,8 @@ function assertFits(value: TlaValue, at: string): void {
     if (value >= -integerMax && value <= integerMax) return;
     throw new UsageError(
       'too-large',
-      `${at} is ${value}: TLC's integers end at ±${integerMax}`,
-      'Record what is relative, milliseconds since the start say.',
+      `${at} is ${value}: TLC's integers are limited to ±${integerMax}`,
+      'Record relative values, such as milliseconds since the start.',
     );
   }
   if (typeof value !== 'object' || isModelValue(value)) return;

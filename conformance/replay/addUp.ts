@@ -25,7 +25,7 @@ interface Setting {
 
 const uncoveredMax = 100;
 const unproved =
-  'the check itself is not checked: no known-bad case can be made of what the binding shows';
+  'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
 
 export function addUp(
   answers: readonly ShareAnswer[],
@@ -113,7 +113,7 @@ const counted = (failures: readonly SharedFailure[]): FailureCount[] =>
   failures.map(({ failure: { kind, action } }) => ({ kind, ...(action && { action }), count: 1 }));
 
 function notRejected(accepted: readonly { readonly what: string }[]): string {
-  return `the check itself is broken: it accepted ${accepted.map(({ what }) => what).join(', ')}`;
+  return `self-test failed: the checker accepted ${accepted.map(({ what }) => what).join(', ')}`;
 }
 
 function onceEach(cases: ShareAnswer['knownBad']): ShareAnswer['knownBad'] {

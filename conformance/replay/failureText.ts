@@ -34,7 +34,7 @@ function stepLines(step: FailureStep, number: number): string[] {
 function pathLines(failure: FailureReport): string[] {
   const { path, initial } = failure;
   if (initial === undefined) return [];
-  if (path === undefined) return ['no initial state of the graph leads there'];
+  if (path === undefined) return ['unreachable from the initial states of the graph'];
   const start = Object.entries(initial).map(([name, value]) => `       ${name} = ${short(value)}`);
   const steps = path.flatMap((step, i) => stepLines(step, i + 1));
   return [
@@ -55,7 +55,7 @@ function failingLines(failure: FailureReport): string[] {
   const isLast = path !== undefined && initial !== undefined;
   const number = isLast ? `  ${String(path.length + 1).padStart(2)}. ` : 'step: ';
   const what = `${short(call)}${choice === undefined ? '' : `  with ${short(choice)}`}`;
-  return [`${number}${what}  <- here they part`, ...table.map((line) => `       ${line}`)];
+  return [`${number}${what}  <- code and model diverge`, ...table.map((line) => `       ${line}`)];
 }
 
 export function failureText(failure: FailureReport): string {
@@ -63,7 +63,7 @@ export function failureText(failure: FailureReport): string {
   const lines = [`${failure.kind}: ${failure.summary}`];
   lines.push(...pathLines(failure), ...failingLines(failure));
   if (alike !== undefined && alike.length > 0)
-    lines.push(`the same result is what the model gives for: ${alike.join(', ')}`);
+    lines.push(`the model produces the same result for: ${alike.join(', ')}`);
   if (enabled !== undefined) {
     const shown = enabled.slice(0, enabledMax).join(', ');
     const more = enabled.length > enabledMax ? ` and ${enabled.length - enabledMax} more` : '';

@@ -34,8 +34,8 @@ export async function simulatedTraces(
   const tlc = await tlcIfAny(o.jar);
   if (tlc === undefined) {
     const next =
-      'Install Java 11 or newer, or use --mode tours, which needs none where the graph is recorded.';
-    throw new UsageError('no-java', 'TLC makes the simulation, and there is no Java', next);
+      'Install Java 11 or newer, or use --mode tours, which runs without Java on a recorded graph.';
+    throw new UsageError('no-java', 'simulation needs TLC, but Java was not found', next);
   }
   const { num, depth, seed, signal, timeoutMs, memoryMb } = o;
   const { module, cfg, libraryPaths, bound } = files;
@@ -59,14 +59,14 @@ export async function simulatedTraces(
   if (run.tlc.verdict === 'unknown')
     throw new ModelUndecided(
       'TLC did not finish its simulation',
-      'Raise --timeout, or take fewer behaviours: --num 100.',
+      'Raise --timeout, or generate fewer behaviours: --num 100.',
     );
   const [first] = traces;
   if (run.tlc.verdict !== 'ok' || first === undefined) {
     const next = 'Run bisim check on the model first.';
     throw new UsageError(
       'model-fails',
-      `TLC refuses the model: ${behaviourText(shownBehaviour(run.tlc))}`,
+      `TLC rejects the model: ${behaviourText(shownBehaviour(run.tlc))}`,
       next,
     );
   }
@@ -115,7 +115,7 @@ async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
   if (model === undefined) {
     if (o.signal.aborted) throw new ModelUndecided('interrupted');
     const what = failed === undefined ? 'it cannot be read' : behaviourText(shownBehaviour(failed));
-    throw new UsageError('model-fails', `TLC refuses the model: ${what}`, 'Run bisim check first.');
+    throw new UsageError('model-fails', `TLC rejects the model: ${what}`, 'Run bisim check first.');
   }
   const { spec, cfg: read, arguments: run } = model;
   return {

@@ -145,7 +145,7 @@ export function namedArguments(
       `${label.action} has ${label.args.length} arguments in the graph, and ${
         names === undefined ? 'no' : names.length
       } parameter names`,
-      'name the parameters of each action in the order of the spec',
+      'list the parameters of each action in the order that the spec declares them',
     );
   }
   return Object.freeze(

@@ -247,7 +247,7 @@ class Replay {
       if (!(error instanceof SharesEnded)) throw error;
       const reason = signal.aborted
         ? 'interrupted'
-        : `the time limit of ${timeoutMs / 1000} s passed, and ${error.message}`;
+        : `the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`;
       return [unfinished(reason)];
     }
   }
@@ -255,11 +255,15 @@ class Replay {
 
 function modeOf({ binding }: BoundModel, { mode, traces }: ReplayBindingOptions): ReplayMode {
   if (mode === 'trace' && (traces ?? []).length === 0) {
-    throw new UsageError('no-trace', '--mode trace names no file', 'Name one by --trace FILE.');
+    throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
   }
   if (traces !== undefined && traces.length > 0) {
     if (mode === undefined || mode === 'trace') return 'trace';
-    throw new UsageError('trace-mode', `--trace does not go with --mode ${mode}`, 'Leave one out.');
+    throw new UsageError(
+      'trace-mode',
+      `--trace cannot be combined with --mode ${mode}`,
+      'Remove one of the two flags.',
+    );
   }
   return mode ?? (isRunning(binding) ? 'tours' : 'edges');
 }

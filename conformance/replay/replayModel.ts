@@ -64,7 +64,7 @@ export function replay(model: string, setting: Setting, detail: (text: string) =
   const causes = byCause(result.failures);
   const problems = causes.map(({ first }) => first.text);
   const more = result.failureCount - causes.length;
-  if (more > 0) problems.push(`and ${more} more failures of this replay like these`);
+  if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
   if (result.verdict === 'unknown') problems.push(`replay is inconclusive: ${result.reason ?? ''}`);
   const left = result.edges - result.replayed - result.ignored;
   if (result.verdict === 'ok' && left > 0) problems.push(`${left} edges were not replayed`);
@@ -101,6 +101,6 @@ export function knownBadCases(
   };
   return [
     ...caseOf(spoilt.without, `without one edge of ${spoilt.action}`),
-    ...caseOf(spoilt.elsewhere, `with one edge of ${spoilt.action} led elsewhere`),
+    ...caseOf(spoilt.elsewhere, `with one edge of ${spoilt.action} redirected`),
   ];
 }

@@ -28,7 +28,7 @@ function causeLines(
     failures.some(({ kind, action }) => kind === of.kind && action === of.action);
   const counted = failureCounts.filter(isAlike).reduce((sum, { count }) => sum + count, 0);
   const count = Math.max(counted, failures.length);
-  const title = `failure ${number}${count > 1 ? `, the shortest of ${grouped(count)} alike` : ''}`;
+  const title = `failure ${number}${count > 1 ? `, the shortest of ${grouped(count)} similar failures` : ''}`;
   const saved = failures.filter((each) => each !== first && each.saved !== undefined);
   return failureLines(first, title, saved.length);
 }
@@ -45,7 +45,7 @@ function failureLines(failure: ReplayFailure, title: string, others: number): st
     ...shrunk,
     ...(saved === undefined
       ? []
-      : [`kept in ${saved}${others > 0 ? `, and ${others} others beside it` : ''}`]),
+      : [`saved to ${saved}${others > 0 ? `, with ${others} others` : ''}`]),
     `again: ${failure.repeat}`,
     '',
   ];
@@ -55,7 +55,7 @@ function moreLines({ failures, failureCounts = [], mode }: ReplayReport): string
   const lines = unseen(failures, failureCounts);
   const keepable = failures.some(({ saved, steps }) => saved === undefined && steps !== undefined);
   if (keepable && mode !== 'trace')
-    lines.push('--save FOLDER keeps each as a trace that replays alone');
+    lines.push('use --save FOLDER to save each failure as a replayable trace');
   return lines.length === 0 ? [] : [...lines, ''];
 }
 
@@ -78,7 +78,7 @@ function actionLines({ actions }: ReplayReport): string[] {
     action,
     grouped(replayed),
     `of ${grouped(edges)}`,
-    ignored ? 'ignored: the code does not have it' : replayed === 0 ? 'never taken' : '',
+    ignored ? 'ignored: not implemented by the code' : replayed === 0 ? 'never taken' : '',
   ]);
   return ['edges by action', ...columns(rows, { right: [1, 2] }), ''];
 }
@@ -88,7 +88,7 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
   if (left === 0) return [];
   const shown = uncovered.slice(0, uncoveredShown).join(', ');
   const more = uncovered.length > uncoveredShown ? ', …' : '';
-  const part = ignored > 0 ? `, ${grouped(ignored)} of them of ignored actions` : '';
+  const part = ignored > 0 ? `, ${grouped(ignored)} of them for ignored actions` : '';
   return [`${grouped(left)} edges were not taken${part}: ${shown}${more}`, ''];
 }
 

@@ -32,7 +32,7 @@ interface TraceFilesOptions {
 }
 
 const bytesMax = 256 << 20;
-const next = 'Give a trace in ITF, in NDJSON, or as TLC’s simulation writes it.';
+const next = 'Pass a trace in ITF, NDJSON or TLC’s simulation format.';
 
 export function readTraceFiles(paths: readonly string[], o: TraceFilesOptions): TraceFile[] {
   return paths.map((given) => readTraceFile(given, o));
@@ -53,16 +53,17 @@ function simulated(
   } catch (error) {
     if (!(error instanceof GraphError)) throw error;
     const { code, message } = error;
-    throw new GraphError(code, `${given} is no trace: ${message}`, next);
+    throw new GraphError(code, `${given} is not a valid trace: ${message}`, next);
   }
 }
 
 function readTraceFile(given: string, o: TraceFilesOptions): TraceFile {
   const path = requireFile(resolve(o.from, given), 'trace', next);
   const { size } = statSync(path);
-  if (size === 0) throw new GraphError('no-states', `${given} is empty: it holds no trace`, next);
+  if (size === 0)
+    throw new GraphError('no-states', `${given} is empty: it contains no trace`, next);
   if (size > bytesMax) {
-    const what = `${given} has ${size} bytes, more than a trace may have (${bytesMax})`;
+    const what = `${given} has ${size} bytes, which exceeds the limit for a trace (${bytesMax})`;
     throw new UsageError('too-large', what, next);
   }
   const bytes = unpackedFile(path, given);

@@ -12,7 +12,7 @@ export function behaviourText(shown: ShownBehaviour): string {
   const cut = steps.length > stepsMax ? steps.length - stepsMax : 0;
   for (const [index, step] of steps.entries()) {
     // The end of a behaviour tells more than its middle.
-    if (cut > 0 && index === 1) lines.push(`   … ${cut} steps are left out …`);
+    if (cut > 0 && index === 1) lines.push(`   … ${cut} steps omitted …`);
     if (index > 0 && index <= cut) continue;
     lines.push(...stepLines(step, index + 1));
   }
@@ -59,7 +59,7 @@ function changeLine({ at, isElement, before, after }: ShownChange): string {
       ? `${at} loses ${short(before ?? '')}`
       : `${at} gains ${short(after)}`;
   }
-  if (after === undefined) return `${at} is gone (was ${short(before ?? '')})`;
+  if (after === undefined) return `${at} was removed (was ${short(before ?? '')})`;
   return before === undefined
     ? `${at} = ${short(after)} (new)`
     : `${at} = ${short(after)} (was ${short(before)})`;

@@ -63,7 +63,7 @@ function withDetails(message: string, details = ''): string {
 
 function shortened(text: string): string {
   if (text.length <= annotationMax) return text;
-  return `${text.slice(0, annotationMax)}\n… the report has it in full`;
+  return `${text.slice(0, annotationMax)}\n… see the report for the full text`;
 }
 
 function data(text: string): string {
@@ -108,7 +108,7 @@ function factTable(facts: readonly (readonly [string, string])[]): string[] {
 function failureLines(one: ReportCase): string[] {
   const { message = '', details = '' } = one;
   const body = details.slice(0, detailsLengthMax);
-  const cut = details.length > body.length ? ['(cut: the report has it in full)'] : [];
+  const cut = details.length > body.length ? ['(truncated: see the report for the full text)'] : [];
   const title = plain(titleOf(one));
   const text = body === '' ? [] : fenced(body);
   return ['', `#### ${title}`, '', plain(message), ...(text.length ? ['', ...text] : []), ...cut];

@@ -5,12 +5,12 @@ import { missingModule } from '../tlc/missingModule.ts';
 /** What to do where TLC came to no verdict, by the kind of what stopped it, and its message. */
 export function nextStep(kind: string, message = ''): string {
   if (/did not specify the (initial|next) state/.test(message)) {
-    return 'Name the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
+    return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
   }
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
   if (constant !== undefined) return valueNext([constant]);
   const steps: Record<string, string> = {
-    parse: 'Correct the spec at the place named.',
+    parse: 'Correct the spec at the reported location.',
     config: 'Correct the cfg: its constants and properties must be those of the spec.',
     timeout: 'Make the model smaller, or raise timeoutMs in bisim.config.ts.',
     memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',

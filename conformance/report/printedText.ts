@@ -7,7 +7,7 @@ const linesMax = 40;
 export function printedText(prints: readonly string[] = []): string {
   if (prints.length === 0) return '';
   const left = prints.length - linesMax;
-  const more = left > 0 ? [`… ${grouped(left)} lines before (--json has them)`] : [];
+  const more = left > 0 ? [`… ${grouped(left)} earlier lines omitted (see --json)`] : [];
   const lines = [...more, ...prints.slice(-linesMax)];
   return ['printed by the spec:', ...lines.map((line) => `  ${line}`), ''].join('\n');
 }

@@ -36,7 +36,7 @@ function attempt(path: string, write: () => void): void {
     write();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    const next = 'Name a file in a folder that can be written, on a disk with space.';
+    const next = 'Choose a file in a writable directory on a disk with free space.';
     throw new EnvironmentError('disk', `cannot write ${path}: ${reason}`, next, error);
   }
 }

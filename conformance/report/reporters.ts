@@ -22,15 +22,15 @@ export interface Reporter {
 export function parseReporter(text: string): Reporter {
   const [kind = '', ...rest] = text.split('=');
   const known = reporterKinds.find((name) => name === kind);
-  const next = `Name one of ${reporterKinds.join(', ')}.`;
+  const next = `Use one of ${reporterKinds.join(', ')}.`;
   if (known === undefined) {
-    throw new UsageError('no-reporter', `there is no reporter ${kind}`, next);
+    throw new UsageError('no-reporter', `unknown reporter ${kind}`, next);
   }
   if (rest.length === 0) return { kind: known };
   const file = rest.join('=');
   if (file === '') {
-    const name = `Name it: --reporter ${known}=FILE.`;
-    throw new UsageError('no-file', `${text} names no file`, name);
+    const name = `Use --reporter ${known}=FILE.`;
+    throw new UsageError('no-file', `${text} is missing a file name`, name);
   }
   return { kind: known, file };
 }
@@ -51,7 +51,7 @@ export function checkReporters(reporters: readonly Reporter[]): void {
   throw new UsageError(
     'reporters',
     `two reporters would write ${twice}`,
-    'Give each a file of its own.',
+    'Use a different file for each reporter.',
   );
 }
 

@@ -9,7 +9,8 @@ export function showError({ message, next, stack }: ShownError, debug: boolean):
   const lines = [`bisim: ${printable(message)}`];
   if (next !== undefined) lines.push(`next: ${next}`);
   if (debug && stack !== undefined) lines.push(stack);
-  else if (next === undefined) lines.push('next: run again with --debug, and report what it shows');
+  else if (next === undefined)
+    lines.push('next: run again with --debug, and include the output in a bug report');
   return `${lines.join('\n')}\n`;
 }
 

@@ -66,7 +66,7 @@ function walk(w: Walk, expression: XmlElement, scope: () => Scope, depth: number
   if (!operator) {
     const isPlain = levelOf(expression) < (w.primed ? 2 : 1);
     const what = expression.name === 'SubstInNode' ? 'an INSTANCE … WITH' : expression.name;
-    return isPlain ? undefined : giveUp(w, expression, `${what} is not followed`);
+    return isPlain ? undefined : giveUp(w, expression, `cannot infer the type of ${what}`);
   }
   if (assigns(w, expression, operator.name, scope)) return;
   if (operator.kind === 'operator') {

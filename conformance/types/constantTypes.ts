@@ -39,6 +39,6 @@ function written(table: ValueTable, { name, value }: CfgConstant): TlaType {
 
 function replaced(syntax: SpecSyntax, { name, value }: CfgConstant, given: Given): TlaType {
   const definition = syntax.named(value);
-  if (!definition?.body) return unknownType(`the cfg puts ${value} in the place of ${name}`);
+  if (!definition?.body) return unknownType(`the cfg substitutes ${value} for ${name}`);
   return generalised(new ExpressionTypes(syntax, given).of(definition.body, emptyScope));
 }

@@ -23,7 +23,7 @@ const pathOf = (types: ExpressionTypes, sequence: XmlElement): Step[] =>
 
 export function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const [base, ...updates] = types.syntax.operands(expression);
-  if (!base) return types.unknown(expression, 'EXCEPT of nothing');
+  if (!base) return types.unknown(expression, 'EXCEPT without a base value');
   let type = types.of(base, scope);
   for (const update of updates) {
     const value = types.of(types.second(update), scope);

@@ -66,13 +66,13 @@ export class ExpressionTypes {
       case 'OpApplNode':
         return this.#application(expression, scope);
       default:
-        return this.unknown(expression, `${expression.name} is not followed`);
+        return this.unknown(expression, `cannot infer the type of ${expression.name}`);
     }
   }
 
   #application(expression: XmlElement, scope: Scope): TlaType {
     const operator = this.syntax.operator(expression);
-    if (!operator) return this.unknown(expression, 'an operator that is not known');
+    if (!operator) return this.unknown(expression, 'an unknown operator');
     const { name } = operator;
     switch (operator.kind) {
       case 'parameter':
@@ -82,7 +82,7 @@ export class ExpressionTypes {
           this.variables.get(name) ?? this.unknown(expression, `the type of ${name} is not known`)
         );
       case 'constant':
-        return this.#given(name) ?? this.unknown(expression, `the cfg says nothing of ${name}`);
+        return this.#given(name) ?? this.unknown(expression, `the cfg does not define ${name}`);
       case 'operator':
         return this.#given(name) ?? this.#defined(expression, operator, scope);
       default:
@@ -169,6 +169,6 @@ function partOf(type: TlaType, at: number): TlaType {
     case 'none':
       return type;
     default:
-      return unknownType(`a ${type.kind} is no tuple`);
+      return unknownType(`a ${type.kind} is not a tuple`);
   }
 }

@@ -99,7 +99,7 @@ const builtins: Readonly<Record<string, Rule>> = {
     joinAll(types.syntax.operands(e).map((pair) => types.of(types.second(pair), scope))),
   $BoundedChoose: (types, e, scope) => {
     const [bound] = boundsOf(e);
-    return bound ? types.elements(bound.domain, scope) : types.unknown(e, 'CHOOSE over no set');
+    return bound ? types.elements(bound.domain, scope) : types.unknown(e, 'CHOOSE without a set');
   },
   $UnboundedChoose: (types, e) =>
     types.unknown(e, 'CHOOSE without a set: give the operator a model value in the cfg'),
@@ -113,7 +113,10 @@ export function builtinType(
   scope: Scope,
 ): TlaType {
   const rule = Object.hasOwn(builtins, name) ? builtins[name] : undefined;
-  return rule?.(types, expression, scope) ?? types.unknown(expression, `${name} is not followed`);
+  return (
+    rule?.(types, expression, scope) ??
+    types.unknown(expression, `cannot infer the type of ${name}`)
+  );
 }
 
 const standard: Readonly<Record<string, Rule>> = {
@@ -153,7 +156,10 @@ export function standardType(
   scope: Scope,
 ): TlaType {
   const rule = Object.hasOwn(standard, name) ? standard[name] : undefined;
-  return rule?.(types, expression, scope) ?? types.unknown(expression, `${name} is not followed`);
+  return (
+    rule?.(types, expression, scope) ??
+    types.unknown(expression, `cannot infer the type of ${name}`)
+  );
 }
 
 function functionOf(domain: SetType, range: TlaType): FunctionType {
@@ -162,7 +168,7 @@ function functionOf(domain: SetType, range: TlaType): FunctionType {
 
 function functionValue(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const [domain, ...more] = domainsOf(types, expression, scope);
-  if (!domain) return types.unknown(expression, 'a function over no set');
+  if (!domain) return types.unknown(expression, 'a function without a domain');
   const range = types.of(types.first(expression), types.bind(expression, scope));
   if (more.length === 0) return functionOf(domain, range);
   const parts = [domain, ...more].map(({ of }) => of);
@@ -181,7 +187,7 @@ function unionOfSets(types: ExpressionTypes, expression: XmlElement, scope: Scop
   const inner = types.elements(types.first(expression), scope);
   if (inner.kind === 'set') return { ...setOf(inner.of), part: true };
   if (inner.kind === 'none' || inner.kind === 'unknown') return setOf(inner);
-  return types.unknown(expression, 'UNION of no sets');
+  return types.unknown(expression, 'UNION of values that are not sets');
 }
 
 function union(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
@@ -214,7 +220,7 @@ function enumeration(types: ExpressionTypes, expression: XmlElement, scope: Scop
 
 function subset(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const [bound] = boundsOf(expression);
-  if (!bound) return types.unknown(expression, 'a subset of no set');
+  if (!bound) return types.unknown(expression, 'a subset of a value that is not a set');
   return { ...setOf(types.elements(bound.domain, scope)), part: true };
 }
 

@@ -73,7 +73,7 @@ function assignedTypes(
       isSettled = false;
     }
   }
-  const why = opaque ?? (isSettled ? undefined : 'its assignments nest ever deeper');
+  const why = opaque ?? (isSettled ? undefined : 'its assignments nest without bound');
   if (why === undefined) return;
   for (const name of names) types.variables.set(name, unknownType(why));
 }

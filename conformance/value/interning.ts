@@ -35,7 +35,7 @@ export class Interner {
     if (typeof value === 'string') return this.store.string(value);
     if (typeof value === 'number') {
       if (!Number.isSafeInteger(value))
-        refuse(`the number ${value}`, 'integers only; a bigint where it is not safe');
+        refuse(`the number ${value}`, 'use integers only, and a bigint outside the safe range');
       return this.store.integer(value);
     }
     if (typeof value === 'boolean') return value ? this.store.trueId : this.store.falseId;
@@ -119,5 +119,5 @@ function refuse(
   what: string,
   next = 'use booleans, integers, strings, arrays, plain objects, Map, Set, modelValue()',
 ): never {
-  throw new ValueError('not-a-value', `${what} is no TLA+ value`, next);
+  throw new ValueError('not-a-value', `${what} is not a TLA+ value`, next);
 }

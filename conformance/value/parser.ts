@@ -49,7 +49,7 @@ export class ValueParser {
     try {
       const id = this.value(0);
       this.space();
-      if (this.at !== end) this.fail('syntax', 'text follows the value');
+      if (this.at !== end) this.fail('syntax', 'unexpected text after the value');
       return id;
     } finally {
       this.store.stackTop = 0;
@@ -77,7 +77,7 @@ export class ValueParser {
     if (c === 60) return this.sequence(depth);
     if (c === 40) return this.functionOrParenthesis(depth);
     if (c >= 0 && (classes[c]! & 1) !== 0) return this.word();
-    return this.fail('syntax', c < 0 ? 'the value ends too early' : 'no value starts here');
+    return this.fail('syntax', c < 0 ? 'the value ends too early' : 'expected a value');
   }
 
   /** Consumes the two bytes if they come next. */
@@ -235,7 +235,7 @@ export class ValueParser {
       return store.finishSet(base);
     }
     if (['Int', 'Nat', 'Real', 'STRING', 'SUBSET', 'UNION', 'Seq'].includes(word)) {
-      this.fail('infinite-set', `a set TLC does not enumerate (${word}) stands in a value`);
+      this.fail('infinite-set', `the value contains a set that TLC does not enumerate (${word})`);
     }
     return store.model(modelValue(word));
   }
@@ -256,7 +256,7 @@ export class ValueParser {
       }
       at++;
     }
-    if (at >= this.end) this.fail('syntax', 'a string does not end');
+    if (at >= this.end) this.fail('syntax', 'unterminated string');
     hash = finishHash(hash);
     let id = this.stringIds.get(bytes, start, at, hash);
     if (id < 0) {

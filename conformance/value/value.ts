@@ -54,8 +54,8 @@ export function modelValue(name: string): ModelValue {
   if (!identifier.test(name) || reserved.has(name)) {
     throw new ValueError(
       'not-a-value',
-      `${JSON.stringify(name)} cannot name a model value`,
-      'use letters, digits and underscores, with at least one letter, and no word of TLA+',
+      `${JSON.stringify(name)} is not a valid model value name`,
+      'use letters, digits and underscores, with at least one letter, and avoid TLA+ reserved words',
     );
   }
   const made = new ModelValue(name);

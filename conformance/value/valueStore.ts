@@ -147,7 +147,7 @@ export class ValueStore {
         throw new ValueError(
           'duplicate-key',
           'a function has the same argument twice',
-          'give each argument one value; equal TLA+ values are one argument, whatever their object',
+          'map each argument to one value; objects that are equal as TLA+ values count as one argument',
         );
       }
     }

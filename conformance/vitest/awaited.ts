@@ -22,7 +22,7 @@ export function awaited<A extends unknown[], R>(
     let isAnswered = false;
     atEnd(this, () => {
       if (!isAnswered)
-        throw new ConformanceError(`the test ended before ${name} had an answer: await it`);
+        throw new ConformanceError(`the test ended before ${name} completed: await it`);
     });
     return matcher(...args).finally(() => (isAnswered = true));
   };

@@ -13,5 +13,5 @@ export function modelTitle({ name, facts, recorded }: ModelGraph): string {
 
 export function checkFacts({ verdict, kind, message }: Facts): void {
   if (verdict === 'ok') return;
-  throw new ConformanceError(message ?? `TLC says ${verdict}: ${kind ?? 'no reason'}`);
+  throw new ConformanceError(message ?? `TLC reports ${verdict}: ${kind ?? 'no reason'}`);
 }

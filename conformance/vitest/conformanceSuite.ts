@@ -83,7 +83,7 @@ export function conformanceSuite<S>(
     await typesTests(model.files);
     if (facts === undefined) return void it.skip(`${model.name} (${missing ?? 'not explored'})`);
     it(modelTitle(model), () => checkFacts(facts));
-    if (graph === undefined) return void it.skip('replay: only what TLC accepts is replayed');
+    if (graph === undefined) return void it.skip('replay: skipped unless TLC accepts the model');
     traceTests(options.traces ?? [], { binding, files: model.files, from, timeoutMs: timeout });
     const suite = { model, graph, replay: replayFacts(graph, facts), options, timeout };
     if (isRunning(binding))
@@ -120,7 +120,8 @@ function edgeTests({ graph, replay, options, timeout }: Suite, binding: AnyBindi
     it(title, () => checkAction(replayed(), action), timeout);
   }
   const tested = new Set(names.map(([name]) => name));
-  it('starts where the model starts, and shows its states', () => checkStates(replayed(), tested));
+  it('matches the initial states and the variables of the model', () =>
+    checkStates(replayed(), tested));
   it('takes every edge, and the model enables every action', () =>
     checkCoverage(replayed(), options.mayMiss ?? []));
   const sight = { ...binding, decodes: binding.decode !== undefined };
@@ -152,10 +153,10 @@ function traceTests(given: readonly string[], check: TraceCheck): void {
 /** Types that were generated from an older spec hold the binding to what the spec no longer is. */
 async function typesTests({ root, module }: SpecFiles): Promise<void> {
   for (const path of await typesOfSpec(root, module)) {
-    it(`${relative(root, path)} is what bisim types makes of the spec`, async () => {
+    it(`${relative(root, path)} is up to date with the spec`, async () => {
       const [stale] = await staleOf(root, [path]);
       if (stale === undefined) return;
-      throw new ConformanceError(`it is stale: ${stale.reason}\nmake it anew: ${stale.repeat}`);
+      throw new ConformanceError(`it is stale: ${stale.reason}\nregenerate it: ${stale.repeat}`);
     });
   }
 }
@@ -217,7 +218,7 @@ function rejectsSpoilt(
     spoilt.title,
     async () => {
       const { failure } = await makeRun(spoilt.graph)(path);
-      expect(failure, 'what the replay says of it').toBeDefined();
+      expect(failure, 'the replay verdict').toBeDefined();
     },
     timeout,
   );

@@ -69,7 +69,7 @@ export function checkCoverage(result: ReplayResult, mayMiss: readonly string[]):
     if (mayMiss.includes(action) || ignored === true) continue;
     if (edges === 0) {
       problems.push(
-        `${action}: never enabled in this model; make the model larger, or name it in mayMiss`,
+        `${action}: never enabled in this model; make the model larger, or list it in mayMiss`,
       );
     } else if (replayed < edges) problems.push(`${action}: ${replayed} of ${edges} edges taken`);
   }

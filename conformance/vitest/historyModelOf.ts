@@ -7,6 +7,6 @@ export function historyModelOf(given: string | Model): Model {
   if (typeof given !== 'string') return given;
   const found = modelNamed(given);
   if (found !== undefined) return found;
-  const next = `Name one of ${modelNames.join(', ')}, or give a model.`;
-  throw new UsageError('no-history-model', `there is no history model ${given}`, next);
+  const next = `Use one of ${modelNames.join(', ')}, or pass a model object.`;
+  throw new UsageError('no-history-model', `unknown history model ${given}`, next);
 }

@@ -25,7 +25,7 @@ export function spoiltGraphs(
     made.push({ title: `rejects the model without one step of ${action}`, graph: without, edge });
   }
   if (elsewhere !== undefined) {
-    const title = `rejects the model with one step of ${action} led elsewhere`;
+    const title = `rejects the model with one step of ${action} redirected`;
     made.push({ title, graph: elsewhere, edge });
   }
   return made;

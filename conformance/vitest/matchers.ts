@@ -55,7 +55,7 @@ async function firstFailure(
 ): Promise<string | undefined> {
   if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
-    throw new ConformanceError(facts.message ?? `TLC says ${facts.verdict} of ${name}`);
+    throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
   const replay = replayFacts(graph, facts);
   if (!isRunning(binding) && mode !== 'tours') {
     const result = replayEdges(graph, binding, replay);
@@ -76,7 +76,7 @@ async function firstFailure(
     shown.push(undecided);
   }
   if (shown.includes(undefined)) return undefined;
-  throw new ConformanceError(`no tour shows anything: ${shown[0] ?? 'there are none'}`);
+  throw new ConformanceError(`no tour was conclusive: ${shown[0] ?? 'there are none'}`);
 }
 
 async function toBeBehaviorOf(
@@ -99,11 +99,11 @@ async function toBeBehaviorOf(
 
 function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'): Answer {
   if (!Array.isArray(received)) {
-    throw new ConformanceError('expect a history: an array of operations (bisim/history)');
+    throw new ConformanceError('expected a history: an array of operations (bisim/history)');
   }
   const history = received as readonly Operation[];
   if (history.length === 0)
-    throw new ConformanceError('the history has no operations: nothing is shown');
+    throw new ConformanceError('the history has no operations: nothing was checked');
   const result = checkLinearizable(history, historyModelOf(model));
   if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
   const passed = `the history of ${history.length} operations is linearizable, and should not be`;
@@ -112,9 +112,9 @@ function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'
 
 function toBeStepOf(received: unknown, oracle: StepOracle<unknown>, action?: string): Answer {
   if (!Array.isArray(received) || received.length !== 2)
-    throw new ConformanceError('expect a step: [before, after]');
+    throw new ConformanceError('expected a step: [before, after]');
   if (typeof (oracle as Partial<StepOracle<unknown>> | undefined)?.step !== 'function')
-    throw new ConformanceError('toBeStepOf needs what createOracle gives');
+    throw new ConformanceError('toBeStepOf needs the result of createOracle');
   try {
     const taken = oracle.step(received[0], received[1], action).action;
     const passed = `the step is ${taken}, and should not be`;
@@ -133,7 +133,9 @@ function explored(binding: Any, model: string | undefined): Promise<ModelGraph> 
 function asBinding(value: unknown, matcher: string): Any {
   const { spec, actions } = (value ?? {}) as Partial<Any>;
   if (typeof spec === 'string' && typeof actions === 'object') return value as Any;
-  throw new ConformanceError(`${matcher} needs what defineBinding or defineRunningBinding returns`);
+  throw new ConformanceError(
+    `${matcher} needs the result of defineBinding or defineRunningBinding`,
+  );
 }
 
 /** Importing bisim/vitest registers them; a setup file may do it for all test files. */

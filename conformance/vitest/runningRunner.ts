@@ -16,9 +16,9 @@ export function runningRunner(
     const { verdict, events, failure } = await runPath(world, path);
     if (failure !== undefined) return { events, failure: failure.text };
     if (verdict === 'diverged')
-      return { events, undecided: 'hidden variables let the subject go where the path does not' };
+      return { events, undecided: 'the code left the planned path, which hidden variables allow' };
     if (verdict === 'unknown')
-      return { events, failure: 'the path could not be followed within the limit of restarts' };
+      return { events, failure: 'the path could not be followed within the restart limit' };
     return { events };
   };
 }

@@ -7,7 +7,7 @@ export function testFile(): string {
   if (testPath !== undefined) return testPath;
   throw new UsageError(
     'no-test-file',
-    'vitest does not say which test file is being run',
-    'Call it in a test file, or give `from`.',
+    'cannot determine the current vitest test file',
+    'Call it in a test file, or set `from`.',
   );
 }

@@ -37,8 +37,8 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
     const found = readdirSync(path).filter((file) => /\.(itf\.json|ndjson)$/.test(file));
     if (found.length > 0) return found.sort().map((file) => join(name, file));
-    const next = 'Name files, or a folder that bisim replay --save has written to.';
-    throw new UsageError('no-traces', `${name} holds no trace`, next);
+    const next = 'Pass trace files, or a directory written by bisim replay --save.';
+    throw new UsageError('no-traces', `${name} contains no trace`, next);
   });
 }
 

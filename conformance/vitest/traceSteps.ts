@@ -24,18 +24,16 @@ export function traceSteps(given: GivenTrace, names: TraceNames): readonly SeenS
       const why = whyNoStep(step);
       if (why === undefined) continue;
       throw new ConformanceError(
-        `element ${at} of the trace is no { action, args, state }: ${why}`,
+        `element ${at} of the trace is not a valid { action, args, state }: ${why}`,
       );
     }
     const steps = given as readonly SeenStep[];
     if (steps.length === 0 || steps.some(tellsAnything)) return steps;
-    throw new ConformanceError('the steps of the trace tell neither an action nor a variable');
+    throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
   }
   const { states, variables } = (given ?? {}) as Partial<Trace>;
   if (states !== undefined && variables !== undefined) return stepsOf(given as Trace, names);
-  throw new ConformanceError(
-    'expect a trace: its steps, a trace of bisim, or the path of its file',
-  );
+  throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
 }
 
 const isByName = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -48,18 +46,18 @@ const tellsAnything = ({ action, state = {} }: SeenStep): boolean =>
 const meantBy = { changed: 'state', changes: 'state', arguments: 'args' };
 
 function whyNoStep(step: unknown): string | undefined {
-  if (!isByName(step)) return 'it is no object';
+  if (!isByName(step)) return 'it is not an object';
   const { action = '', args = {}, state = {} } = step;
   const [other] =
     Object.entries(meantBy).find(([name, meant]) => isByName(step[name]) && !(meant in step)) ?? [];
   if (other !== undefined) return `it has \`${other}\``;
-  if (!isByName(args) || !isByName(state)) return 'args and state are objects of values by name';
-  return typeof action === 'string' ? undefined : 'its action is no name';
+  if (!isByName(args) || !isByName(state)) return 'args and state must be objects keyed by name';
+  return typeof action === 'string' ? undefined : 'its action is not a string';
 }
 
 function readTrace(path: string, { variables, parameterNames }: TraceNames): NamedTrace {
   const file = [resolve(path), resolve(dirname(testFile()), path)].find((one) => existsSync(one));
-  if (file === undefined) throw new ConformanceError(`there is no trace file ${path}`);
+  if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
   const text = readFileSync(file, 'utf8');
   const options = { file: path, variables, parameterNames };
   return /\.(nd)?jsonl?$/.test(path) && !/\.json$/.test(path)

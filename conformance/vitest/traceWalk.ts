@@ -27,8 +27,7 @@ export function walkTrace(
   parameterNames: ParameterNames,
   steps: readonly SeenStep[],
 ): Walked {
-  if (steps.length === 0)
-    throw new ConformanceError('the trace has no steps: nothing was seen, so nothing is shown');
+  if (steps.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
   const walk = new Walk(graph, parameterNames);
   for (const [at, step] of steps.entries()) {
     const problem = walk.take(step, at);
@@ -60,7 +59,7 @@ class Walk {
     if (edges.length === 0) {
       return enabled.length === 0
         ? `the model does not allow ${this.named(step)} here`
-        : `${this.named(step)} leads elsewhere in the model\n${this.differences(enabled, wanted)}`;
+        : `${this.named(step)} reaches a different state in the model\n${this.differences(enabled, wanted)}`;
     }
     this.nodes = [...new Set(edges.map((edge) => this.graph.edgeTarget[edge]!))];
     this.last = `step ${at + 1}, ${this.named(step)}`;
@@ -74,7 +73,7 @@ class Walk {
     const shown = [...allowed].slice(0, allowedMax).join(', ');
     const more = allowed.size > allowedMax ? ` and ${allowed.size - allowedMax} more` : '';
     return [
-      `step ${at + 1} of the trace (${this.named(step)}) is no step of the model: ${problem}`,
+      `step ${at + 1} of the trace (${this.named(step)}) is not a step of the model: ${problem}`,
       `last step that the model allows: ${this.last}`,
       ...this.stateLines(),
       `the model allows there: ${allowed.size === 0 ? 'nothing' : shown + more}`,
@@ -84,7 +83,7 @@ class Walk {
   /** A first step without an action is the initial state. */
   private begin(wanted: ReadonlyMap<number, number>): string | undefined {
     const nodes = this.nodes.filter((node) => this.shows(node, wanted));
-    if (nodes.length === 0) return 'it is none of the initial states';
+    if (nodes.length === 0) return 'it is not an initial state';
     this.nodes = nodes;
     return undefined;
   }
@@ -158,9 +157,7 @@ class Walk {
       const model = [...there].map((one) => values.format(one)).join(' or ');
       lines.push(`  ${variables[column]}: trace ${values.format(value)}, model ${model}`);
     }
-    return lines.length === 0
-      ? '  no one step shows all of these values together'
-      : lines.join('\n');
+    return lines.length === 0 ? '  no single step produces all of these values' : lines.join('\n');
   }
 
   private stateLines(): string[] {

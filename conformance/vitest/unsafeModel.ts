@@ -20,7 +20,7 @@ export async function unsafeModel(files: SpecFiles): Promise<Facts | undefined> 
   const { found } = await safetyOf({ ...limits, files, deadlock: undefined, jar: undefined });
   if (found?.verdict !== 'violation') return undefined;
   const { trace: _, ...said } = found;
-  const who = 'The engine says so; `vitest run` asks TLC.';
+  const who = 'Reported by the built-in engine; `vitest run` checks with TLC.';
   return {
     ...said,
     message: `${behaviourText(shownBehaviour(found)).trimEnd()}\n${who}`,

@@ -211,7 +211,9 @@ describe('the guide', () => {
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toContain('nothing is missing (exit 0)');
       expect(out).toContain('the bug is found');
-      expect(err).toContain("forbidden: the code's Grant leads where the model's does not");
+      expect(err).toContain(
+        "forbidden: the code's Grant reaches a state that the model's does not",
+      );
       expect(out).toMatch(/Mutants +2 of 2 killed/);
       expect(out).toContain('false guard of Grant: holder = Nobody');
       expect(out.trim().endsWith('rejected')).toBe(true);
@@ -228,7 +230,7 @@ describe('the guide', () => {
     const made = readFileSync(types, 'utf8');
     writeFileSync(types, `${made}export const more = 1;\n`);
     const tests = run('npx', ['vitest', 'run'], project);
-    expect(tests.err).toMatch(/specs\/Lock\.types\.ts is what bisim types makes of the spec/);
+    expect(tests.err).toMatch(/specs\/Lock\.types\.ts is up to date with the spec/);
     expect(tests.err).toContain('make it anew: bisim types specs/Lock.tla --config specs/Lock.cfg');
     const doctor = run('npx', ['bisim', 'doctor', '--offline'], project);
     const stale: unknown = expect.stringMatching(/STALE +specs\/Lock\.types/);

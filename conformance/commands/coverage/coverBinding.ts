@@ -52,7 +52,7 @@ export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<
     recorded,
   });
   const nothing = reached.reached === 0 && recorded.size === 0;
-  if (nothing && gathered.verdict === 'ok') problems.push('nothing of the spec was reached');
+  if (nothing && gathered.verdict === 'ok') problems.push('no part of the spec was covered');
   const covered = {
     binding: bound.binding.name, model: bound.files.name,
     ...reached, from, problems,
@@ -104,7 +104,7 @@ function settingsOf(o: CoverOptions): GraphSettings {
 
 /** Lines of events, as the recorder writes them; anything else holds states. */
 function isRecording(path: string): boolean {
-  requireFile(path, 'trace', 'Give recordings, or traces in ITF or NDJSON.');
+  requireFile(path, 'trace', 'Pass recordings, or traces in ITF or NDJSON format.');
   const head = Buffer.alloc(200);
   const file = openSync(path, 'r');
   try {
@@ -132,7 +132,7 @@ function followStates(files: readonly string[], from: string, gathered: Gathered
     }
     if (strayAt === undefined) continue;
     gathered.verdict = 'violation';
-    problems.push(`${files[i]!}: state ${strayAt + 1} is not where the model can be there`);
+    problems.push(`${files[i]!}: state ${strayAt + 1} is not allowed by the model at that point`);
   }
 }
 
@@ -186,7 +186,7 @@ async function takeEdges(
     const trace = { ...merged, events: inOrder(merged.events, steps) };
     // A run with constants of its own is none of this graph.
     if (trace.constants.size > 0) {
-      problems.push(`${trace.name}: it has constants of its own: it covers nothing of the graph`);
+      problems.push(`${trace.name}: it overrides the model's constants, so it adds no graph coverage`);
       continue;
     }
     const { edges, followed } = follower.follow(trace, matched);

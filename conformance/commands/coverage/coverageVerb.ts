@@ -66,16 +66,16 @@ function refuse(paths: readonly string[], { trace, config, mode }: CoverageFlags
   if (paths.length === 0) {
     throw new UsageError(
       'no-binding',
-      'no binding is named',
-      'Name one or more files of bindings.',
+      'no binding was specified',
+      'Pass one or more binding files.',
     );
   }
   if (paths.length > 1 && (trace !== undefined || config !== undefined)) {
-    const next = 'Name one binding with --trace or --config, or several without them.';
-    throw new UsageError('one-binding', '--trace and --config belong to one binding', next);
+    const next = 'Pass one binding with --trace or --config, or several without them.';
+    throw new UsageError('one-binding', '--trace and --config require a single binding', next);
   }
   if (mode === 'simulation' || mode === 'trace') {
-    const next = 'Use edges, tours or walk; or name trace files by --trace.';
+    const next = 'Use edges, tours or walk, or pass trace files with --trace.';
     throw new UsageError('mode', `coverage is not measured by --mode ${mode}`, next);
   }
 }
@@ -136,19 +136,19 @@ function textOf(covered: CoveredBinding): string {
     row.action,
     `${grouped(row.reached)} of ${grouped(row.edges)} edges`,
     row.recorded > 0 ? `${grouped(row.recorded)} recorded steps` : '',
-    row.ignored ? 'ignored: the code does not have it' : '',
+    row.ignored ? 'ignored: not implemented by the code' : '',
   ]);
   const untried = covered.guards.filter(
     ({ reached: taken, forbiddenIn }) => taken > 0 && forbiddenIn === 0,
   );
   const rows = untried
     .slice(0, guardsShown)
-    .map(({ label }) => [label, 'never false where it was']);
+    .map(({ label }) => [label, 'never false in the visited states']);
   return [
     `${binding} on ${model}, by ${from.join(', ')}`,
     `${grouped(reached)} of ${grouped(edges)} edges, ${grouped(statesReached)} of ${grouped(states)} states`,
     ...columns(actions),
-    ...(rows.length === 0 ? [] : ['guards that nothing tried', ...columns(rows)]),
+    ...(rows.length === 0 ? [] : ['guards never exercised', ...columns(rows)]),
     ...(never.length === 0 ? [] : [`never: ${never.slice(0, neverShown).join(', ')}`]),
     ...problems,
     '',

@@ -38,7 +38,7 @@ export function reachedOf(
   const never = [
     ...actions
       .filter(({ reached, recorded }) => reached === 0 && recorded === 0)
-      .map(({ action, edges }) => (edges === 0 ? `${action}: the model never does it` : action)),
+      .map(({ action, edges }) => (edges === 0 ? `${action}: never enabled in the model` : action)),
     ...guards
       .filter(({ reached, edges, action }) => {
         const whole = actions.find((each) => each.action === action);

@@ -30,7 +30,7 @@ export function explanationOf(verb: ReportingVerb, report: object): Explanation 
   return {
     ...explained,
     findings: findings.slice(0, findingsMax),
-    next: [...explained.next, `The result holds ${more} more.`],
+    next: [...explained.next, `The result contains ${more} more.`],
   };
 }
 
@@ -62,9 +62,9 @@ function explain(verb: ReportingVerb, report: object): Explanation {
 const verdicts: Readonly<Record<string, string>> = {
   ok: 'it conforms',
   violation: 'it does not conform',
-  error: 'it could not be decided: something is wrong with what was given',
-  unknown: 'it is undecided: a limit was reached before the end',
-  skipped: 'it was not done',
+  error: 'it could not be checked: the input is invalid',
+  unknown: 'it is inconclusive: a limit was reached',
+  skipped: 'it was skipped',
   interrupted: 'it was interrupted',
 };
 
@@ -116,7 +116,7 @@ function ofReplay(report: ReplayReport): Explanation {
   const summary = `${inWords(verdict)}: ${binding} against ${model}, ${replayed} of ${edges} edges`;
   const reason = report.reason === null || failures.length > 0 ? [] : [report.reason];
   const next = blind.map(
-    ({ check, what }) => `The check ${check} missed a planted fault: ${what}.`,
+    ({ check, what }) => `The check ${check} missed an injected fault: ${what}.`,
   );
   return { summary, findings, next: [...reason, ...next] };
 }
@@ -180,15 +180,15 @@ function ofVerify(report: VerifyReport): Explanation {
   const others = report.problems
     .filter((problem) => !told.includes(problem))
     .map((text) => ({ title: text.split('\n', 1)[0] ?? '', text, repeat: null }));
-  const next = report.skipped.map(({ what, reason }) => `Not done: ${what} (${reason}).`);
+  const next = report.skipped.map(({ what, reason }) => `Skipped: ${what} (${reason}).`);
   const { length } = report.models;
   const summary = `${inWords(report.verdict)} (${length} models, ${report.edges} edges replayed)`;
   return { summary, findings: [...ofModels, ...ofMutants, ...others], next };
 }
 
 function ofError({ verb, message, next, exitCode }: ErrorReport): Explanation {
-  const finding = { title: `${verb} could not do its work`, text: message, repeat: null };
-  const because = exitCode === 3 ? 'the machine lacks something' : 'something given is wrong';
+  const finding = { title: `${verb} failed to run`, text: message, repeat: null };
+  const because = exitCode === 3 ? 'a prerequisite is missing' : 'the input is invalid';
   const summary = exitCode === 130 ? 'it was interrupted' : `nothing was checked: ${because}`;
   return { summary, findings: [finding], next: next === undefined ? [] : [next] };
 }

@@ -11,7 +11,7 @@ import { UsageError } from '../../sources/usageError.ts';
 
 const bytesMax = 128 << 20;
 const stdinFile = 0;
-const next = 'Give a file that a verb’s output was written to: bisim check SPEC --json > FILE.';
+const next = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
 
 interface ReadResult {
   readonly verb: ReportingVerb;
@@ -29,24 +29,24 @@ export async function readResult(path: string, cwd: string): Promise<ReadResult>
     const next = isTrace(json) ? 'Replay a trace: bisim replay BINDING --trace FILE.' : undefined;
     return refuse(
       name,
-      isTrace(json) ? 'a trace, not the result of a verb' : 'no result of bisim',
+      isTrace(json) ? 'a trace, not the result of a subcommand' : 'not a bisim result',
       next,
     );
   }
   if (!isReportingVerb(verb))
-    return refuse(name, `of the schema ${JSON.stringify(said.slice(0, 60))}`);
+    return refuse(name, `in the unsupported schema ${JSON.stringify(said.slice(0, 60))}`);
   const schema = await reportSchema(verb);
   const { success, data, error } = schema.safeParse(json);
   if (success) return { verb, report: data };
   const { path: at = [], message = '' } = error.issues[0] ?? {};
   const place = at.length === 0 ? '' : ` at ${at.map(String).join('.')}`;
-  return refuse(name, `not as bisim.${verb}.${version} must be${place}: ${message}`);
+  return refuse(name, `not a valid bisim.${verb}.${version} report${place}: ${message}`);
 }
 
 function readText(path: string, cwd: string): string {
   if (path === '-') return savedText(readFileSync(stdinFile));
   const file = requireFile(resolve(cwd, path), 'result', next);
-  if (statSync(file).size > bytesMax) refuse(path, 'larger than any result');
+  if (statSync(file).size > bytesMax) refuse(path, 'too large to be a result');
   return savedText(unpackedFile(file, path));
 }
 

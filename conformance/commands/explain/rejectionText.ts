@@ -14,8 +14,8 @@ function rejectionLines(rejection: Rejection): string[] {
   const { event, lastMatched, enabled, falseGuard, differences, fits, tlc } = rejection;
   const lines: string[] = [];
   if (lastMatched !== undefined) lines.push(`last matched: ${eventText(lastMatched)}`);
-  if (event === undefined) lines.push('no initial state of the spec fits the recording');
-  else lines.push(`no step of the spec: ${eventText(event)}`);
+  if (event === undefined) lines.push('no initial state of the spec matches the recording');
+  else lines.push(`not a step of the spec: ${eventText(event)}`);
   if (enabled.length > 0) lines.push(`enabled there: ${enabled.map(callText).join(', ')}`);
   if (falseGuard !== undefined) {
     const { action, text, file, line, column } = falseGuard;
@@ -40,5 +40,5 @@ function callText({ action, args }: Rejection['enabled'][number]): string {
 }
 
 function eventText({ file, line, actions, args }: NonNullable<Rejection['event']>): string {
-  return `${actions.join(' · ') || 'a step without a name'}${argsText(args)} (${file}:${line})`;
+  return `${actions.join(' · ') || 'an unnamed step'}${argsText(args)} (${file}:${line})`;
 }

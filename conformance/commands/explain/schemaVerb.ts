@@ -13,8 +13,8 @@ export async function schemaVerb(verb = 'verify', list: boolean): Promise<Outcom
   if (!isReportingVerb(verb)) {
     throw new UsageError(
       'no-schema',
-      `there is no schema of ${JSON.stringify(verb)}`,
-      `Name one of ${reportingVerbs.join(', ')}.`,
+      `unknown schema ${JSON.stringify(verb)}`,
+      `Use one of ${reportingVerbs.join(', ')}.`,
     );
   }
   const jsonSchema = z.toJSONSchema(await reportSchema(verb));

@@ -92,7 +92,7 @@ function modelFault(cause: unknown, { model, signal }: FilesToCheck): unknown {
   const what = cause instanceof Error ? cause.message : String(cause);
   return new UsageError(
     'model-fails',
-    `${model} ended its thread: ${what}`,
+    `${model} terminated its worker thread: ${what}`,
     'Correct the model.',
     cause,
   );
@@ -135,8 +135,8 @@ function initOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const next = `Write a text in quotes of its own: --init '"${text}"'.`;
-    throw new UsageError('no-init', `--init ${text} is no JSON`, next, cause);
+    const next = `A string needs JSON quotes: --init '"${text}"'.`;
+    throw new UsageError('no-init', `--init ${text} is not valid JSON`, next, cause);
   }
 }
 

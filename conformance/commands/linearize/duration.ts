@@ -9,5 +9,9 @@ export function durationMs(text: string): number {
   const unit = (found?.[2] ?? 's') as keyof typeof units;
   const value = Number(found?.[1]) * units[unit];
   if (Number.isFinite(value) && value > 0) return value;
-  throw new UsageError('no-duration', `${text} is no duration`, 'Write 10s, 500ms, 2m or 1h.');
+  throw new UsageError(
+    'no-duration',
+    `${text} is not a valid duration`,
+    'Write 10s, 500ms, 2m or 1h.',
+  );
 }

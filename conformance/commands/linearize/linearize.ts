@@ -36,7 +36,11 @@ export interface LinearizeRequest {
 export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const { files, model, init, consistency, recover, limit } = request;
   if (files.length === 0) {
-    throw new UsageError('no-file', 'no history is named', 'bisim linearize history.jsonl');
+    throw new UsageError(
+      'no-file',
+      'no history file was specified',
+      'bisim linearize history.jsonl',
+    );
   }
   const repeat = (named: readonly string[]): string =>
     repeatCommand({
@@ -109,7 +113,7 @@ async function failing<T>(work: () => Promise<T>): Promise<T> {
 /** A history that cannot be read is the user's to correct. */
 function usage(cause: unknown): unknown {
   if (!(cause instanceof HistoryError)) return cause;
-  const next = 'Correct the file or the command; nothing was decided.';
+  const next = 'Correct the file or the command; no verdict was reached.';
   return new UsageError('bad-history', cause.message, next, cause);
 }
 

@@ -18,13 +18,13 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   if (!isModelFile(name)) {
     throw new UsageError(
       'no-model',
-      `there is no model ${name}`,
-      `Name one of ${modelNames.join(', ')}, or a file that exports \`model\`: ./stack.ts.`,
+      `unknown model ${name}`,
+      `Use one of ${modelNames.join(', ')}, or a file that exports \`model\`, such as ./stack.ts.`,
     );
   }
   const path = resolve(cwd, name);
   if (!existsSync(path)) {
-    throw new UsageError('no-model', `there is no file ${path}`, 'Correct the path of --model.');
+    throw new UsageError('no-model', `file not found: ${path}`, 'Correct the path of --model.');
   }
   const { loadModule } = await import('../../sources/loadModule.ts');
   const exported = await loadModule(path);
@@ -40,18 +40,18 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
 
 /** What keeps an export from being a model. */
 function faultOf(value: unknown): string | undefined {
-  if (typeof value !== 'object' || value === null) return 'exports a model that is no object';
+  if (typeof value !== 'object' || value === null) return 'exports a model that is not an object';
   const { name, operations, init, step, ...others } = value as Record<string, unknown>;
-  if (typeof name !== 'string') return 'exports a model whose name is no text';
+  if (typeof name !== 'string') return 'exports a model whose name is not a string';
   const named = Array.isArray(operations) && operations.every((op) => typeof op === 'string');
   if (!named || operations.length === 0) {
-    return "exports a model whose operations are no list of names: ['push', 'pop']";
+    return "exports a model whose operations are not a list of names, such as ['push', 'pop']";
   }
-  if (init === undefined) return 'exports a model without init, the first state';
+  if (init === undefined) return 'exports a model without init, the initial state';
   if (typeof init === 'function') return 'exports a model whose init is a function, not a state';
   if (typeof step !== 'function')
     return 'exports a model without a function step(state, operation)';
   const optional = ['partition', 'pure', 'hash', 'equal', 'requires', 'refuses', 'describe'];
   const odd = optional.find((each) => !['undefined', 'function'].includes(typeof others[each]));
-  return odd === undefined ? undefined : `exports a model whose ${odd} is no function`;
+  return odd === undefined ? undefined : `exports a model whose ${odd} is not a function`;
 }

@@ -71,7 +71,7 @@ export async function readInto(
 /** Of what can hold no more than one history. */
 export function refuseNumber(history: number | undefined, name: string): void {
   if (history !== undefined && history > 1)
-    throw new HistoryError(`${name}: the file holds one history`);
+    throw new HistoryError(`${name}: the file contains one history`);
 }
 
 /** The usual beginning of our own lines, which needs no second look. */

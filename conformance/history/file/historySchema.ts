@@ -2,7 +2,7 @@
 import { z } from 'zod';
 
 const time = z.number('a time: a number, or a date like 2026-01-05T10:00:12.345Z');
-const position = z.int('a whole number below 2^53');
+const position = z.int('an integer below 2^53');
 const process = z.union([z.string(), z.number()], 'a string or a number');
 const status = z.enum(['ok', 'fail', 'info'], '"ok", "fail" or "info"');
 
@@ -25,7 +25,7 @@ export const operationLine = z
       status,
       position: position.optional(),
     },
-    'an object, one operation a line',
+    'an object, one operation per line',
   )
   .refine((o) => o.status === 'info' || typeof o.return === 'number', {
     path: ['return'],

@@ -94,13 +94,14 @@ export class LineReader {
     this.#line += 1;
     if (text === '' || (text.charCodeAt(0) <= 32 && text.trim() === '')) return;
     const { text: exact, lost } = withExactNumbers(text);
-    if (lost !== undefined) this.#fail(`${lost} cannot be kept exactly: write it as a string`);
+    if (lost !== undefined)
+      this.#fail(`${lost} cannot be represented exactly: write it as a string`);
     let parsed: unknown;
     try {
       parsed = JSON.parse(exact);
     } catch (cause) {
       const message = (cause as Error).message;
-      this.#fail(`not one JSON value, as each line has to be: ${message}`, cause);
+      this.#fail(`each line must be one JSON value: ${message}`, cause);
     }
     this.#counted(parsed);
   }
@@ -135,7 +136,7 @@ export class LineReader {
     }
     this.#line += 1;
     if (this.#options.recover !== true) {
-      this.#fail('the last line is cut off; --recover reads the file without it');
+      this.#fail('the last line is truncated; use --recover to skip it');
     }
     this.#torn = this.#line;
   }
@@ -172,7 +173,7 @@ export class LineReader {
       for (const open of this.#open.values()) open.time -= Number(origin);
     }
     if (far === undefined) return;
-    this.#fail(`${far} is more than 2^53 away from the first time: write times in a larger unit`);
+    this.#fail(`${far} is more than 2^53 away from the first timestamp: use a coarser time unit`);
   }
 
   #take(parsed: unknown): void {
@@ -210,7 +211,7 @@ export class LineReader {
       return;
     }
     const open = this.#open.get(process);
-    if (open === undefined) this.#fail(`process ${process} returns, but has no operation open`);
+    if (open === undefined) this.#fail(`process ${process} returns, but has no pending operation`);
     const { row } = open;
     if (time < open.time) this.#fail(`returns at ${time}, before its invoke`);
     this.#open.delete(process);
@@ -245,8 +246,8 @@ export class LineReader {
     const before = this.#open.get(process);
     if (before !== undefined) {
       this.#fail(
-        `process ${process} has an operation open since line ${this.#lines[before.row]}; ` +
-          'one that was started anew needs a new name',
+        `process ${process} has an operation pending since line ${this.#lines[before.row]}; ` +
+          'a restarted process needs a new name',
       );
     }
     const called = openOperation(parsed, time);
@@ -317,7 +318,7 @@ export class LineReader {
       if (end !== Infinity && end > began) {
         this.#fail(
           `process ${name} calls at ${began} while its operation of line ${line[before]} ` +
-            `is open until ${end}`,
+            `is pending until ${end}`,
         );
       }
     }

@@ -62,7 +62,7 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
   const write = (record: object): void => {
     if (closed !== undefined) throw new HistoryError(closed);
     const time = clock();
-    if (!Number.isSafeInteger(time)) throw new HistoryError(`the clock gave ${time}`);
+    if (!Number.isSafeInteger(time)) throw new HistoryError(`the clock returned ${time}`);
     const line = `${JSON.stringify({ ...record, time })}\n`;
     try {
       if (typeof to === 'function') to(line);
@@ -76,7 +76,7 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
   return {
     invoke: (call) => {
       if (open.has(call.process)) {
-        throw new HistoryError(`process ${call.process} has an operation open already`);
+        throw new HistoryError(`process ${call.process} already has a pending operation`);
       }
       refuseLoss(call.key, 'the key');
       refuseLoss(call.value, 'the value');
@@ -85,7 +85,7 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
     },
     return: (process, status, result = null, extra = {}) => {
       if (!open.has(process)) {
-        throw new HistoryError(`process ${process} returns, but has no operation open`);
+        throw new HistoryError(`process ${process} returns, but has no pending operation`);
       }
       refuseLoss(result, 'the result');
       write({ type: 'return', process, status, result, ...extra });
@@ -111,10 +111,11 @@ function continued(path: string, clock: () => number): number {
     const tail = Buffer.alloc(Math.min(size, tailBytes));
     readSync(file, tail, 0, tail.length, size - tail.length);
     const end = tail.lastIndexOf(10) + 1;
-    if (end === 0 && size > tailBytes) throw new HistoryError(`${path} ends in no line of events`);
+    if (end === 0 && size > tailBytes)
+      throw new HistoryError(`${path} does not end with a history event`);
     const last = lastTime(tail.subarray(0, end).toString('utf8'));
     if (last !== -Infinity && last > clock()) {
-      throw new HistoryError(`${path} ends at ${last}, later than the clock: begin a new file`);
+      throw new HistoryError(`${path} ends at ${last}, later than the clock: start a new file`);
     }
     if (end === tail.length) return file;
     if (grows(file, size)) {
@@ -170,7 +171,9 @@ function refuseLoss(value: unknown, what: string): void {
     }
   }
   const kind = typeof value === 'object' ? `a ${value.constructor.name}` : String(value);
-  throw new HistoryError(`${what} holds ${kind}, which JSON cannot: record text or plain data`);
+  throw new HistoryError(
+    `${what} contains ${kind}, which JSON cannot represent: record strings or plain data`,
+  );
 }
 
 /** Operations as lines of the other form, one operation a line. */

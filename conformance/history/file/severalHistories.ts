@@ -9,7 +9,7 @@ export class SeveralHistories extends HistoryError {
   readonly count: number;
 
   constructor(name: string, count: number) {
-    super(`${name}: holds ${count} histories: name one of a file by its number, as runs.json#1`);
+    super(`${name}: contains ${count} histories: select one by number, as in runs.json#1`);
     this.count = count;
   }
 }

@@ -36,7 +36,9 @@ export function unpacked(
   });
   if (found !== undefined) {
     if (typeof found.open !== 'string') return found.open(source, name);
-    throw new HistoryError(`${name}: is a packed file: unpack it first, with ${found.open}`);
+    throw new HistoryError(
+      `${name}: unsupported compression or archive format: unpack it first, with ${found.open}`,
+    );
   }
   // Without a mark: of two bytes for an ASCII character one is zero.
   if (head[0] !== 0 && head[1] === 0) return transcoded(source, 'utf-16le', name);
@@ -64,8 +66,10 @@ async function* gunzipped(source: AsyncIterable<Buffer>, name: string): AsyncIte
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code?.startsWith('Z_') !== true) throw cause;
-    const what = code === 'Z_BUF_ERROR' ? 'the packed file is cut off' : `gzip: ${message}`;
-    throw new HistoryError(`${name}: ${what}; copy it again, or unpack what is there`, { cause });
+    const what = code === 'Z_BUF_ERROR' ? 'the compressed file is truncated' : `gzip: ${message}`;
+    throw new HistoryError(`${name}: ${what}; copy it again, or decompress the readable part`, {
+      cause,
+    });
   }
 }
 
@@ -80,6 +84,6 @@ async function* transcoded(
     yield Buffer.from(decoder.decode());
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
-    throw new HistoryError(`${name}: is no whole UTF-16 text; save it as UTF-8`, { cause });
+    throw new HistoryError(`${name}: invalid or truncated UTF-16; save it as UTF-8`, { cause });
   }
 }

@@ -147,7 +147,7 @@ function revoked(store: Store, ended: unknown): Store {
 function refuses({ op, result, status }: Shape): string | undefined {
   if (status !== 'ok' || result === null || result === undefined) return undefined;
   if (typeof result === 'object' && !Array.isArray(result)) return undefined;
-  return `field "result": expected what ${op} told, as {revision: 7}`;
+  return `field "result": expected the response to ${op}, such as {revision: 7}`;
 }
 
 export const etcd: Model<Store> = {

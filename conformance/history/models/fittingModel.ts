@@ -118,15 +118,15 @@ async function noModel(names: readonly string[]): Promise<string> {
   const { isOfLogs, logsRefused } = await import('./logWorkload.ts');
   if (isOfLogs(names)) return logsRefused;
   const { modelNamed, modelNames } = await import('./models.ts');
-  const next = 'name a file that exports a model: --model ./model.ts';
+  const next = 'pass a file that exports a model: --model ./model.ts';
   const knows = (name: string, op: string): boolean =>
     modelNamed(name)?.operations.includes(op) === true;
   if (names.every((op) => knows('register', op))) {
-    const rows = 'or take --model set, where each write adds to what is read';
-    return `reads show lists or maps where single values are written: ${next}, ${rows}`;
+    const rows = 'or use --model set if each write adds an element';
+    return `reads return lists or maps, but single values are written: ${next}, ${rows}`;
   }
   const known = modelNames.filter((name) => names.some((op) => knows(name, op)));
-  const near = known.length === 0 ? '' : ` (${known.join(', ')} know some of them)`;
+  const near = known.length === 0 ? '' : ` (${known.join(', ')} support some of them)`;
   return `no model has all the operations ${names.join(', ')}${near}: ${next}`;
 }
 

@@ -50,7 +50,7 @@ function watching(model: Model): Model {
 function stepped(model: Model, state: unknown, operation: Operation): unknown {
   const after = calling(model, 'step', operation, () => model.step(state, operation));
   if (!isPromise(after)) return after;
-  throw new HistoryError(`model ${model.name}: step answers with a promise; a state is expected`);
+  throw new HistoryError(`model ${model.name}: step returned a promise; expected a state`);
 }
 
 function steppedTwice(model: Model, state: unknown, operation: Operation): unknown {
@@ -61,8 +61,8 @@ function steppedTwice(model: Model, state: unknown, operation: Operation): unkno
     table.intern(state) === before
       ? agree(model, after, stepped(model, state, operation))
         ? undefined
-        : 'step answers in two ways; it must depend on its arguments alone'
-      : 'step changes the state it is given; it must give a new one';
+        : 'step is nondeterministic; it must depend only on its arguments'
+      : 'step mutates its input state; it must return a new one';
   if (what === undefined) return after;
   throw new HistoryError(`model ${model.name}: ${what} (${operationText(operation)})`);
 }
@@ -73,7 +73,9 @@ function hashed(model: Model, state: unknown): string | number {
     return value;
   }
   const found = String(value);
-  throw new HistoryError(`model ${model.name}: hash gives ${found}; expected a text or a number`);
+  throw new HistoryError(
+    `model ${model.name}: hash returned ${found}; expected a string or a number`,
+  );
 }
 
 function calling<T>(model: Model, what: string, on: Operation | undefined, work: () => T): T {

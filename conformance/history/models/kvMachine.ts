@@ -139,7 +139,7 @@ class KvMachine implements Machine {
   }
 
   show(state: number): string {
-    if (state === this.#unread) return 'a value that nothing looks for';
+    if (state === this.#unread) return 'a value that is never read';
     return showValue(this.#columns.table.value(this.#values[state] as number));
   }
 

@@ -10,8 +10,8 @@ const operations = [
 ];
 
 export const logsRefused =
-  "these are logs with offsets (send, poll), as in Jepsen's Kafka workload, which no model here checks: " +
-  'let its own checker judge them (jepsen.tests.kafka), or name a file that exports a model: --model ./model.ts';
+  "these are logs with offsets (send, poll), as in Jepsen's Kafka workload, which no built-in model supports: " +
+  'use its own checker (jepsen.tests.kafka), or pass a file that exports a model: --model ./model.ts';
 
 export function isOfLogs(names: readonly string[]): boolean {
   return names.includes('poll') && names.every((name) => operations.includes(name));

@@ -23,7 +23,7 @@ function refuses({ value, result, status }: Shape): string | undefined {
   if (status !== 'ok') return undefined;
   const reads = value.filter((part: unknown[]) => part[0] === 'r').length;
   if (Array.isArray(result) && result.length === reads) return undefined;
-  return `field "result": expected a list of what the ${reads} reads saw`;
+  return `field "result": expected a list with the results of the ${reads} reads`;
 }
 
 function isPart(part: unknown): part is unknown[] {

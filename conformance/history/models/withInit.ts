@@ -18,7 +18,7 @@ export function withInit(model: Model, init: unknown, columns: Columns): Model {
       return { ...model, init: init === null ? null : stateLike(0, init, model) };
     case 'transactions':
     case 'etcd':
-      throw new HistoryError(`histories of ${model.name} begin empty: leave --init out`);
+      throw new HistoryError(`histories of ${model.name} always start empty: remove --init`);
     default:
       return { ...model, init: stateLike(model.init, init, model) };
   }
@@ -34,7 +34,7 @@ function stateLike(own: unknown, init: unknown, { name }: Model): unknown {
   if (!['set', 'queue', 'stack', 'counter', 'numbers', 'mutex', 'bank'].includes(name)) return init;
   if (shapeOf(own) === shapeOf(init)) return init;
   const found = JSON.stringify(init);
-  throw new HistoryError(`the first state of ${name} is ${shapeOf(own)}, not ${found}`);
+  throw new HistoryError(`the initial state of ${name} must be ${shapeOf(own)}, not ${found}`);
 }
 
 function shapeOf(value: unknown): string {

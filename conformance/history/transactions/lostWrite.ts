@@ -36,8 +36,8 @@ export function lostWrite(
       const deleted = lastDelete((each) => begins(each) <= ends(reader));
       if (put === undefined || (deleted !== undefined && ends(deleted) >= begins(put))) continue;
       const reason =
-        `${operationText(reader)} saw nothing at ${showValue(key)} after ${operationText(put)} ` +
-        'had ended, and no delete can have come between';
+        `${operationText(reader)} read null at ${showValue(key)} after ${operationText(put)} ` +
+        'had ended, and no delete can be ordered between them';
       return { reason, operations: [put, reader] };
     }
   }

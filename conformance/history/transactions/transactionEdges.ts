@@ -102,11 +102,11 @@ export class DependencyReader {
       const key = this.#table.intern(name);
       const written = access.writes.get(key);
       if (kind === 'w' && this.#lists !== undefined) {
-        const next = { next: 'a history has one or the other' };
+        const next = { next: 'a history cannot mix writes and appends' };
         throw new OperationError(at, `writes ${showValue(name)}, where others append`, next);
       }
       if (kind === 'append' && (value ?? null) === null && operation.status !== 'fail') {
-        const next = { next: 'an element must tell who appended it' };
+        const next = { next: 'elements must be unique and not null' };
         throw new OperationError(at, `appends null to ${showValue(name)}`, next);
       }
       if (kind !== 'r') {
@@ -143,7 +143,7 @@ export class DependencyReader {
     const before = withoutOwn(list, access.writes.get(key) ?? []);
     const seen = this.#table.intern(result);
     if (seen !== 0 && !Array.isArray(result)) {
-      this.#tell('phantom', 'read what is no list:', key, seen, [access]);
+      this.#tell('phantom', 'read a value that is not a list:', key, seen, [access]);
     }
     if (before === undefined) {
       this.#tell('internal', 'appended to the key and then saw', key, seen, [access]);
@@ -260,7 +260,7 @@ export class DependencyReader {
     const lost = misplaced(element, writer.writes.get(key) as number[], places);
     if (lost === undefined) return;
     const shown = showValue(this.#table.value(element));
-    const what = `appended ${shown}, and a list has that without what belongs beside it:`;
+    const what = `appended ${shown}, but a read shows it without the adjacent append:`;
     this.#tell('incompatible-order', what, key, lost, [writer]);
   }
 
@@ -271,7 +271,9 @@ export class DependencyReader {
     if (writer !== undefined && writer.operation.status !== 'fail') return;
     const reader = this.#accesses.find(({ reads }) => reads.some(([on]) => on === key)) as Access;
     if (writer === undefined) {
-      this.#tell('phantom', 'or another read what nobody wrote:', key, element, [reader]);
+      this.#tell('phantom', 'or another read a value that was never written:', key, element, [
+        reader,
+      ]);
     } else
       this.#tell('G1a', 'or another read a write that failed:', key, element, [writer, reader]);
   }
@@ -288,7 +290,7 @@ export class DependencyReader {
       if (other !== undefined) {
         this.#tell(
           'lost-update',
-          'and another both wrote over the version',
+          'and another both overwrote the version',
           key,
           value,
           [other, access],
@@ -312,13 +314,13 @@ export class DependencyReader {
     const write = value === 0 ? undefined : writers?.get(value);
     if (value !== 0) {
       if (write === undefined)
-        return this.#tell('phantom', 'read what nobody wrote:', key, value, [reader]);
+        return this.#tell('phantom', 'read a value that was never written:', key, value, [reader]);
       const both = [write.access, reader];
       if (write.access.operation.status === 'fail') {
         return this.#tell('G1a', 'read a write that failed:', key, value, both);
       }
       if (write.access === reader) {
-        return this.#tell('future-read', 'read what it wrote only later:', key, value, [reader]);
+        return this.#tell('future-read', 'read its own later write:', key, value, [reader]);
       }
       if (!write.final) {
         return this.#tell('G1b', 'read an intermediate write:', key, value, both);

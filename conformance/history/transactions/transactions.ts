@@ -75,7 +75,7 @@ export function checkTransactions(
     return { verdict: 'violation', ...counts, ...shown(left), anomalies: [left] };
   }
   const reason =
-    'no anomaly is certain, and no order was found: the reads do not tell the order of all versions';
+    'neither an anomaly nor a valid order was found: the reads do not determine the version order';
   return { verdict: 'unknown', ...counts, reason };
 }
 
@@ -144,7 +144,7 @@ function stuck(
   const which = level === 'strict-serializable' ? 'in real time' : `that ${level} allows`;
   const reason =
     `no-version-order: no order ${which} explains all reads; after ${done.size} of ` +
-    `${transactions.length} transactions ${operationText(first)} cannot come in time`;
+    `${transactions.length} transactions ${operationText(first)} cannot be placed`;
   return { anomaly: 'no-version-order', reason, operations };
 }
 
@@ -169,7 +169,7 @@ function contradicted(
   const operations = [...new Set([...one.operations, ...other.operations])];
   return {
     ...one,
-    reason: `${one.reason}; written the other way round, ${other.reason}`,
+    reason: `${one.reason}; with the writes in the opposite order, ${other.reason}`,
     operations,
   };
 }
@@ -223,6 +223,8 @@ function why({ kind, key }: Edge): string {
   if (kind === 'realtime') return 'ended before';
   if (kind === 'process') return 'was followed in its process by';
   const on = `(${showValue(key)})`;
-  if (kind === 'wr') return `wrote ${on} what was read by`;
-  return kind === 'ww' ? `wrote ${on} what was written over by` : `read ${on} the version before`;
+  if (kind === 'wr') return `wrote ${on} a version read by`;
+  return kind === 'ww'
+    ? `wrote ${on} a version overwritten by`
+    : `read ${on} a version overwritten by`;
 }

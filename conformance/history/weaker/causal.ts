@@ -54,7 +54,7 @@ export function* causalTurns(
   const versions = versionsOf(history, true, options.init);
   const graph = causalEdges(versions);
   if (graph.size * graph.sessions.length > causalCellsMax) {
-    const reason = `${graph.size} operations of ${graph.sessions.length} sessions are too many`;
+    const reason = `${graph.size} operations in ${graph.sessions.length} sessions exceed the memory limit`;
     return { verdict: 'unknown', ...counts, reason, spent: 'memory' };
   }
   yield;
@@ -76,7 +76,7 @@ export function* causalTurns(
     for (let session = 0; session < graph.sessions.length; session += 1) {
       const found = yield* sessionView(patterns, order, session, untilMs);
       if (found === 'late') {
-        const reason = `the budget of time is spent: ${session} of ${graph.sessions.length} sessions`;
+        const reason = `time limit reached after ${session} of ${graph.sessions.length} sessions`;
         return { verdict: 'unknown', ...counts, reason, spent: 'time' };
       }
       if (found === undefined) continue;
@@ -95,7 +95,7 @@ function cycle(
 }
 
 const words = {
-  session: 'comes in its session before',
+  session: 'precedes, in its session,',
   'reads from': 'is read by',
   conflict: 'must come before',
 } as const;
@@ -114,8 +114,8 @@ const meaning: Record<BadPattern['name'], string> = {
   CyclicCO: '',
   CyclicCF: '',
   CyclicHB: '',
-  ThinAirRead: 'returns what nobody wrote',
-  WriteCOInitRead: 'returns the initial value, though a write came causally before it',
-  WriteCORead: 'returns what was written over, causally before it',
+  ThinAirRead: 'returns a value that was never written',
+  WriteCOInitRead: 'returns the initial value, although a write causally precedes it',
+  WriteCORead: 'returns a value that was overwritten in its causal past',
   WriteHBInitRead: 'returns the initial value, though its session must have seen a write',
 };

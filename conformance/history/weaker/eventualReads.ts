@@ -41,7 +41,7 @@ export function eventualReads(
       reason:
         `eventual ${operation.op} ${showValue(operation.key)} = ${showValue(operation.result)} by ` +
         `${operation.process} [${operation.invoke},${operation.return}] returns a value that ` +
-        'no write could have left by then',
+        'had not been written by then',
       operationsInvolved: [operation],
     };
   }

@@ -96,7 +96,7 @@ function* searchedTurns(
     if (input !== whole) continue;
     if (found === 'ok') return { verdict: 'ok', ...counts };
     const reason =
-      `the budget of ${found} is spent: at most ${search.best.length} of ` +
+      `${found} limit reached: at most ${search.best.length} of ` +
       `${input.operations.length} operations placed`;
     return { verdict: 'unknown', ...counts, reason, spent: found };
   }

@@ -63,7 +63,7 @@ export function* whySequential(
     .map((row) => operationAt(columns, row));
   const longestPrefix = yield* prefixOf(relaxed, model, last);
   const reason =
-    `no order of these ${operationsInvolved.length} operations keeps the order of each process ` +
+    `no order of these ${operationsInvolved.length} operations preserves program order ` +
     `and is legal${stuckAt(longestPrefix)}`;
   const key = operationsInvolved.at(-1)?.key;
   return { reason, key, operationsInvolved, minimal: complete, longestPrefix };
@@ -90,7 +90,7 @@ function* prefixOf(columns: Columns, model: Model, search: SequentialSearch): Tu
     return [
       {
         operation,
-        why: `impossible, or leads nowhere, while ${showValue(operation.key)} is ${state}`,
+        why: `impossible, or a dead end, while ${showValue(operation.key)} is ${state}`,
       },
     ];
   });

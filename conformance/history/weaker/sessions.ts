@@ -111,7 +111,9 @@ function strangeRead({ operations, makers, source }: Versions): Breach | undefin
   if (read === undefined) return undefined;
   const write = operations[makers[at]?.writers.find((each) => each !== at) ?? -1];
   const future = write !== undefined;
-  const what = future ? `what ${operationText(write)} wrote only later` : 'what nobody wrote';
+  const what = future
+    ? `what ${operationText(write)} wrote only later`
+    : 'a value that was never written';
   return {
     anomaly: future ? 'future' : 'phantom',
     reason: `${operationText(read)} returns ${what}`,
@@ -136,7 +138,7 @@ function brokenPair(
   const step = `${operationText(earlier)} ${verbs[guarantee]} ${operationText(later)}`;
   return {
     anomaly: guarantee,
-    reason: `${guarantee} is broken: ${step}, which is older, whichever write made it`,
+    reason: `${guarantee} is broken: ${step}, which is older whichever write produced it`,
     key: later.key,
     operationsInvolved: [earlier, later],
   };
@@ -166,7 +168,7 @@ export function brokenOrder(
 function broken(guarantees: readonly SessionGuarantee[], cycle: readonly VersionArc[]): Breach {
   const operationsInvolved = [...new Set(cycle.flatMap(({ told }) => [...told]))];
   const steps = cycle.map(({ because, told: [one, other] }) => {
-    if (other === undefined) return `${operationText(one)} writes over the initial value`;
+    if (other === undefined) return `${operationText(one)} overwrites the initial value`;
     return `${operationText(one)} ${verbs[because]} ${operationText(other)}`;
   });
   const names = guarantees.join(' and ');
@@ -184,9 +186,9 @@ const verbs = {
   'monotonic-reads': 'is read, and later its session reads',
   'monotonic-writes': 'is written, and later its session writes',
   'writes-follow-reads': 'is read, and later its session writes',
-  position: 'stands in the log before',
+  position: 'has a lower log position than',
   'real time': 'ended before',
-  initial: 'stands before',
+  initial: 'precedes',
 } as const;
 
 function addSession(graph: VersionGraph, versions: Versions, session: readonly number[]): void {

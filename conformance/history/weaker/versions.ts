@@ -147,7 +147,7 @@ function isWrite(operation: Operation): boolean {
   if (op === 'cas') return status === 'info' || result === true;
   if (reading.has(op)) return false;
   throw new HistoryError(
-    `operation "${op}" is unknown here: get, put, cas, delete, read and write are known`,
+    `unsupported operation "${op}": expected get, put, cas, delete, read or write`,
   );
 }
 

@@ -40,8 +40,8 @@ export function* failedAfterAll(
     if (!(yield* finder.allows([row]))) continue;
     const [read, write] = [blocked, row].map((each) => describe(operationAt(columns, each)));
     const reason =
-      `${read} saw what ${write} did, which is recorded as failed and so had no effect; ` +
-      'where nobody knows the outcome, as after a timeout, record "info"';
+      `${read} saw the effect of ${write}, which is recorded as failed and so had no effect; ` +
+      'if the outcome is unknown, as after a timeout, record "info"';
     return { reason, row };
   }
   return undefined;

@@ -20,8 +20,8 @@ export function prefixLines(prefix: LongestPrefix): string[] {
   const order = (told ?? operations.map(operationText)).slice(-orderShown);
   const more = placed > order.length ? `… ${placed - order.length} more; ` : '';
   return [
-    `The longest legal beginning (${placed}): ${more}${order.join('; ') || 'nothing'}`,
-    `The state then: ${state}. What could come next:`,
+    `Longest legal prefix (${placed}): ${more}${order.join('; ') || 'nothing'}`,
+    `State after the prefix: ${state}. Candidates for the next operation:`,
     ...refused.map((each) => `  ${each.told ?? operationText(each.operation)}: ${each.why}`),
   ];
 }

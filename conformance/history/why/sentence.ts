@@ -123,12 +123,12 @@ function clashText(
   const [first, second] = [of(state), of(other)];
   const [value, meanwhile] = [machine.show(state), machine.show(other)];
   if (state === other) return `${value} is read too early: ${first.map(describe).join(', ')}`;
-  const held = `${value} has to be there ${spanText(first, describe)}`;
+  const held = `${value} must be the current value ${spanText(first, describe)}`;
   const inner = spanOf(second);
   if (inner.from < inner.to) {
     return (
       `${held}, and ${meanwhile} ${spanText(second, describe)}: ` +
-      'both were written once, and no order keeps them apart'
+      'each was written once, and these intervals overlap'
     );
   }
   const seen = (second.find(({ op }) => op === 'get' || op === 'read') ?? second[0]) as Operation;

@@ -181,7 +181,7 @@ ${command === undefined ? '' : `<p>To repeat: <code>${escaped(command)}</code></
 function prefixPart(prefix: LongestPrefix): string {
   const [order = '', state = '', ...refused] = prefixLines(prefix);
   const items = refused.map((line) => `<li>${escaped(line.trim())}</li>`);
-  return `<h2>How far an order gets</h2><p>${escaped(order)}</p><p>${escaped(state)}</p>
+  return `<h2>Longest legal prefix</h2><p>${escaped(order)}</p><p>${escaped(state)}</p>
 <ul>${items.join('')}</ul>`;
 }
 

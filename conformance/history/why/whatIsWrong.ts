@@ -90,7 +90,7 @@ function* contradiction(violation: Violation, finder: CoreFinder, core: Core): T
   const blocked = frontier.partition.rows[frontier.blocked] as number;
   const { state, placed } = beginning.prefix;
   const stuck = `${textOf(violation, blocked)} is impossible while the state is ${state}`;
-  const only = placed === 0 ? ', the first one' : `, after ${earlier(beginning.prefix)}`;
+  const only = placed === 0 ? ', the initial state' : `, after ${earlier(beginning.prefix)}`;
   if (core.suspects.length < 2) return stuck + only;
   const alone: number[] = [];
   for (const row of core.suspects) if (yield* finder.isAloneWrong(row)) alone.push(row);
@@ -103,7 +103,7 @@ function* contradiction(violation: Violation, finder: CoreFinder, core: Core): T
   const named = (alone.length === 0 ? core.suspects : alone).slice(-namedMax);
   const texts = named.map((row) => textOf(violation, row));
   const all = `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
-  return `${all} cannot ${named.length === 2 ? 'both' : 'all'} be: without one of them the others are legal`;
+  return `${all} cannot ${named.length === 2 ? 'both' : 'all'} be correct: without one of them the others are legal`;
 }
 
 /** A few by name. */

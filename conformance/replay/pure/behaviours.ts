@@ -134,7 +134,7 @@ export class BehaviourRunner<S> {
 
   run(trace: Trace, probe?: Probe): BehaviourResult {
     if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
-      throw new TypeError('the trace has other variables or values than the runner was made for');
+      throw new TypeError('the trace and the runner have different variables or value tables');
     const events: HistoryEvent[] = [];
     let at = -1;
     try {
@@ -195,8 +195,8 @@ export class BehaviourRunner<S> {
       const name = told === undefined ? 'a step' : callText({ values: this.values }, told);
       const reason =
         offered === 0
-          ? `the model does ${name} here, in the code it is not enabled`
-          : `the model's ${name} leads where the code's does not`;
+          ? `the model does ${name} here, but it is not enabled in the code`
+          : `the model's ${name} reaches a state that the code's does not`;
       throw new Rejected(report('missing', reason, this.offered(trace, at, state)));
     }
     this.reader.useBase(this.view, this.row);
@@ -225,7 +225,7 @@ export class BehaviourRunner<S> {
             'forbidden',
             allowed.length === 0
               ? `the code can do ${name} here, the model cannot`
-              : `the code's ${name} leads where the model's does not`,
+              : `the code's ${name} reaches a state that the model's does not`,
             [this.row.slice()],
           ),
           allowed,
@@ -248,8 +248,8 @@ export class BehaviourRunner<S> {
     if (labels === undefined) {
       throw new BindingError(
         'unlabelled-step',
-        `the trace does not tell ${told === undefined ? 'the action' : `the arguments of ${told.action}`} of a step`,
-        'give all labels of the model, or let the trace carry actions with their arguments',
+        `the trace does not specify ${told === undefined ? 'the action' : `the arguments of ${told.action}`} of a step`,
+        'pass all labels of the model, or include actions and their arguments in the trace',
       );
     }
     return told === undefined ? labels : labels.filter(({ action }) => action === told.action);
@@ -272,7 +272,7 @@ export class BehaviourRunner<S> {
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
       throw new Rejected(
-        report('view', `the view of the code's state is no TLA+ value: ${error.message}`),
+        report('view', `the view of the code's state is not a TLA+ value: ${error.message}`),
       );
     }
     return this.reader.equal(this.row, trace.states, at * this.variables.length);
@@ -353,7 +353,7 @@ export class BehaviourRunner<S> {
           comparedWith:
             near === undefined
               ? "the model's next state; the code side is the state before the step"
-              : "the model's next state; the code side is the nearest of what the code offers",
+              : "the model's next state; the code side is its closest result",
         }),
     }));
     return log.failures[0]!;

@@ -166,7 +166,7 @@ export class Expansion<S> {
     const { action } = this.subject.where.label(this.label);
     this.subject.log.add('unstable', action, () => ({
       kind: 'unstable',
-      summary: `${labelText(this.graph, this.label)} gave other results when it was called again in the same state: it depends on more than its state and arguments`,
+      summary: `${labelText(this.graph, this.label)} is nondeterministic: a second call with the same state and arguments returned different results`,
       differences: [],
       ...this.placeOfStep(),
     }));
@@ -193,7 +193,7 @@ export class Expansion<S> {
         summary:
           best === undefined
             ? `the code can do ${name} here, the model cannot`
-            : `the code's ${name} leads where the model's does not`,
+            : `the code's ${name} reaches a state that the model's does not`,
         ...where.label(label),
         ...(choice !== undefined && { choice: where.choice(choice) }),
         after: where.view(row),
@@ -225,15 +225,15 @@ export class Expansion<S> {
         kind: 'missing',
         summary:
           best === undefined
-            ? `the model can do ${name} here, in the code it is not enabled`
-            : `the model's ${name} leads where the code's does not`,
+            ? `the model can do ${name} here, but it is not enabled in the code`
+            : `the model's ${name} reaches a state that the code's does not`,
         ...where.label(label),
         ...(best !== undefined && { after: where.view(best) }),
         differences: where.differences(best ?? where.row(node), target),
         comparedWith:
           best === undefined
             ? "the model's successor; the code side is the state before the step"
-            : "the model's successor; the code side is the nearest of what the code offers",
+            : "the model's successor; the code side is its closest result",
         ...asking(this.place(), { edge }),
       };
     });
@@ -258,7 +258,7 @@ export class Expansion<S> {
   private changed(): void {
     this.subject.log.add('mutated', undefined, () => ({
       kind: 'mutated',
-      summary: 'one of the actions changed the state it was given; each must make a new one',
+      summary: 'an action mutated its input state; each must return a new one',
       differences: [],
       ...this.place(),
     }));

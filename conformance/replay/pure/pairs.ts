@@ -19,7 +19,7 @@ const progressEvery = 4096;
 const alikeMax = 7;
 const alikeInAllMax = 10_000;
 const privateWarning =
-  'code states hold #private fields, which replay cannot compare: of those that look alike only some were explored. Give the binding a `key` that tells them apart.';
+  'code states have #private fields, which replay cannot compare, so some states may have been skipped. Give the binding a `key` that distinguishes them.';
 
 export interface Explored {
   readonly pairs: number;
@@ -67,7 +67,7 @@ class PairReplay<S> {
     let at = 0;
     for (; at < this.nodes.length && !subject.stopped; at += 1) {
       if (at >= pairsMax) {
-        this.reason = `${pairsMax} pairs of a model state and a code state were explored, and there are more`;
+        this.reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
         break;
       }
       this.current = at;

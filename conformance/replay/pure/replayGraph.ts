@@ -45,7 +45,8 @@ export interface ReplayResult {
   readonly seconds: number;
 }
 
-export const onlyIgnored = 'every edge is of an ignored action, or lies behind one';
+export const onlyIgnored =
+  'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 const progressEvery = 4096;
 
@@ -88,7 +89,7 @@ function isEmpty<S>(subject: Subject<S>): boolean {
 function noteEmpty<S>({ log }: Subject<S>, why: string): void {
   log.add('empty', undefined, () => ({
     kind: 'empty',
-    summary: `${why}: nothing was replayed, so nothing is shown`,
+    summary: `${why}: nothing was replayed, so nothing was checked`,
     differences: [],
   }));
 }
@@ -139,7 +140,7 @@ function viewDiffers<S>({ log, where }: Subject<S>, node: number, row: Int32Arra
   const copy = row.slice();
   log.add('view', undefined, () => ({
     kind: 'view',
-    summary: 'the view of what decode makes of this state is another state',
+    summary: 'view(decode(state)) differs from the original state',
     differences: where.differences(copy, where.row(node)),
     comparedWith: 'the state that was decoded',
     ...where.of(node),

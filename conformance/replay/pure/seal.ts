@@ -8,7 +8,7 @@ export class SealError extends Error {
 }
 
 function refuse(): never {
-  throw new SealError('the action changed the state it was given; it must make a new one');
+  throw new SealError('the action mutated its input state; it must return a new one');
 }
 
 /** Makes `add`, `set`, `delete` and `clear` of one Set or Map throw. */

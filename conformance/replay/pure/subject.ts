@@ -136,7 +136,7 @@ export class Subject<S> {
     const named = label === undefined ? undefined : this.where.label(label);
     const kind = isChange(cause) ? 'mutated' : 'threw';
     const who = during === 'action' ? 'the action' : `${during} of the binding`;
-    const did = kind === 'mutated' ? 'changed the state it was given' : 'threw';
+    const did = kind === 'mutated' ? 'mutated its input state' : 'threw';
     this.log.add(kind, named?.action, () => ({
       kind,
       summary: `${who} ${did}: ${message}`,
@@ -151,7 +151,7 @@ export class Subject<S> {
   private badView(error: ViewError, place: Place): void {
     this.log.add('view', undefined, () => ({
       kind: 'view',
-      summary: `the view of the code's state is no TLA+ value: ${error.message}`,
+      summary: `the view of the code's state is not a TLA+ value: ${error.message}`,
       differences: [],
       ...place(),
     }));
@@ -185,7 +185,7 @@ export class Subject<S> {
       const best = rows[this.where.nearest(row, rows)];
       return {
         kind: 'init',
-        summary: "the code starts in a state that is none of the model's initial states",
+        summary: 'the code starts in a state that is not an initial state of the model',
         differences: best === undefined ? [] : this.where.differences(row, best),
         comparedWith: 'its nearest initial state',
       };

@@ -118,7 +118,7 @@ class Walking<S> {
   private nothing(): void {
     this.subject.log.add('empty', undefined, () => ({
       kind: 'empty',
-      summary: 'no walk took a step: nothing was replayed, so nothing is shown',
+      summary: 'no walk took a step: nothing was replayed, so nothing was checked',
       differences: [],
     }));
   }

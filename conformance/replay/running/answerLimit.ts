@@ -17,7 +17,7 @@ export class NoAnswer extends Error {
   readonly during: During;
 
   constructor(during: During, ms: number) {
-    super(`${during} gave no answer within ${ms} ms`);
+    super(`${during} timed out after ${ms} ms`);
     this.name = 'NoAnswer';
     this.during = during;
   }

@@ -50,7 +50,7 @@ export class Calls<S> {
     const action = own(binding.actions, label.action);
     if (action === undefined) {
       const message = `binding ${binding.name} lacks ${label.action}`;
-      throw new BindingError('missing-action', message, 'add it, or name it in `ignored`');
+      throw new BindingError('missing-action', message, 'add it, or list it in `ignored`');
     }
     const choices = own(binding.choices ?? {}, label.action);
     return { label, args, action, ...(choices !== undefined && { choices }) };

@@ -117,7 +117,7 @@ class PathRun<S> {
     if (session.nodes.includes(start)) return;
     throw new Rejected({
       kind: 'init',
-      summary: 'the model has an initial state in which the subject does not start',
+      summary: 'the model has an initial state in which the code does not start',
       rows: [session.row.slice()],
       expected: start,
     });
@@ -224,8 +224,8 @@ class PathRun<S> {
       kind: 'missing',
       summary:
         rows.length === 0
-          ? `the model can do ${name} here, in the code it is not enabled`
-          : `the model's ${name} leads where the code's does not`,
+          ? `the model can do ${name} here, but it is not enabled in the code`
+          : `the model's ${name} reaches a state that the code's does not`,
       label,
       rows,
       edge,
@@ -270,7 +270,7 @@ class PathRun<S> {
 function changedByRefusing<S>(session: Session<S>): Rejected {
   return new Rejected({
     kind: 'mutated',
-    summary: 'the subject refused all that the model does not allow here, and changed all the same',
+    summary: 'the code refused every disabled action here, but its state changed',
     rows: [session.row.slice()],
   });
 }

@@ -37,7 +37,7 @@ export function rejectionOf(
   const place = asked === undefined ? {} : placeOf(asked);
   if (error instanceof Rejected) return error.rejection;
   if (error instanceof NoAnswer) {
-    return { kind: 'no-answer', summary: `the subject's ${error.message}`, ...place };
+    return { kind: 'no-answer', summary: `the binding's ${error.message}`, ...place };
   }
   if (error instanceof Thrown) {
     const { during, cause, message } = error;

@@ -104,7 +104,7 @@ function emptyTrace(): PathResult {
 export function emptyFailure(what: string): Failure {
   const report = {
     kind: 'empty' as const,
-    summary: `${what}: nothing was replayed, so nothing is shown`,
+    summary: `${what}: nothing was replayed, so nothing was checked`,
     differences: [],
   };
   return { ...report, text: failureText(report) };
@@ -223,9 +223,9 @@ export class Lanes<S> {
   }
 
   private reason(): string | undefined {
-    if (this.world.ended) return `the run was ended after ${this.paths} paths`;
+    if (this.world.ended) return `the run was stopped after ${this.paths} paths`;
     if (this.undecided > 0)
-      return `${this.undecided} paths could not be followed within the limit of restarts`;
+      return `${this.undecided} paths could not be followed within the restart limit`;
     return undefined;
   }
 }

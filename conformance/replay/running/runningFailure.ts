@@ -80,13 +80,13 @@ function compared<S>(
     const near = rows[where.nearest(target, rows)];
     const code = near ?? session?.row;
     if (code === undefined) return { differences: [] };
-    const side = near === undefined ? 'the state before the step' : 'the nearest of what it shows';
+    const side = near === undefined ? 'the state before the step' : 'the closest observed state';
     return {
       ...(near !== undefined && { after: where.view(near) }),
       differences: where.differences(code, target),
       comparedWith:
         kind === 'init'
-          ? 'the initial state that was asked for'
+          ? 'the requested initial state'
           : `the model's successor; the code side is ${side}`,
     };
   }

@@ -60,7 +60,7 @@ export class Session<S> {
     if (this.nodes.length > 0) return;
     throw new Rejected({
       kind: 'init',
-      summary: "the subject starts in a state that is none of the model's initial states",
+      summary: 'the code starts in a state that is not an initial state of the model',
       rows: [this.row.slice()],
       expected: this.first,
     });
@@ -166,11 +166,11 @@ export class Session<S> {
     throw new Rejected({
       kind: taken ? 'forbidden' : 'mutated',
       summary: !taken
-        ? `the subject refused ${name} here, and changed its state all the same`
+        ? `the code refused ${name} here, but its state changed`
         : same
           ? this.isUnchanged()
             ? `the subject says that it took ${name}, and shows nothing of it: it answers before it acts, or observe does not wait`
-            : `the code's ${name} leads where the model's does not`
+            : `the code's ${name} reaches a state that the model's does not`
           : `the code can do ${name} here, the model cannot${hint}`,
       label,
       ...(choice !== undefined && { choice }),
@@ -185,7 +185,7 @@ export class Session<S> {
       if (!(error instanceof ViewError)) throw error;
       throw new Rejected({
         kind: 'view',
-        summary: `what the subject shows is no TLA+ value: ${error.message}`,
+        summary: `the observed state is not a TLA+ value: ${error.message}`,
       });
     }
   }

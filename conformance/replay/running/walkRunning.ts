@@ -149,7 +149,7 @@ class Walk<S> {
     const name = callText(graph, call.label);
     throw new Rejected({
       kind: 'missing',
-      summary: `the model can do ${name} here, in the code it is not enabled`,
+      summary: `the model can do ${name} here, but it is not enabled in the code`,
       label: call.label,
       edge,
       expected: graph.edgeTarget[edge]!,

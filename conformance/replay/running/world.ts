@@ -112,8 +112,8 @@ export class World<S> {
     if (!this.whole) return this.calls.of({ action, args: call.label.args });
     throw new BindingError(
       'outcome',
-      `${call.label.action} of binding ${this.binding.name} came to ${action}, which the spec does not have with these arguments`,
-      'an outcome is an action of the spec with the same parameters',
+      `${call.label.action} of binding ${this.binding.name} returned the outcome ${action}, which the spec does not have with these arguments`,
+      'an outcome must name a spec action with the same parameters',
     );
   }
 

@@ -30,8 +30,8 @@ function edges(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
   if (shard.count > 1 && binding.decode === undefined) {
     throw new UsageError(
       'no-shards',
-      `${binding.name} has no decode: its edges are explored from the start, and cannot be split`,
-      'Leave --shard out, or use --mode tours or --mode walk.',
+      `${binding.name} has no decode: its edges are explored from the initial states and cannot be sharded`,
+      'Remove --shard, or use --mode tours or --mode walk.',
     );
   }
   const taken = new Uint8Array(graph.edgeCount);
@@ -119,7 +119,5 @@ function spoiltTour(
   const spoilt = spoiltTrace(traceOf(graph, path), binding.hidden);
   if (spoilt === undefined) return [];
   const rejected = runner.run(spoilt).verdict === 'violation';
-  return [
-    { check: 'replay', what: `a tour of ${binding.name} with a state nobody wrote`, rejected },
-  ];
+  return [{ check: 'replay', what: `a tour of ${binding.name} with a corrupted state`, rejected }];
 }

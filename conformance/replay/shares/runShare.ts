@@ -82,7 +82,7 @@ export async function runShare(
 function byChance(failure: Failure): Failure {
   if (!repeatable.has(failure.kind)) return failure;
   const hint =
-    'led there once more, alone, it did not fail: it depends on time, on chance, on other subjects, or on a state that decode alone makes';
+    'the failure did not reproduce in isolation: it depends on timing, randomness, other instances, or a state that only decode produces';
   return { ...failure, text: `${failure.text}\n${hint}` };
 }
 

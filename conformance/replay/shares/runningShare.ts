@@ -24,8 +24,8 @@ export async function runRunning(
   if (settings.mode === 'edges') {
     throw new UsageError(
       'running-edges',
-      `${binding.name} binds code that runs: it cannot be put into a state, only led there`,
-      'Use --mode tours, which takes every edge on the way, or --mode walk.',
+      `${binding.name} is a running binding: it cannot start from an arbitrary state`,
+      'Use --mode tours, which also covers every edge, or --mode walk.',
     );
   }
   const { offers, maxFailures, seed, depth } = settings;
@@ -94,7 +94,7 @@ async function spoiltCases(
   const trace = spoiltTrace(traceOf(graph, short), hidden);
   if (trace !== undefined) {
     const { verdict } = await replayRunningTraces(graph, binding, { ...model, traces: [trace] });
-    const what = `a tour of ${name} with a state nobody wrote`;
+    const what = `a tour of ${name} with a corrupted state`;
     cases.push({ check: 'replay', what, rejected: verdict === 'violation' });
   }
   const lacking = offers && hidden === undefined ? lackingStep(graph, ignored) : undefined;

@@ -109,6 +109,6 @@ function stuckText(
   shares: readonly number[],
 ): string {
   const names = lastBegun(binding, cells, shares);
-  const last = names.length === 0 ? 'before any action began' : `last begun: ${names.join(', ')}`;
-  return `the code did not give its thread back when the run was ended (${last})`;
+  const last = names.length === 0 ? 'before any action began' : `last started: ${names.join(', ')}`;
+  return `the code was still blocking its thread when the run was stopped (${last})`;
 }

@@ -54,7 +54,7 @@ function withStrays(answer: ShareAnswer, strays: readonly unknown[]): ShareAnswe
 
 function strayFailure(thrown: unknown): Failure {
   const error = errorOf(thrown);
-  const summary = `the code threw where nobody waited for it: ${error.message}`;
+  const summary = `uncaught exception in the code under test: ${error.message}`;
   const report = { kind: 'threw' as const, summary, differences: [], error };
   return { ...report, text: failureText(report) };
 }

@@ -159,6 +159,6 @@ async function spoilt(
   const bad = spoiltTrace(upTo(trace, Math.min(trace.length, 10)), hidden);
   if (bad === undefined) return [];
   const { failure } = await run({ trace: bad, probe: undefined });
-  const what = `a trace of ${name} with a state nobody wrote`;
+  const what = `a trace of ${name} with a corrupted state`;
   return [{ check: 'replay', what, rejected: failure !== undefined }];
 }

@@ -95,7 +95,7 @@ function apart({ apart: parted }: ShownStep): Markup {
     const after = code === undefined ? nothing : marked.after;
     return markup`<dt>${shortened(at, titleMax)}</dt><dd><span class="side">code</span><code>${after}</code></dd><dd><span class="side">model</span><code>${before}</code></dd>`;
   });
-  return markup`<p class="parting">Here they part (model: ${parted.model})</p><dl class="apart">${rows}</dl>`;
+  return markup`<p class="parting">Code and model diverge here (model: ${parted.model})</p><dl class="apart">${rows}</dl>`;
 }
 
 function messages(verb: string, list: readonly string[]): Markup {
@@ -127,7 +127,7 @@ function ending({ lasso, back }: ShownBehaviour): Markup {
   const by = back?.action === undefined ? '' : ` by ${shortened(stepTitle(back), valueMax)}`;
   const text =
     lasso === 'stuttering'
-      ? 'After the last step nothing happens any more: the state repeats for ever.'
+      ? 'After the last step the behaviour stutters: the state repeats for ever.'
       : `After the last step the behaviour goes back to step ${lasso}${by} and repeats for ever.`;
   return markup`<p class="ending">${text}</p>`;
 }

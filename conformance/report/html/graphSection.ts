@@ -70,6 +70,6 @@ function summary({ actions, edges, degrees = [] }: DrawnGraph): Markup {
     steps.length === 0
       ? none
       : markup`<div class="scroll"><table class="plainbars"><thead><tr><th>Steps from a state</th><th>States</th><th></th></tr></thead><tbody>${steps}</tbody></table></div>`;
-  return markup`<p class="muted">Too large to draw: by action, and by how many steps leave a state.</p>
+  return markup`<p class="muted">Too large to draw; summarized by action and by out-degree.</p>
 <div class="groups"><div class="scroll"><table class="plainbars"><thead><tr><th>Action</th><th>Edges</th><th></th></tr></thead><tbody>${rows}</tbody></table></div>${histogram}</div>`;
 }

@@ -104,7 +104,7 @@ describe('bisim explain', () => {
     expect(text).toMatch(
       /missing: the code refuses Accept[^]*path \(2 steps\)[^]*again: bisim replay/,
     );
-    expect(text).toMatch(/next: The check edges missed a planted fault: a lost update\./);
+    expect(text).toMatch(/next: The check edges missed an injected fault: a lost update\./);
   });
 
   it('tells why a recorded run was rejected', async () => {
@@ -129,7 +129,7 @@ describe('bisim explain', () => {
       ],
     });
     expect(text).toContain('last matched: Prepare(rm = "r1") (a.ndjson:6)');
-    expect(text).toContain('no step of the spec: Commit(rm = "r1") (a.ndjson:7)');
+    expect(text).toContain('not a step of the spec: Commit(rm = "r1") (a.ndjson:7)');
     expect(text).toContain('enabled there: Abort(rm = "r2")');
     expect(text).toContain('false guard of Commit: x = 1\n  at T.tla:3:5');
     expect(text).toContain('x: recorded 1, the spec has 2');
@@ -140,7 +140,7 @@ describe('bisim explain', () => {
     const report = { schema: 'bisim.error.1', verb: 'check', verdict: 'error', exitCode: 3 };
     const text = await explain({ ...report, message: 'there is no Java', next: 'Install one.' });
     expect(text).toMatch(
-      /^check: nothing was checked: the machine lacks[^]*no Java[^]*next: Install/,
+      /^check: nothing was checked: a prerequisite is missing[^]*no Java[^]*next: Install/,
     );
   });
 
@@ -155,14 +155,22 @@ describe('bisim explain', () => {
   });
 
   for (const [title, result, message] of [
-    ['an empty file', '', /is empty \(Give a file/],
+    ['an empty file', '', /is empty \(Pass the saved JSON/],
     ['what is no JSON', '{"a"', /is not one JSON object: /],
-    ['JSON of something else', { a: 1 }, /is no result of bisim/],
-    ['null', 'null', /is no result of bisim/],
+    ['JSON of something else', { a: 1 }, /is not a bisim result/],
+    ['null', 'null', /is not a bisim result/],
     ['a trace', { vars: [], states: [] }, /is a trace, .*\(Replay a trace: bisim replay/],
-    ['a schema of nobody', { schema: 'bisim.__proto__.1' }, /of the schema "bisim\.__proto__\.1"/],
-    ['a schema of a later version', { schema: 'bisim.check.9' }, /not as bisim\.check\.9 must be/],
-    ['a check without its fields', { schema: 'bisim.check.1' }, /must be at verdict: /],
+    [
+      'a schema of nobody',
+      { schema: 'bisim.__proto__.1' },
+      /unsupported schema "bisim\.__proto__\.1"/,
+    ],
+    [
+      'a schema of a later version',
+      { schema: 'bisim.check.9' },
+      /not a valid bisim\.check\.9 report/,
+    ],
+    ['a check without its fields', { schema: 'bisim.check.1' }, /report at verdict: /],
   ] as const) {
     it(`refuses ${title}`, async () => {
       expect(await refusal(result)).toMatch(message);
@@ -193,6 +201,6 @@ describe('bisim schema', () => {
   });
 
   it('refuses a verb that has none', async () => {
-    await expect(schemaVerb('toString', false)).rejects.toThrow(/no schema of "toString"/);
+    await expect(schemaVerb('toString', false)).rejects.toThrow(/unknown schema "toString"/);
   });
 });

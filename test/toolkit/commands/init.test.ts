@@ -243,6 +243,6 @@ describe('completion', () => {
       expect([exit, out.includes('__complete')]).toEqual([0, true]);
     }
     const { exit, err } = bisim(folder, ['completion', 'tcsh']);
-    expect([exit, err]).toEqual([2, expect.stringContaining('there is no script for tcsh')]);
+    expect([exit, err]).toEqual([2, expect.stringContaining('unsupported shell tcsh')]);
   });
 });

@@ -80,7 +80,7 @@ describe('bisim linearize', () => {
     expect((await Promise.all(exits)).map(({ exitCode }) => exitCode)).toEqual([0, 1]);
     const odd = file('odd.jsonl', lines(put, { ...stale, eventual: true, result: 'never' }));
     const phantomRead = await run([odd], { consistency: 'staleness=99' });
-    expect(phantomRead.text).toContain('no write could have left');
+    expect(phantomRead.text).toContain('had not been written by then');
     const none = run(['bad.jsonl'], { consistency: 'staleness=5' });
     await expect(none).rejects.toThrow('no read is marked "eventual": true');
     const txn = { ...put, op: 'txn', value: [['r', 'x', null]], result: [7] };
@@ -90,11 +90,16 @@ describe('bisim linearize', () => {
 
   it.each([
     ['a file that is not there', ['none.jsonl'], {}, 'cannot be read'],
-    ['a model that is not there', ['good.jsonl'], { model: 'tree' }, 'no model tree'],
-    ['a consistency that is not there', ['good.jsonl'], { consistency: 'x' }, 'no consistency'],
-    ['a limit that is none', ['good.jsonl'], { limit: 'soon' }, 'no duration'],
-    ['no file at all', [], {}, 'no history is named'],
-    ['a model file that exports none', ['good.jsonl'], { model: './bad.ts' }, 'no file'],
+    ['a model that is not there', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
+    [
+      'a consistency that is not there',
+      ['good.jsonl'],
+      { consistency: 'x' },
+      'unknown consistency',
+    ],
+    ['a limit that is none', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
+    ['no file at all', [], {}, 'no history file was specified'],
+    ['a model file that exports none', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
   ])('refuses %s, and says what to do', async (_what, files, more, message) => {
     const refused = run(files, more);
     await expect(refused).rejects.toThrow(message);
@@ -116,7 +121,7 @@ describe('bisim linearize', () => {
     const failed = file('failed.jsonl', lines({ ...put, status: 'fail' }));
     await expect(run([failed])).rejects.toThrow('every operation failed');
     const torn = file('torn.jsonl', `${lines(put)}{"proc`);
-    await expect(run([torn])).rejects.toThrow('torn.jsonl:2: the last line is cut off');
+    await expect(run([torn])).rejects.toThrow('torn.jsonl:2: the last line is truncated');
     expect((await run([torn], { recover: true })).exitCode).toBe(0);
   });
 

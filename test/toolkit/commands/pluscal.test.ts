@@ -167,7 +167,7 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
       const early = bisim('replay', `${name}.ts`, '--mode', mode);
       expect([early.exit, early.err + early.out]).toEqual([
         1,
-        expect.stringMatching(/the model (can do|does) Up here, in the code it is not enabled/),
+        expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),
       ]);
     },
     longMs,

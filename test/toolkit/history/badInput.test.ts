@@ -35,8 +35,8 @@ describe('values that reading could change', () => {
   });
 
   it.each([
-    ['a number beyond all numbers', '1e400', '1e400 cannot be kept exactly'],
-    ['more digits than a number has', '0.123456789012345678901', 'cannot be kept exactly'],
+    ['a number beyond all numbers', '1e400', '1e400 cannot be represented exactly'],
+    ['more digits than a number has', '0.123456789012345678901', 'cannot be represented exactly'],
     ['nesting without end', '['.repeat(1e5) + ']'.repeat(1e5), 'more than 500 levels deep'],
   ])('refuses %s at its line', async (_what, value, message) => {
     await expect(read(written('1') + written(value))).rejects.toThrow(`h.jsonl:2: `);
@@ -64,7 +64,9 @@ describe('values that reading could change', () => {
     one[one.lastIndexOf('?')] = 0xff;
 
     await expect(read(one)).rejects.toThrow('h.jsonl:2: not UTF-8 text');
-    await expect(read(one.subarray(0, -1))).rejects.toThrow('h.jsonl:2: the last line is cut off');
+    await expect(read(one.subarray(0, -1))).rejects.toThrow(
+      'h.jsonl:2: the last line is truncated',
+    );
     expect((await read(one.subarray(0, -1), { recover: true })).torn).toBe(2);
   });
 
@@ -91,7 +93,7 @@ describe('files of other programs', () => {
     const late = written('1').replace('"invoke":1', '"invoke":1700000000000000001');
 
     await expect(read(late)).rejects.toThrow(
-      '2 is more than 2^53 away from the first time: write times in a larger unit',
+      '2 is more than 2^53 away from the first timestamp: use a coarser time unit',
     );
     await expect(read('[1]\n')).rejects.toThrow('expected an object, one for each operation');
     await expect(read('{"type":"done","process":1}\n')).rejects.toThrow(

@@ -49,7 +49,7 @@ describe('checkSequential', () => {
     const found = checkSequential(opposite, kv);
     expect(found.verdict).toBe('violation');
     expect(found.operationsInvolved).toHaveLength(4);
-    expect(found.reason).toContain('keeps the order of each process');
+    expect(found.reason).toContain('preserves program order');
   });
 
   it('agrees with brute force, unknown outcomes included', () => {

@@ -85,7 +85,7 @@ describe('reading a history file', () => {
     await expect(read(lines(long, busy))).rejects.toThrow('h.jsonl:2: process 1 calls at 1 while');
     await expect(read(lines(put, put))).rejects.toThrow('h.jsonl:2: duplicate');
     const call = { type: 'invoke', process: 1, op: 'get', key: 'k' };
-    await expect(read(lines(call, call))).rejects.toThrow('open since line 1');
+    await expect(read(lines(call, call))).rejects.toThrow('pending since line 1');
     const back = { type: 'return', process: 2, status: 'ok', result: 1 };
     await expect(read(lines(call, back))).rejects.toThrow('h.jsonl:2: process 2 returns, but');
     await expect(read(lines(call, put))).rejects.toThrow(
@@ -95,10 +95,10 @@ describe('reading a history file', () => {
 
   it('refuses a torn last line, unless it is told to recover', async () => {
     const torn = lines(put) + JSON.stringify({ ...put, process: 2 }).slice(0, 30);
-    await expect(read(torn)).rejects.toThrow('h.jsonl:2: the last line is cut off');
+    await expect(read(torn)).rejects.toThrow('h.jsonl:2: the last line is truncated');
     expect((await read(torn, { recover: true })).count).toBe(1);
     await expect(read(`${lines(put)}{\n${lines(put)}`, { recover: true })).rejects.toThrow(
-      'h.jsonl:2: not one JSON value',
+      'h.jsonl:2: each line must be one JSON value',
     );
   });
 
@@ -123,7 +123,9 @@ describe('createHistoryRecorder', () => {
     recorder.invoke({ process: 1, op: 'get', key: 'k' });
     recorder.invoke({ process: 2, op: 'get', key: 'k' });
     recorder.return(2, 'ok', 'a');
-    expect(() => recorder.invoke({ process: 1, op: 'get', key: 'k' })).toThrow('open already');
+    expect(() => recorder.invoke({ process: 1, op: 'get', key: 'k' })).toThrow(
+      'already has a pending operation',
+    );
     expect(() => recorder.return(3, 'ok')).toThrow('process 3 returns');
     recorder.close();
     const whole = readFileSync(to, 'utf8');
@@ -161,7 +163,9 @@ describe('linearizeFiles', () => {
     const empty = file('empty.jsonl', '');
     await expect(linearizeFiles([], { model: 'kv' })).rejects.toThrow('no history file');
     await expect(linearizeFiles([empty], { model: 'kv' })).rejects.toThrow('no operation');
-    await expect(linearizeFiles([empty], { model: 'tree' })).rejects.toThrow('no model "tree"');
+    await expect(linearizeFiles([empty], { model: 'tree' })).rejects.toThrow(
+      'unknown model "tree"',
+    );
     const missing = join(folder, 'missing.jsonl');
     await expect(linearizeFiles([missing], { model: 'kv' })).rejects.toThrow('cannot be read');
   });

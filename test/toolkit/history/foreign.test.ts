@@ -309,7 +309,7 @@ describe('what cannot be read is told with its place and what to do', () => {
     [
       'a cut off object',
       '[{"process":1,"type":"ok","f":"read"},\n{"proc',
-      ':2: what begins here is cut off; --recover',
+      ':2: the record that starts here is truncated; use --recover',
     ],
     [
       'a value among objects',
@@ -325,12 +325,12 @@ describe('what cannot be read is told with its place and what to do', () => {
     [
       'more cells than names',
       `${table}3,get,x,1,2,3,4,5`,
-      ':4: 8 cells under 6 names: quote what holds a ","',
+      ':4: 8 cells for 6 columns: quote any cell that contains a ","',
     ],
     [
       'reads of something else than a register',
       '{:type :invoke :f :write :value 4}{:type :ok :f :write :value 4}{:type :invoke :f :read}{:type :ok :f :read :value #{4 5}}',
-      'reads show lists or maps where single values are written: name a file',
+      'reads return lists or maps, but single values are written: pass a file',
     ],
     [
       'an event of no type',
@@ -345,7 +345,7 @@ describe('what cannot be read is told with its place and what to do', () => {
     [
       'a table without times',
       'client,op,key,value\n1,put,x,1',
-      ':2: no field says when it began: name it "invoke"',
+      ':2: no field contains the start time: name it "invoke"',
     ],
     [
       'operations of no model',
@@ -360,17 +360,17 @@ describe('what cannot be read is told with its place and what to do', () => {
     [
       'an archive of files, packed',
       gzipSync(Buffer.concat([Buffer.alloc(257, 'a'), Buffer.from('ustar'), Buffer.alloc(250)])),
-      'is a packed file: unpack it first, with tar -xf',
+      'unsupported compression or archive format: unpack it first, with tar -xf',
     ],
     [
       'half a packed file',
       gzipSync(register.repeat(50)).subarray(0, 60),
-      'the packed file is cut off',
+      'the compressed file is truncated',
     ],
     [
       'a get that tells its key as something else',
       '{"id":1,"process":"c","f":"get","call":1,"return":2,"input":"k1","output":"v1"}',
-      ':1: get has "k1" as its input, and no field says of which key: name it "key"',
+      ':1: get has "k1" as its input, and no field contains the key: name it "key"',
     ],
     ['what is no history', 'hello\nworld\n', ':1: '],
   ])('%s', async (_what, text, message) => {

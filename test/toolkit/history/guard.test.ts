@@ -65,12 +65,12 @@ describe("a user's model", () => {
     ['throws in partition', { partition: thrown }, 'partition fails on push 1'],
     ['throws in hash', { hash: thrown }, 'hash fails: boom'],
     ['throws in equal', { hash: () => 1, equal: thrown }, 'equal fails: boom'],
-    ['hashes to nothing', { hash: () => NaN }, 'hash gives NaN'],
-    ['answers later', { step: () => Promise.resolve([]) }, 'answers with a promise'],
+    ['hashes to nothing', { hash: () => NaN }, 'hash returned NaN'],
+    ['answers later', { step: () => Promise.resolve([]) }, 'returned a promise'],
     [
       'changes the state it is given',
       { step: (state, { value }) => ((state as unknown[]).push(value), state) },
-      'step changes the state it is given',
+      'step mutates its input state',
     ],
     [
       'changes a map it is given',
@@ -78,17 +78,17 @@ describe("a user's model", () => {
         init: new Map(),
         step: (state, { value }) => new Map((state as Map<unknown, unknown>).set(value, 1)),
       },
-      'step changes the state it is given',
+      'step mutates its input state',
     ],
-    ['answers in two ways', { step: () => (count += 1) }, 'step answers in two ways'],
+    ['answers in two ways', { step: () => (count += 1) }, 'step is nondeterministic'],
   ])('that %s decides nothing', (_what, broken, message) => {
     expect(() => checkLinearizable(history, { ...stack, ...broken })).toThrow(message);
   });
 
   it.each([
-    ['no object', '5', 'is no object'],
-    ['no name', '{}', 'name is no text'],
-    ['no operations', "{ name: 's', operations: [] }", 'operations are no list'],
+    ['no object', '5', 'is not an object'],
+    ['no name', '{}', 'name is not a string'],
+    ['no operations', "{ name: 's', operations: [] }", 'operations are not a list'],
     ['no first state', "{ name: 's', operations: ['a'] }", 'without init'],
     ['a function as first state', "{ name: 's', operations: ['a'], init() {} }", 'init is a func'],
     ['no step', "{ name: 's', operations: ['a'], init: 0 }", 'without a function step'],

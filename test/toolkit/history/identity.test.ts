@@ -114,7 +114,7 @@ describe('a history file', () => {
             yield* bytes;
           })(),
         ),
-      ).rejects.toThrow(`${number} cannot be kept exactly`);
+      ).rejects.toThrow(`${number} cannot be represented exactly`);
     },
   );
 
@@ -128,7 +128,7 @@ describe('a history file', () => {
     expect((await checked(file('ns.jsonl', put, get('"a"')), 'kv')).verdict).toBe('ok');
     const found = await checked(file('stale.jsonl', put, get('null')), 'kv');
     expect(found.reason).toContain('get "k" = null by 2 [99,200] is stale');
-    expect(found.notes).toEqual(['times are counted from 1767607212345678901, the first one']);
+    expect(found.notes).toEqual(['times are relative to the first timestamp, 1767607212345678901']);
   });
 
   it('may pass 2^53 on its way, as the clock of a machine does that is up for long', async () => {

@@ -238,7 +238,7 @@ describe('checkTransactions where the reads leave orders open', () => {
     ];
     const found = checkTransactions(history, 'serializable');
     expect(found.verdict).toBe('violation');
-    expect(found.reason).toContain('written the other way round');
+    expect(found.reason).toContain('with the writes in the opposite order');
     expect(serialOrderExists(history)).toBe(false);
   });
 

@@ -96,7 +96,7 @@ describe('createHistoryRecorder', () => {
     const recorder = createHistoryRecorder({ to: (line) => lines.push(line) });
     const call = { process: 1, op: 'put', key: 'k', value };
 
-    expect(() => recorder.invoke(call)).toThrow('the value holds');
+    expect(() => recorder.invoke(call)).toThrow('the value contains');
     recorder.invoke({ ...call, value: 'plain' });
     expect(lines).toHaveLength(1);
   });
@@ -114,7 +114,7 @@ describe('createHistoryRecorder', () => {
     full = false;
     expect(() => recorder.return(1, 'ok', 1)).toThrow('the recorder stopped');
     const odd = createHistoryRecorder({ to: () => undefined, clock: () => 1.5 });
-    expect(() => odd.invoke({ process: 1, op: 'get' })).toThrow('the clock gave 1.5');
+    expect(() => odd.invoke({ process: 1, op: 'get' })).toThrow('the clock returned 1.5');
   });
 
   it('continues no file that ends later than its clock', () => {

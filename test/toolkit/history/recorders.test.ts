@@ -259,13 +259,16 @@ describe('histories of recorders', () => {
   ])('a %s in short words, with the response as its end', async (model, records, verdict) => {
     const found = check('short', JSON.stringify(records));
     if (verdict !== 'refused') await expect(found).resolves.toMatchObject({ model, verdict });
-    else await expect(found).rejects.toThrow('no field says what dequeue saw: name it "result"');
+    else
+      await expect(found).rejects.toThrow(
+        'no field contains the result of dequeue: name it "result"',
+      );
   });
 
   it.each([
-    ['when an operation ended: name it "return"', { ...one, ...put, return: undefined, value: 1 }],
-    ['what put wrote: name it "value"', { ...one, ...put, content: 1 }],
-    ['what get saw: name it "result"', { ...one, ...get, content: 1 }],
+    ['the end time: name it "return"', { ...one, ...put, return: undefined, value: 1 }],
+    ['the value written by put: name it "value"', { ...one, ...put, content: 1 }],
+    ['the result of get: name it "result"', { ...one, ...get, content: 1 }],
   ])('refuses a history where no field says %s', async (what, record) => {
     await expect(check('untold', JSON.stringify([record]))).rejects.toThrow(what);
   });
@@ -278,7 +281,9 @@ describe('histories of recorders', () => {
 
   it('refuses events that never tell what was written', async () => {
     const events = end('write', 5).map((event) => ({ ...(event as object), value: undefined }));
-    await expect(check('bare', JSON.stringify(events))).rejects.toThrow('no field says what write');
+    await expect(check('bare', JSON.stringify(events))).rejects.toThrow(
+      'no field contains the value written by write',
+    );
   });
 
   it('takes the first value from a line above, and passes over comments', async () => {
@@ -308,8 +313,8 @@ describe('histories of recorders', () => {
       ]);
       const named = (at: number) => linearizeFiles([join(folder, `${name}#${at}`)], {});
       await expect(named(3)).resolves.toMatchObject({ verdict: 'ok', operations: 1 });
-      await expect(named(4)).rejects.toThrow(`${name}#4: the file holds 3 histories`);
-      await expect(readHistoryFile(join(folder, name))).rejects.toThrow('holds 3 histories');
+      await expect(named(4)).rejects.toThrow(`${name}#4: the file contains 3 histories`);
+      await expect(readHistoryFile(join(folder, name))).rejects.toThrow('contains 3 histories');
     }
   });
 
@@ -342,6 +347,6 @@ describe('histories of recorders', () => {
   it('is held to no order of processes where none is named', async () => {
     await check('nameless', `${JSON.stringify([{ ...put, value: 1 }])}\n`);
     const asked = linearizeFiles([join(folder, 'nameless')], { consistency: 'sequential' });
-    await expect(asked).rejects.toThrow('no field says who did what: name it "process"');
+    await expect(asked).rejects.toThrow('no field contains the process: name it "process"');
   });
 });

@@ -20,7 +20,7 @@ describe('transactions by session, of which nobody noted times', () => {
   it('are held to levels that ask for none', async () => {
     expect((await check(skew)).verdict).toBe('violation');
     expect((await check(skew, 'snapshot-isolation')).verdict).toBe('ok');
-    await expect(check(skew, 'strict-serializable')).rejects.toThrow('nothing says when');
+    await expect(check(skew, 'strict-serializable')).rejects.toThrow('has no timestamps');
   });
 
   it('keep what was aborted apart, and what only fills the store', async () => {

@@ -104,7 +104,7 @@ describe('checkTransactions', () => {
     ]);
     const { reason, operationsInvolved } = checkTransactions([both, skewed]);
     expect(reason).toMatch(
-      /^G-single: .*read \("y"\) the version before.*wrote \("x"\) what was read/,
+      /^G-single: .*read \("y"\) a version overwritten by.*wrote \("x"\) a version read/,
     );
     expect(operationsInvolved).toHaveLength(2);
   });

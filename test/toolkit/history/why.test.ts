@@ -62,9 +62,9 @@ describe('the sentence of a violation', () => {
         ['get', null, 'b', 14, 15],
         ['get', null, 'a', 16, 17],
       ],
-      '"a" has to be there from 10 (end of put "k" "a" by 1 [1,10]) to 16 (call of get "k" = "a" ' +
+      '"a" must be the current value from 10 (end of put "k" "a" by 1 [1,10]) to 16 (call of get "k" = "a" ' +
         'by 5 [16,17]), and "b" from 11 (end of put "k" "b" by 2 [2,11]) to 14 (call of get "k" = ' +
-        '"b" by 4 [14,15]): both were written once, and no order keeps them apart',
+        '"b" by 4 [14,15]): each was written once, and these intervals overlap',
     ],
     [
       'names what took place while another value had to be there',
@@ -74,7 +74,7 @@ describe('the sentence of a violation', () => {
         ['get', null, 'b', 5, 6],
         ['get', null, 'a', 7, 8],
       ],
-      '"a" has to be there from 2 (end of put "k" "a" by 1 [1,2]) to 7 (call of get "k" = "a" by 4 ' +
+      '"a" must be the current value from 2 (end of put "k" "a" by 1 [1,2]) to 7 (call of get "k" = "a" by 4 ' +
         '[7,8]), but get "k" = "b" by 3 [5,6] took place meanwhile; neither value was written twice',
     ],
     [
@@ -84,7 +84,7 @@ describe('the sentence of a violation', () => {
         ['cas', [0, 1], true, 3, 9],
         ['cas', [0, 2], true, 4, 10],
       ],
-      'cas "k" [0, 1] = true by 2 [3,9] and cas "k" [0, 2] = true by 3 [4,10] cannot both be: ' +
+      'cas "k" [0, 1] = true by 2 [3,9] and cas "k" [0, 2] = true by 3 [4,10] cannot both be correct: ' +
         'without one of them the others are legal',
     ],
   ])('%s', (_what, history, sentence) => {
@@ -242,19 +242,19 @@ describe('a reason is about the whole history', () => {
     const put = rows(['put', 'a', null, 3, 4]);
 
     expect(reasonOf([failed('put', 3), ...get(3)])).toBe(
-      'get "k" = 3 by 1 [5,6] saw what put "k" 3 by 9 [1,2] did, which is recorded as failed and so ' +
-        'had no effect; where nobody knows the outcome, as after a timeout, record "info"',
+      'get "k" = 3 by 1 [5,6] saw the effect of put "k" 3 by 9 [1,2], which is recorded as failed and so ' +
+        'had no effect; if the outcome is unknown, as after a timeout, record "info"',
     );
     expect(reasonOf([failed('append', 'b'), ...put, ...get('ab')])).toContain(
       'append "k" "b" by 9',
     );
     expect(reasonOf([failed('cas', ['a', 'c'], false), ...put, ...get('c')])).toContain(
-      'by 9 [1,2] did',
+      'by 9 [1,2]',
     );
     // Null is there from the beginning too: the append is what makes it wrong.
     const append = rows(['append', 'b', null, 3, 4]);
     const involved = checkLinearizable([...append, failed('delete', null), ...get(null)], kv);
-    expect(involved.reason).toContain('saw what delete "k" by 9 [1,2] did');
+    expect(involved.reason).toContain('saw the effect of delete "k" by 9 [1,2]');
     expect(involved.operationsInvolved?.map(({ op }) => op)).toEqual(['delete', 'append', 'get']);
     const dequeue = rows(['dequeue', null, 1, 5, 6]);
     expect(reasonOf([failed('enqueue', 1), ...dequeue], queue as Model)).toContain(

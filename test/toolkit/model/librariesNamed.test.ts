@@ -65,7 +65,7 @@ describe('libraries', () => {
   it('are not kept of a config that is refused', async () => {
     const path = join(folder, 'bisim.config.ts');
     writeFileSync(path, `${start}export default defineConfig({ rooms: [] });\n`);
-    await expect(librariesNamed(path)).rejects.toThrow('is not a config');
-    await expect(librariesNamed(path)).rejects.toThrow('is not a config');
+    await expect(librariesNamed(path)).rejects.toThrow('is not a valid config');
+    await expect(librariesNamed(path)).rejects.toThrow('is not a valid config');
   });
 });

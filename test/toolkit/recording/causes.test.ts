@@ -153,8 +153,8 @@ describe('causes', () => {
 
   it('stand before their events, or the recording is refused', async () => {
     const later = [{ clock: 1, heard: [1] }];
-    await expect(written('later', [later])).rejects.toThrow('no list of clocks before 1');
+    await expect(written('later', [later])).rejects.toThrow('expected a list of clocks before 1');
     const named = [{ clock: 1, heardFrom: { bob: 7 } }];
-    await expect(written('named later', [named])).rejects.toThrow('no clocks before 1');
+    await expect(written('named later', [named])).rejects.toThrow('expected clocks before 1');
   });
 });

@@ -106,7 +106,9 @@ describe('createRecorder', () => {
     const { events, notes } = await read(file);
     expect(events.map(({ actions }) => actions[0])).toEqual(['A', 'B', 'C']);
     expect(events.map(({ clock }) => clock)).toEqual([1, 2, expect.toSatisfy((c) => c > 3)]);
-    expect(notes.join('\n')).toMatch(/run:4: this line is torn.*\n.*began to record again/);
+    expect(notes.join('\n')).toMatch(
+      /run:4: skipped a truncated line.*\n.*restarted its recording/,
+    );
   });
 
   it('never throws into the program, and writes nothing after an error', () => {
@@ -121,7 +123,7 @@ describe('createRecorder', () => {
     recorder.record('B', { x: 0.5 });
     recorder.record('C', { x: 1 });
     recorder.close();
-    expect(errors).toEqual(['x is 0.5, which is no TLA+ value']);
+    expect(errors).toEqual(['x is 0.5, which is not a TLA+ value']);
     expect(recorder.error?.message).toBe(errors[0]);
     expect(linesOf(file).slice(1)).toMatchObject([{ action: 'A' }, { bisim: 'stopped' }]);
 
@@ -281,14 +283,14 @@ describe('readRecording', () => {
   const head = `${JSON.stringify(header)}\n`;
 
   it('refuses what is no recording at its line', async () => {
-    expect(await refused('')).toBe('run:1: the file is empty: no recording');
+    expect(await refused('')).toBe('run:1: the file is empty: not a recording');
     expect(await refused('noise\n')).toContain('run:1: not one JSON value');
     expect(await refused('noise')).toContain('run:1: there is no header line');
     expect(await refused('{"clock":1,"action":"A"}\n')).toContain('no header line');
     expect(await refused(`${head}[1]\n`)).toBe('run:2: not a JSON object');
     expect(await refused(`${head}{"clock":1,"action":""}\n`)).toContain('run:2: the action is ""');
     expect(await refused(`${head}{"clock":1,"action":"A","args":3}\n`)).toContain(
-      'args is no object',
+      'args must be an object',
     );
     expect(await refused(`${head}{"clock":2,"action":"A"}\n{"clock":2,"action":"A"}\n`)).toContain(
       'run:3: the clock goes from 2 to 2',
@@ -296,21 +298,19 @@ describe('readRecording', () => {
     expect(await refused(`${head}oops\n{"clock":2,"action":"A"}\n`)).toContain(
       'run:2: not one JSON',
     );
-    expect(await refused(`${head.replace('1', '9')}`)).toContain('a recording of version 9');
+    expect(await refused(`${head.replace('1', '9')}`)).toContain('unsupported recording version 9');
   });
 
   it('refuses integers that TLC would not hold, with line and variable', async () => {
     const line = (changed: string): string =>
       `${head}{"clock":1,"action":"A","changed":${changed}}\n`;
     expect(await refused(line('{"t":2147483648}'))).toContain(
-      "run:2: t is 2147483648: TLC's integers end at ±2147483647",
+      "run:2: t is 2147483648: TLC's integers are limited to ±2147483647",
     );
     expect(await refused(line('{"t":[0,{"#bigint":"-99999999999999999999"}]}'))).toContain(
       't[1] is -9999',
     );
-    expect(await refused(line('{"t":{"a":1.5}}'))).toContain(
-      't.a is 1.5, which is no whole number',
-    );
+    expect(await refused(line('{"t":{"a":1.5}}'))).toContain('t.a is 1.5, which is not an integer');
     expect(await refused(line('{"t":null}'))).toContain('t is null');
   });
 
@@ -353,7 +353,7 @@ describe('readRecording', () => {
     writeFileSync(file, `${head}{"clock":1,"action":"A"}\n{"clock":2,"act`);
     const { events, notes } = await read(file);
     expect(events).toHaveLength(1);
-    expect(notes).toEqual(['run:3: this line is torn, as a crash leaves it; it is passed over']);
+    expect(notes).toEqual(['run:3: skipped a truncated line, probably left by a crash']);
   });
 
   it('reads model values by their names, and changes of parts', async () => {

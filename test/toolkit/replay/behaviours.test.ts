@@ -88,12 +88,12 @@ describe('a behaviour on wrong code', () => {
     expect(failure).toMatchObject({ kind: 'missing', action: 'Forget', step: steps! + 1 });
     expect(failure?.path?.length).toBe(steps);
     expect(failure?.differences).toMatchObject([{ variable: 'votes' }]);
-    expect(failure?.text).toContain("leads where the code's does not");
+    expect(failure?.text).toContain("reaches a state that the code's does not");
   });
 
   it('fails where the code cannot take the step', () => {
     const [found] = failing({}, { Forget: () => undefined });
-    expect(found?.failure?.summary).toContain('in the code it is not enabled');
+    expect(found?.failure?.summary).toContain('it is not enabled in the code');
   });
 
   it('finds a bug that hangs on what the code carries along, which decoding would repair', () => {

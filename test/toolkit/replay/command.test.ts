@@ -230,7 +230,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   it('says for people what failed, what the model allows there, and how to see it again', async () => {
     const { stdout, stderr, exitCode } = await toy.run(['replay', 'test/lossy.ts']);
     expect(exitCode).toBe(1);
-    expect(stdout).toContain('the code\'s Apply("c1") leads where the model\'s does not');
+    expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
     expect(stdout).toMatch(/^failure 1, the shortest of \d+ alike$/m);
     expect(stdout).not.toContain('failure 2');
     expect(stdout).toContain('the model allows there: ');
@@ -253,10 +253,12 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect([hangs.exitCode, hangs.report.failures[0]!.kind]).toEqual([1, 'no-answer']);
     const loops = await replay('test/loop.ts', '--timeout', '5');
     expect([loops.exitCode, loops.report.verdict]).toEqual([4, 'unknown']);
-    expect(loops.report.reason).toMatch(/did not give its thread back .*\(last begun: \w+\)$/);
+    expect(loops.report.reason).toMatch(/was still blocking its thread .*\(last started: \w+\)$/);
     const strays = await replay('test/stray.ts');
     expect(strays.exitCode).toBe(1);
-    expect(strays.report.failures.at(-1)!.summary).toContain('where nobody waited for it: stray');
+    expect(strays.report.failures.at(-1)!.summary).toContain(
+      'uncaught exception in the code under test: stray',
+    );
   });
 
   it('refuses traces of nothing, of another spec, and files that are none', async () => {

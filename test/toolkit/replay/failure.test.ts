@@ -26,7 +26,7 @@ describe('a failure', () => {
 
   it('reads as a page of text', () => {
     expect(result.failures[0]?.text).toMatchInlineSnapshot(`
-      "forbidden: the code's Forget("a1") leads where the model's does not
+      "forbidden: the code's Forget("a1") reaches a state that the model's does not
       path (2 steps):
          0. initial state
              msgs = {}
@@ -37,7 +37,7 @@ describe('a failure', () => {
          2. Vote("a1")
              promised.a1 = 1
              votes.a1 gains 1
-         3. Forget("a1")  <- here they part
+         3. Forget("a1")  <- code and model diverge
                           code  model: the nearest of its successors
              promised.a1  0     1
       the model allows there: Propose(2), Vote("a2"), Forget("a1")"

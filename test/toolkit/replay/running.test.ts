@@ -203,7 +203,7 @@ describe('a running subject that is wrong', () => {
       { maxFailures: 1000 },
     );
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'no-answer', action: 'Vote' });
-    expect(result.failed[0]!.failure.summary).toContain('no answer within 20 ms');
+    expect(result.failed[0]!.failure.summary).toContain('timed out after 20 ms');
     expect(result.failed.length).toBeLessThan(result.paths);
     expect(stopped.length).toBeGreaterThanOrEqual(result.paths);
   });
@@ -218,7 +218,7 @@ describe('a running subject that is wrong', () => {
       stop: (s) => void stopped.push(s),
     });
     const result = await replay(binding, { maxFailures: 1, lanes: 1 });
-    expect(result.failed[0]!.failure.summary).toContain('start gave no answer');
+    expect(result.failed[0]!.failure.summary).toContain('start timed out');
     expect(stopped).toEqual([]);
     answer(late);
     await setImmediate();
@@ -233,10 +233,7 @@ describe('a running subject that is wrong', () => {
       [{ start: broken }, 'start of the binding threw: broken'],
       [{ observe: broken }, 'observe of the binding threw: broken'],
       [{ stop: () => Promise.reject(new Error('broken')) }, 'stop of the binding threw: broken'],
-      [
-        { stop: () => new Promise(() => undefined), stepMs: 10 },
-        'stop gave no answer within 10 ms',
-      ],
+      [{ stop: () => new Promise(() => undefined), stepMs: 10 }, 'stop timed out after 10 ms'],
       [{ choices: { Vote: broken } }, 'choices of the binding threw: broken'],
       [{ history: broken }, 'history of the binding threw: broken'],
     ] as const) {

@@ -61,7 +61,7 @@ describe('a failing case', () => {
       );
     const run = caseRunner(graph, forgetful, facts);
     const failure = (await run({ start, edges }))!;
-    expect(failure.summary).toContain('Forget("a1") leads where the code\'s does not');
+    expect(failure.summary).toContain('Forget("a1") reaches a state that the code\'s does not');
     const small = await shrink(graph, { failure, failing: { start, edges } }, run);
     const labels = small!.failing.edges.map((edge) => graph.labels[graph.edgeLabel[edge]!]!.action);
     expect(labels).toEqual(['Propose', 'Vote', 'Forget']);
@@ -123,7 +123,7 @@ describe('a subject that is hard to catch', () => {
       }),
     );
     const { failures } = await share(moody, 'tours');
-    expect(failures[0]!.failure.text).toContain('led there once more, alone, it did not fail');
+    expect(failures[0]!.failure.text).toContain('the failure did not reproduce in isolation');
     expect(failures[0]!.trace).toBeUndefined();
   });
 

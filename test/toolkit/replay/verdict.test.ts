@@ -36,7 +36,7 @@ describe('the verdict of a replay', () => {
     const blind = { ...passed, knownBad: [{ ...passed.knownBad[0]!, rejected: false }] };
     const { verdict, reason } = verdictOf(passed, blind);
     expect(verdict).toBe('violation');
-    expect(reason).toBe('the check itself is broken: it accepted a spoilt tour');
+    expect(reason).toBe('self-test failed: the checker accepted a spoilt tour');
   });
 
   it('is a violation where no known-bad case was run', () => {

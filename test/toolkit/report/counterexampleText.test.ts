@@ -154,7 +154,7 @@ describe('the text of a behaviour', () => {
       n === 0 ? { state: state(n) } : { action: 'Inc', state: state(n) },
     );
     const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
-    expect(text).toContain('… 600 steps are left out …');
+    expect(text).toContain('… 600 steps omitted …');
     expect(text).toContain('1000. Inc\n      x = 999 (was 998)');
     expect(text).not.toContain(' = 500 ');
   });

@@ -153,7 +153,7 @@ describe('warnings about a model that passed', () => {
 describe('reporters', () => {
   it('refuse what they do not know before anything runs', () => {
     expect(() => parseReporter('xml')).toThrow(UsageError);
-    expect(() => parseReporter('html=')).toThrow(/names no file/);
+    expect(() => parseReporter('html=')).toThrow(/is missing a file name/);
     expect(parseReporter('html=a=b')).toEqual({ kind: 'html', file: 'a=b' });
   });
 

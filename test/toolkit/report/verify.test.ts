@@ -23,7 +23,7 @@ it('writes JSON, JUnit and a page of one run, with the graph and the failing ste
     expect(html.includes(`<section id="${id}"`), id).toBe(true);
   }
   expect(html.match(/class="state[" ]/g)).toHaveLength(report.models[0]?.distinct ?? 0);
-  expect(html.includes('leads where the model&#39;s does not')).toBe(true);
+  expect(html.includes('reaches a state that the model&#39;s does not')).toBe(true);
   const junit = read('junit.xml');
   expect(junit).toMatch(/<testcase name="MCRegister" classname="specs"[^>]*>\s*<failure/);
   expect(junit).toMatch(/name="known-bad cases"[^>]*\/>/);

@@ -56,7 +56,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
       /no action allows this step.*TwoPhase\.tla:\d+:\d+ is false/,
     );
     expect(() => expect([start, prepared]).not.toBeStepOf(oracle)).toThrow('the step is Prepare');
-    expect(() => expect([start]).not.toBeStepOf(oracle)).toThrow('expect a step');
+    expect(() => expect([start]).not.toBeStepOf(oracle)).toThrow('expected a step');
   });
 
   it('knows each action that fits a step, and no other name', async () => {

@@ -139,7 +139,7 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
     expect(falseGuard).toMatchObject({ action: 'Choose', file: 'Voting.tla', line: 49 });
     expect(falseGuard!.text).toMatch(/^2 \* Cardinality\(.*\) > Cardinality\(Servers\)$/);
     expect(text).toContain('rejected early: 1 of 2 events');
-    expect(text).toContain('note: early:4: this line is torn');
+    expect(text).toContain('note: early:4: skipped a truncated line');
     expect(text).toContain('last matched: early:2 Ask(b = 1)');
     expect(text).toContain('enabled there: Ask(b = 1), Ask(b = 2), Answer(s = s1, b = 1)');
     expect(text).toMatch(/false guard of Choose: .*\n +Voting.tla:49:/);

@@ -105,7 +105,7 @@ describe('lines that no order can be made of', () => {
   it.each([
     ['times of some events', [buy('ann', 1, [1, 2]), { action: 'Fill' }], /:3: .*all or none/],
     ['an end before the begin', [buy('ann', 1, [2, 1])], /:2: begin is 2 and end 1/],
-    ['an event under another name', [{ event: 'Fill' }], /:2: an event has its name in `action`/],
+    ['an event under another name', [{ event: 'Fill' }], /:2: the event name belongs in `action`/],
   ])('%s', async (_title, lines, says) => {
     await expect(validated([file('bad', lines)])).rejects.toThrow(says);
   });
@@ -115,6 +115,6 @@ describe('lines that no order can be made of', () => {
       file('ann', [buy('ann', 1, [1, 2], { clock: 5, heardFrom: { bob: 4 } })]),
       file('bob', [buy('bob', 0, [3, 4], { clock: 4 })]),
     ];
-    await expect(validated(files)).rejects.toThrow(/ann:2, bob:2 comes after another/);
+    await expect(validated(files)).rejects.toThrow(/in a cycle: ann:2, bob:2/);
   });
 });

@@ -46,7 +46,7 @@ describe('a recording', () => {
     ['heard_from', 'heardFrom'],
   ])('is refused with %s in place of %s', async (name, meant) => {
     await expect(read(written({ action: 'Take', [name]: { c: 1 } }))).rejects.toThrow(
-      `run:2: \`${name}\` would not be read: write \`${meant}\``,
+      `run:2: unknown field \`${name}\`: did you mean \`${meant}\``,
     );
   });
 
@@ -54,7 +54,7 @@ describe('a recording', () => {
     const own = { ...take, state: 'leader', tags: { a: 1 }, params: { c: 1 } };
     expect((await read(written(own))).events).toHaveLength(1);
     const { notes } = await read(written({ ...take, State: { role: 'leader' } }));
-    expect(notes).toEqual(['run: `State` is not read; `changed` would be']);
+    expect(notes).toEqual(['run: `State` is ignored; did you mean `changed`?']);
   });
 
   it('keeps a whole last line that no newline ends', async () => {
@@ -67,7 +67,7 @@ describe('a recording', () => {
     const lines = [{ ...header, constants: { N: 1 } }, take];
     const again = await read(written(...lines, { ...header, state: { holder: 'bob' } }));
     expect([...again.constants]).toEqual([['N', 1]]);
-    expect(again.notes[1]).toMatch(/^run:4: .*its state is not compared/);
+    expect(again.notes[1]).toMatch(/^run:4: .*the state in this header is not checked/);
     const other = await read(written(...lines, { ...header, constants: { N: 2 } }));
     expect([...other.constants]).toEqual([['N', 1]]);
     expect(other.notes.join()).toContain('run:4: the constant N differs');
@@ -81,7 +81,7 @@ describe('a recording', () => {
     );
     expect(notes).toEqual([
       expect.stringContaining('run:2: arguments without an action'),
-      expect.stringContaining('run:2: no recording is of Q'),
+      expect.stringContaining('run:2: process Q has no recording'),
     ]);
   });
 

@@ -59,7 +59,7 @@ describe.skipIf(!hasJava)('a watched process', () => {
     watch = own;
     own.see(start, prepared);
     await vi.waitFor(() => expect(ended).toHaveBeenCalledOnce(), slowly);
-    expect(String(ended.mock.calls)).toContain('no TLA+ value');
+    expect(String(ended.mock.calls)).toContain('not a TLA+ value');
     own.see(start, prepared);
     expect(own).toMatchObject({ seen: 2, judged: 0 });
   });

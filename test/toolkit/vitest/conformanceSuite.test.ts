@@ -105,7 +105,9 @@ describe.skipIf(!hasJava)('in watch mode', () => {
       replace('src/lock.ts', 'line: rest', 'line: lock.line');
       const broken = await code;
       expect(broken).toContain('RERUN  src/lock.ts');
-      expect(broken).toContain("forbidden: the code's Grant leads where the model's does not");
+      expect(broken).toContain(
+        "forbidden: the code's Grant reaches a state that the model's does not",
+      );
       expect(broken).toMatch(/and \d+ more failures like these/);
       expect(broken).not.toContain('replayGraph');
 

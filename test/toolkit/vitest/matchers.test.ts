@@ -70,7 +70,7 @@ describe.skipIf(!hasJava)('toConform', () => {
     const message = await messageOf(expect(flipping).toConform({ model: cfg }));
     expect(await messageOf(expect(flipping).not.toConform({ model: cfg }))).toBe(message);
     vi.unstubAllEnvs();
-    expect(message).toMatch(/OffInv[^]*Flip[^]*The engine says so/);
+    expect(message).toMatch(/OffInv[^]*Flip[^]*Reported by the built-in engine/);
   });
 
   it('finds by tours a step that the code does not take', async () => {
@@ -79,7 +79,9 @@ describe.skipIf(!hasJava)('toConform', () => {
         vote.type === 'prepared' && vote.rm === 'rm2' ? undefined : readVote(s, vote),
     });
     const message = await messageOf(expect(deaf).toConform({ model, mode: 'tours' }));
-    expect(message).toMatch(/^missing: the model's ReadVote leads where the code's does not/);
+    expect(message).toMatch(
+      /^missing: the model's ReadVote reaches a state that the code's does not/,
+    );
     await expect(deaf).not.toConform({ model });
   });
 });
@@ -106,7 +108,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
       },
     ];
     const message = await messageOf(expect(wrong).toBeBehaviorOf(bound, { model }));
-    expect(message).toContain('step 4 of the trace (Obey(rm = "rm1")) is no step of the model');
+    expect(message).toContain('step 4 of the trace (Obey(rm = "rm1")) is not a step of the model');
     expect(message).toContain('last step that the model allows: step 3, Abort');
     expect(message).toContain(
       'trace [rm1 |-> "committed", rm2 |-> "prepared", rm3 |-> "working"], model [rm1 |-> "aborted", rm2 |-> "prepared", rm3 |-> "working"]',
@@ -127,11 +129,11 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
   });
 
   it.each([
-    [[], 'nothing is shown'],
+    [[], 'nothing was checked'],
     [[{}], 'neither an action nor a variable'],
     [[{ type: 'Nope' }], 'neither an action nor a variable'],
     [[{ action: 'Abort', changed: { decision: 'commit' } }], 'it has `changed`'],
-    [[{ action: 'Abort', state: new Map([['decision', 'commit']]) }], 'objects of values by name'],
+    [[{ action: 'Abort', state: new Map([['decision', 'commit']]) }], 'objects keyed by name'],
     [[{ args: { rm: 'rm9' } }], 'neither an action nor a variable'],
     [[{ action: 'Comit' }], 'the spec has no action Comit'],
   ])('has no answer for %j, also under not', async (given, says) => {
@@ -150,7 +152,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
 
   it('never accepts a trace without steps', async () => {
     expect(await messageOf(expect([]).toBeBehaviorOf(bound, { model }))).toContain(
-      'nothing is shown',
+      'nothing was checked',
     );
   });
 });
@@ -179,9 +181,9 @@ describe('toBeLinearizable', () => {
   });
 
   it('never accepts a history without operations, and refuses a model it does not know', () => {
-    expect(() => expect([]).toBeLinearizable()).toThrow('nothing is shown');
-    expect(() => expect([]).not.toBeLinearizable()).toThrow('nothing is shown');
-    expect(() => expect([put]).toBeLinearizable('kw')).toThrow('there is no history model kw');
+    expect(() => expect([]).toBeLinearizable()).toThrow('nothing was checked');
+    expect(() => expect([]).not.toBeLinearizable()).toThrow('nothing was checked');
+    expect(() => expect([put]).toBeLinearizable('kw')).toThrow('unknown history model kw');
   });
 });
 
@@ -221,6 +223,8 @@ describe.skipIf(!hasJava)('trace files', () => {
     await checkTraceFile(file, { ...check, binding: bound });
     const deaf = withActions({ Abort: () => undefined }) as Binding<unknown>;
     const message = await messageOf(checkTraceFile(file, { ...check, binding: deaf }));
-    expect(message).toMatch(/^missing: the model does Abort here, in the code it is not enabled/);
+    expect(message).toMatch(
+      /^missing: the model does Abort here, but it is not enabled in the code/,
+    );
   });
 });

@@ -68,7 +68,7 @@ export class EdnReader {
       this.#at = this.#endOf(first, start);
       const found = text.slice(start, this.#at);
       if (found !== '#_') return found;
-      if (this.next() === undefined) throw new EdnError('#_ is followed by nothing');
+      if (this.next() === undefined) throw new EdnError('expected a value after #_');
     }
   }
 
@@ -115,7 +115,7 @@ export class EdnReader {
       case ']':
       case ')':
       case '}':
-        throw new EdnError(`${found} closes nothing`);
+        throw new EdnError(`unmatched ${found}`);
       default:
         return wordOf(found);
     }
@@ -123,7 +123,7 @@ export class EdnReader {
 
   #tagged(tag: string): unknown {
     const value = this.next();
-    if (value === undefined) throw new EdnError(`${tag} is followed by nothing`);
+    if (value === undefined) throw new EdnError(`expected a value after ${tag}`);
     return value;
   }
 
@@ -161,12 +161,12 @@ export class EdnReader {
 const own = { configurable: true, enumerable: true, writable: true };
 
 function textOf(found: string): string {
-  if (found.length === 1 || !found.endsWith('"')) throw new EdnError('a text is never closed');
+  if (found.length === 1 || !found.endsWith('"')) throw new EdnError('unterminated string');
   if (!found.includes('\\')) return found.slice(1, -1);
   try {
     return JSON.parse(found.replace(/[\n\r\t]/g, escaped)) as string;
   } catch {
-    throw new EdnError(`${found.slice(0, 40)} is no text`);
+    throw new EdnError(`${found.slice(0, 40)} is not a valid string`);
   }
 }
 

@@ -24,7 +24,9 @@ export async function readFolder(
     .map((each) => `${each}/operations.json`)
     .filter((each) => existsSync(join(path, each)));
   if (clients.length === 0) {
-    throw new HistoryError(`${name}: is a folder that holds no history: name the files in it`);
+    throw new HistoryError(
+      `${name}: no history found in this directory: pass the files explicitly`,
+    );
   }
   const reader = new LineReader(options);
   for (const client of clients) {

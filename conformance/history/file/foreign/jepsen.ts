@@ -134,7 +134,7 @@ function callOf(f: unknown, value: unknown, told: { readonly key?: unknown }, ke
     const parts = Array.isArray(value) ? value.map(calledPart) : value;
     return { op: 'txn', key: null, value: parts, isKeyed: false };
   }
-  if (typeof f !== 'string') throw new HistoryError('field "f": expected what was done');
+  if (typeof f !== 'string') throw new HistoryError('field "f": expected the operation name');
   const isKeyed = keyed && !('key' in told) && isTuple(f, value);
   const [key, own] = isKeyed ? keyedValue(value as unknown[]) : [told.key ?? null, value];
   return { op: operationNamed(f), key, value: isTransfer(own) ? named(own) : own, isKeyed };

@@ -76,7 +76,7 @@ export class NamedRecords implements Adapter {
       return [{ type: 'return', process, time: of('time'), status, result }];
     }
     const call = callOf(fields, of);
-    const invoke = required(fields, of, 'invoke', 'when it began');
+    const invoke = required(fields, of, 'invoke', 'the start time');
     const end = isNever(of('return')) ? null : (of('return') ?? null);
     this.#told.timed(fields.has('return') || fields.has('status'));
     const told = of('status') ?? null;
@@ -84,7 +84,7 @@ export class NamedRecords implements Adapter {
     const asks = asking.includes(call.op);
     if (asks && fields.has('result') && call.key === null && call.value !== null) {
       const what = `${call.op} has ${JSON.stringify(call.value)} as its ${fields.get('value')}`;
-      throw new HistoryError(`${what}, and no field says of which key: name it "key"`);
+      throw new HistoryError(`${what}, and no field contains the key: name it "key"`);
     }
     const seen = resultOf(fields, of, asks);
     this.#told.called(call.op, hasAny(fields, ['value', 'to']));
@@ -97,7 +97,7 @@ export class NamedRecords implements Adapter {
   #who(fields: ReadonlyMap<Field, string>, of: Getter): unknown {
     // What tells of the whole call in one record needs no name to find its end.
     if (fields.has('process') || !fields.has('invoke')) {
-      return required(fields, of, 'process', 'who did it');
+      return required(fields, of, 'process', 'the process');
     }
     this.#nameless += 1;
     return `#${this.#nameless}`;
@@ -151,7 +151,7 @@ function required(
   if (value !== null) return value;
   const name = fields.get(field);
   if (name !== undefined) throw new HistoryError(`field "${name}": expected ${what}`);
-  throw new HistoryError(`no field says ${what}: name it "${field}"`);
+  throw new HistoryError(`no field contains ${what}: name it "${field}"`);
 }
 
 function callOf(fields: ReadonlyMap<Field, string>, of: Getter) {
@@ -160,7 +160,7 @@ function callOf(fields: ReadonlyMap<Field, string>, of: Getter) {
     fields,
     of,
     isNamed ? 'op' : fields.has('type') ? 'type' : 'op',
-    'what was done',
+    'the operation name',
   );
   const name = String(given).toLowerCase();
   const op = operationNamed(name);
@@ -196,7 +196,7 @@ function statusOf(given: unknown): string {
   if (status !== undefined) return status;
   throw new HistoryError(
     `status ${JSON.stringify(given)} does not say whether it took effect: ` +
-      'write ok, fail (it did not) or info (nobody knows)',
+      'use ok, fail (no effect) or info (unknown outcome)',
   );
 }
 

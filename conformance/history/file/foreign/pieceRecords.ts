@@ -30,7 +30,7 @@ export async function* pieceRecords(
     }
     const torn = pieces.end();
     if (torn === undefined || recover) return told.refuseOthers(name, history);
-    const what = 'what begins here is cut off; --recover reads the file without it';
+    const what = 'the record that starts here is truncated; use --recover to skip it';
     throw new HistoryFileError(name, torn.line, what);
   } catch (cause) {
     if (!(cause instanceof NoObject)) throw cause;
@@ -65,7 +65,7 @@ class ToldApart {
     if (asked === undefined && this.#count > 1) throw new SeveralHistories(name, this.#count);
     if (this.#wanted <= Math.max(1, this.#count)) return;
     const there = this.#count > 1 ? `${this.#count} histories` : 'one history';
-    throw new HistoryError(`${name}: the file holds ${there}`);
+    throw new HistoryError(`${name}: the file contains ${there}`);
   }
 }
 
@@ -88,7 +88,11 @@ function ednIn({ text, line }: Piece, name: string): unknown {
 function jsonIn({ text, line }: Piece, name: string): unknown {
   const { text: exact, lost } = withExactNumbers(text);
   if (lost !== undefined) {
-    throw new HistoryFileError(name, line, `${lost} cannot be kept exactly: write it as a string`);
+    throw new HistoryFileError(
+      name,
+      line,
+      `${lost} cannot be represented exactly: write it as a string`,
+    );
   }
   try {
     return JSON.parse(exact);

@@ -28,13 +28,13 @@ export async function* tableRecords(
     const cells = cellsOf(row, header.delimiter);
     if (cells.every((cell) => cell.trim() === '')) continue;
     if (cells.length > header.names.length) {
-      const what = `${cells.length} cells under ${header.names.length} names: quote what holds a`;
+      const what = `${cells.length} cells for ${header.names.length} columns: quote any cell that contains a`;
       throw new HistoryFileError(name, line, `${what} ${JSON.stringify(header.delimiter)}`);
     }
     const { names, delimiter } = header;
     if (isCutOff && cells.length < names.length) {
       if (recover) return;
-      const what = 'the last row is cut off; --recover reads the file without it';
+      const what = 'the last row is truncated; use --recover to skip it';
       throw new HistoryFileError(name, line, what);
     }
     yield {

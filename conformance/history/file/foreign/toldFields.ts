@@ -12,21 +12,21 @@ export class ToldFields {
   readonly #told = new Map<string, boolean>();
 
   called(op: string, hasValue: boolean): void {
-    if (giving.includes(op)) this.#note(`what ${op} wrote: name it "value"`, hasValue);
+    if (giving.includes(op)) this.#note(`the value written by ${op}: name it "value"`, hasValue);
   }
 
   ended(op: string, hasResult: boolean): void {
-    if (asking.includes(op)) this.#note(`what ${op} saw: name it "result"`, hasResult);
+    if (asking.includes(op)) this.#note(`the result of ${op}: name it "result"`, hasResult);
   }
 
   /** Of an operation that has both its times in one record. */
   timed(hasEnd: boolean): void {
-    this.#note('when an operation ended: name it "return"', hasEnd);
+    this.#note('the end time: name it "return"', hasEnd);
   }
 
   refuseUntold(): void {
     for (const [what, isTold] of this.#told) {
-      if (!isTold) throw new HistoryError(`no field says ${what}`);
+      if (!isTold) throw new HistoryError(`no field contains ${what}`);
     }
   }
 
