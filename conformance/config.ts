@@ -13,9 +13,9 @@ import { UsageError } from './sources/usageError.ts';
 const paths = z.union([z.string().min(1), z.array(z.string().min(1))]);
 
 const roomSchema = z.strictObject({
-  /** A folder of TLA+ modules with its models.json. */
+  /** A directory that contains TLA+ modules and a models.json. */
   specs: z.string().min(1),
-  /** The binding file or files that replay this folder's models; none: nothing is replayed. */
+  /** The binding file or files for these models. If omitted, nothing is replayed. */
   binding: paths.optional(),
   /** Folders of the code under test, for reports. */
   code: z.array(z.string().min(1)).optional(),
@@ -23,24 +23,26 @@ const roomSchema = z.strictObject({
 
 export const configSchema = z.strictObject({
   rooms: z.array(roomSchema).min(1),
-  /** Folders whose modules every room may extend. */
+  /** Directories of modules that every spec may extend. Default: `specs/library`. */
   libraries: z.array(z.string().min(1)).default(['specs/library']),
   /** Specs may extend the CommunityModules of TLA+, which are fetched once. */
   community: z.boolean().default(false),
-  /** Of one TLC run. */
+  /** Time limit per TLC run, in milliseconds. Default: 600,000. */
   timeoutMs: z.number().int().positive().default(600_000),
-  /** Heap of one TLC run. */
+  /** Maximum heap size per TLC run, in MB. Default: 2048. */
   memoryMb: z.number().int().min(64).default(2048),
-  /** TLC runs and replays side by side. */
+  /** Number of TLC runs and replays to run in parallel. Default: 2. */
   parallel: z.number().int().min(1).max(64).default(2),
-  /** Of tours and simulations. */
+  /** Random seed for tours and simulations. Default: 1. */
   seed: z.number().int().nonnegative().default(1),
 });
 
+/** The project configuration as written in bisim.config.ts. */
 export type ConfigInput = z.input<typeof configSchema>;
+/** The project configuration after validation, with defaults applied. */
 export type Config = z.output<typeof configSchema>;
 
-/** Types for the config file; checks nothing by itself. */
+/** Type-checks the default export of bisim.config.ts. Returns its argument unchanged. */
 export function defineConfig(config: ConfigInput): ConfigInput {
   return config;
 }

@@ -15,20 +15,20 @@ export type { ConformOptions };
 
 declare module 'vitest' {
   interface Matchers<T> {
-    /** The binding conforms to its model: every edge in both directions, or every tour. Await it. */
+    /** Asserts that the binding conforms to its model on every edge or tour. Must be awaited. */
     toConform(this: Matchers<T>, options?: ConformOptions): Promise<void>;
     /**
-     * The steps (`[{ action, args, state }, …]`, each told as far as it was seen), or the trace file,
-     * are a behaviour of the model that the binding names. Await it.
+     * Asserts that a trace file or a list of steps (`{ action, args, state }`, possibly partial)
+     * is a behaviour of the binding's model. Must be awaited.
      */
     toBeBehaviorOf(
       this: Matchers<T>,
       binding: Pick<AnyBinding | AnyRunningBinding, 'name' | 'spec'>,
       options?: { readonly model?: string },
     ): Promise<void>;
-    /** The history of operations is linearizable; the model by its name, `kv` if not given. */
+    /** Asserts that the history is linearizable under `model` (default: `kv`). */
     toBeLinearizable(this: Matchers<T>, model?: string | HistoryModel): void;
-    /** The oracle's spec allows the step `[before, after]`: as this action, if one is named. */
+    /** Asserts that the spec allows the step `[before, after]`, as `action` if given. */
     toBeStepOf<S>(this: Matchers<readonly [S, S]>, oracle: StepOracle<S>, action?: string): void;
   }
 }

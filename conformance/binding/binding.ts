@@ -10,6 +10,7 @@ import type { TlaValue } from '../value/value.ts';
 
 export type { HistoryEvent } from '../history/operation.ts';
 
+/** The values of the spec's constants, by name. */
 export type Constants = Readonly<Record<string, TlaValue>>;
 export type ActionArguments = Readonly<Record<string, TlaValue>>;
 export type ModelState = Readonly<Record<string, TlaValue>>;
@@ -22,8 +23,9 @@ type Narrowable<F extends (...given: never[]) => unknown> = {
 }['narrowable'];
 
 /**
- * One action of the code. `undefined` = not enabled; an array = several outcomes are possible, those
- * that are `undefined` not (so a code state is never itself an array).
+ * Implements one spec action as a pure function. Returns the next state, `undefined` if the action
+ * is disabled, or an array of possible next states (`undefined` entries are ignored). A state
+ * therefore cannot itself be an array.
  */
 export type BoundAction<S> = Narrowable<
   (
@@ -34,53 +36,68 @@ export type BoundAction<S> = Narrowable<
   ) => S | readonly (S | undefined)[] | undefined
 >;
 
-/** What an action quantifies over the state (which message). Offer everything; never pre-filter. */
+/**
+ * Lists the state-dependent values that an action chooses from, such as messages in flight. Return
+ * all candidates: filtering them here hides faulty guards.
+ */
 export type BoundChoices<S> = Narrowable<
   (state: S, args: ActionArguments, constants: Constants) => Iterable<unknown>
 >;
 
+/**
+ * Maps a TLA+ spec to pure functions over an immutable state `S`, for model-based testing. For
+ * stateful or asynchronous code, use {@link RunningBinding}.
+ */
 export interface Binding<S> {
+  /** The name shown in reports. */
   readonly name: string;
-  /** The root module, relative to the project: the folder of bisim.config.ts or package.json. */
+  /** Path to the root module, relative to the directory of bisim.config.ts or package.json. */
   readonly spec: string;
-  /** The cfg that verbs and tests run where none is named; relative as `spec`. */
+  /** Path to the default model configuration (.cfg), resolved like `spec`. */
   readonly model?: string;
-  /** Actions of the spec that the code does not have: their edges are not run and count as uncovered. */
+  /**
+   * Spec actions that the code does not implement. Their edges are skipped and count as uncovered.
+   */
   readonly ignored?: readonly string[];
-  /** The initial state, or all of them. */
+  /** Returns the initial state, or an array of all initial states. */
   init(constants: Constants): S | readonly S[];
   /**
-   * The code state of a model state. Leave it out where the code's state holds more than the model's:
-   * replay then explores pairs of a model state and a code state, from the initial ones.
+   * Converts a model state to a code state. Omit it if the code has more state than the model;
+   * replay then explores pairs of model and code states, starting from the initial ones.
    */
   decode?(model: ModelState, constants: Constants): S;
-  /** The model's variables as the code sees them. */
+  /** The abstraction function: maps a code state to the spec's variables. */
   view(state: S): CodeView;
-  /** Variables of the spec that the code does not have. */
+  /** Spec variables that the code does not have. They are not compared. */
   readonly hidden?: readonly string[];
-  /** Folders of modules that the spec extends, beside its own and the config's; relative as `spec`. */
+  /** Additional directories to search for TLA+ modules, resolved like `spec`. */
   readonly libraries?: readonly string[];
   /**
-   * For validation: what the program recorded in words of its own, written anew in the spec's. Gives the
-   * files to be validated in place of the ones named.
+   * Trace validation: converts the program's own log files to recordings of spec actions. Returns
+   * the paths to validate instead of `files`.
    */
   lower?(files: readonly string[]): Promise<readonly string[]>;
-  /** For validation: actions that may happen between two recorded events without being recorded. */
+  /** Trace validation: actions that may occur between events without being recorded. */
   readonly silent?: readonly string[];
-  /** How many of them in a row; 2 if not given. */
+  /** Maximum number of consecutive `silent` actions. Default: 2. */
   readonly silentMax?: number;
-  /** For validation: what the recordings name as one action and the spec does as several, in order. */
+  /** Trace validation: maps a recorded event name to the sequence of spec actions it stands for. */
   readonly composed?: Readonly<Record<string, readonly string[]>>;
   /**
-   * For validation: actions whose recorded events are steps where the spec allows them and nothing
-   * elsewhere, as a clock ticks whether or not anybody waits for it.
+   * Trace validation: actions whose events count as steps when enabled and are skipped otherwise,
+   * such as clock ticks.
    */
   readonly optional?: readonly string[];
+  /** One function per spec action, keyed by the action's name. */
   readonly actions: Readonly<Record<string, BoundAction<S>>>;
+  /** The candidates for each action's `choice` parameter, keyed by the action's name. */
   readonly choices?: Readonly<Record<string, BoundChoices<S>>>;
-  /** Equal keys = equal code states; used where `decode` is absent. Default: all that can be serialized. */
+  /**
+   * Identifies a code state when there is no `decode`: states with equal keys are treated as equal.
+   * Default: the serialized state.
+   */
   key?(state: S): string | number;
-  /** What a client saw of this step: its call, its answer, or nothing. */
+  /** Returns the client calls and responses of this step, if any, for linearizability checking. */
   history?(
     action: string,
     args: ActionArguments,
@@ -90,9 +107,9 @@ export interface Binding<S> {
   ): HistoryEvent | readonly HistoryEvent[] | undefined;
 }
 
-/** Gives a binding its types; it does nothing else. */
+/** Defines a pure binding. Returns its argument unchanged and exists for type checking. */
 export function defineBinding<S>(binding: Binding<S>): Binding<S>;
-/** With the types that `bisim types` made: a missing action does not compile. */
+/** Defines a binding with types from `bisim types`, so that a missing action is a compile error. */
 export function defineBinding<S, B extends Binding<S>>(binding: B): Binding<S>;
 export function defineBinding<S>(binding: Binding<S>): Binding<S> {
   return binding;

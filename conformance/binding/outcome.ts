@@ -4,11 +4,15 @@
  */
 const brand = Symbol.for('bisim.outcome');
 
+/** Identifies the spec action that a call performed. Created by {@link outcome}. */
 export interface Outcome {
   readonly [brand]: string;
 }
 
-/** What an action of a running binding answers where its call was this action of the spec. */
+/**
+ * Return this from an action of a running binding when one call can perform any of several spec
+ * actions, for example `outcome(accepted ? 'Accept' : 'Refuse')`.
+ */
 export const outcome = (action: string): Outcome => ({ [brand]: action });
 
 /** Its name; undefined for any other answer. */

@@ -7,12 +7,13 @@ import type { Binding } from './binding.ts';
 type Rules =
   'name' | 'spec' | 'model' | 'libraries' | 'hidden' | 'silent' | 'silentMax' | 'composed';
 
+/** A spec with trace validation settings but no code, for programs in any language. */
 export interface RecordedSpec extends Pick<Binding<never>, Rules | 'optional' | 'lower'> {
-  /** Tells it from a binding that lacks its functions. */
+  /** Distinguishes this from a binding whose functions are missing by mistake. */
   readonly records: true;
 }
 
-/** Gives it its types; it does nothing else. */
+/** Defines a {@link RecordedSpec}. Returns its argument unchanged and exists for type checking. */
 export function defineRecordedSpec(spec: RecordedSpec): RecordedSpec {
   return spec;
 }

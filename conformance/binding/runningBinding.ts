@@ -25,42 +25,61 @@ export type RunningChoices<S> = Narrowable<
   (subject: S, args: ActionArguments, constants: Constants) => Awaitable<Iterable<unknown>>
 >;
 
+/**
+ * Maps a TLA+ spec to stateful or asynchronous code. Each path runs on a new instance `S` of the
+ * system under test, whose observed state must match the model after every step.
+ */
 export interface RunningBinding<S> {
+  /** The name shown in reports. */
   readonly name: string;
-  /** As in `Binding`. */
+  /** Path to the root module, relative to the directory of bisim.config.ts or package.json. */
   readonly spec: string;
+  /** Path to the default model configuration (.cfg), resolved like `spec`. */
   readonly model?: string;
+  /**
+   * Spec actions that the code does not implement. Their edges are skipped and count as uncovered.
+   */
   readonly ignored?: readonly string[];
+  /** Spec variables that the code does not have. They are not compared. */
   readonly hidden?: readonly string[];
-  /** Folders of modules that the spec extends, beside its own and the config's; relative as `spec`. */
+  /** Additional directories to search for TLA+ modules, resolved like `spec`. */
   readonly libraries?: readonly string[];
   /**
-   * For validation: what the program recorded in words of its own, written anew in the spec's. Gives the
-   * files to be validated in place of the ones named.
+   * Trace validation: converts the program's own log files to recordings of spec actions. Returns
+   * the paths to validate instead of `files`.
    */
   lower?(files: readonly string[]): Promise<readonly string[]>;
-  /** For validation: actions that may happen between two recorded events without being recorded. */
+  /** Trace validation: actions that may occur between events without being recorded. */
   readonly silent?: readonly string[];
-  /** How many of them in a row; 2 if not given. */
+  /** Maximum number of consecutive `silent` actions. Default: 2. */
   readonly silentMax?: number;
-  /** For validation: what the recordings name as one action and the spec does as several, in order. */
+  /** Trace validation: maps a recorded event name to the sequence of spec actions it stands for. */
   readonly composed?: Readonly<Record<string, readonly string[]>>;
   /**
-   * For validation: actions whose recorded events are steps where the spec allows them and nothing
-   * elsewhere, as a clock ticks whether or not anybody waits for it.
+   * Trace validation: actions whose events count as steps when enabled and are skipped otherwise,
+   * such as clock ticks.
    */
   readonly optional?: readonly string[];
-  /** A fresh subject in an initial state: `initial`, where the model has several. */
+  /**
+   * Creates a new instance. If the model has several initial states, it must start in `initial`.
+   */
   start(constants: Constants, initial: ModelState): Awaitable<S>;
-  /** One function an action of the spec. */
+  /**
+   * One function per spec action. A disabled action must return `false` and change nothing; any
+   * other result, including `undefined`, means that the step was taken.
+   */
   readonly actions: Readonly<Record<string, RunningAction<S>>>;
+  /** The candidates for each action's `choice` parameter, keyed by the action's name. */
   readonly choices?: Readonly<Record<string, RunningChoices<S>>>;
-  /** The model's variables as the subject shows them now. */
+  /**
+   * Returns the current values of the spec's variables, once the last step has taken full effect.
+   */
   observe(subject: S): Awaitable<CodeView>;
-  /** Called once for every subject that was started, whatever happened to it. */
+  /** Releases an instance. Called once for each one started, even after a failure. */
   stop?(subject: S): Awaitable<unknown>;
-  /** Longest that one start, step, observation or stop may take; 5,000 ms if not given. */
+  /** Timeout in milliseconds for each start, action, observation and stop. Default: 5000. */
   readonly stepMs?: number;
+  /** Returns the client calls and responses of this step, if any, for linearizability checking. */
   history?(
     action: string,
     args: ActionArguments,
@@ -68,9 +87,9 @@ export interface RunningBinding<S> {
   ): HistoryEvent | readonly HistoryEvent[] | undefined;
 }
 
-/** Gives a running binding its types; it does nothing else. */
+/** Defines a running binding. Returns its argument unchanged and exists for type checking. */
 export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S>;
-/** With the types that `bisim types` made: a missing action does not compile. */
+/** Defines a binding with types from `bisim types`, so that a missing action is a compile error. */
 export function defineRunningBinding<S, B extends RunningBinding<S>>(binding: B): RunningBinding<S>;
 export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S> {
   return binding;

@@ -8,18 +8,20 @@ import type { TlaValue } from '../value/value.ts';
 import type { ValueTable } from '../value/table.ts';
 import { GraphError } from './graphError.ts';
 
+/** The action and arguments of a transition. */
 export interface EdgeLabel {
   readonly action: string;
   readonly args: readonly TlaValue[];
 }
 
+/** The reachable states and transitions of a model, in compressed sparse row form. */
 export interface StateGraph {
   readonly variables: readonly string[];
   readonly values: ValueTable;
   readonly nodeCount: number;
-  /** nodeCount rows of one value number per variable. */
+  /** `nodeCount` rows, each with one ID in `values` per variable. */
   readonly states: Int32Array;
-  /** Node numbers. */
+  /** Node indexes of the initial states. */
   readonly initial: Int32Array;
   /** nodeCount + 1 offsets: the edges of node n are edgeOffset[n] up to edgeOffset[n + 1]. */
   readonly edgeOffset: Int32Array;
@@ -28,7 +30,7 @@ export interface StateGraph {
   readonly edgeLabel: Int32Array;
   readonly labels: readonly EdgeLabel[];
   readonly edgeCount: number;
-  /** Edge lines of the dump, before repeats were dropped. */
+  /** Number of edges in TLC's dump, including duplicates. */
   readonly rawEdgeCount: number;
 }
 

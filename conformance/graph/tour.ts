@@ -98,12 +98,12 @@ export function pathTree(graph: StateGraph): PathTree {
   return tree;
 }
 
-/** A shortest path from an initial state to `node`. */
+/** Returns a shortest path from an initial state to `node`. */
 export function shortestPath(graph: StateGraph, node: number): Path {
   return pathTree(graph).pathTo(node);
 }
 
-/** Tours from initial states that together take every reachable edge. */
+/** Generates paths from initial states that together cover every reachable edge. */
 export function* edgeTours(graph: StateGraph, options: TourOptions): Generator<Path, void, void> {
   const tree = options.from === undefined ? pathTree(graph) : new PathTree(graph, options.from);
   refuseShort(graph, tree, options.maxLength);

@@ -15,6 +15,7 @@ interface HistoryCheckOptions extends CheckOptions {
   readonly signal?: AbortSignal;
 }
 
+/** Checks a history against any supported consistency model, loading its checker on demand. */
 export async function checkHistory(
   columns: Columns,
   model: Model,

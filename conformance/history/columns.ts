@@ -16,6 +16,9 @@ export const INFO = 2;
 const statusCodes: Record<Status, number> = { ok: OK, fail: FAIL, info: INFO };
 const statusNames: readonly Status[] = ['ok', 'fail', 'info'];
 
+/**
+ * A history in compact columnar form, with one row per operation and values interned in `table`.
+ */
 export interface Columns {
   readonly count: number;
   readonly process: Int32Array;
@@ -23,9 +26,9 @@ export interface Columns {
   readonly op: Int32Array;
   readonly names: readonly string[];
   readonly key: Int32Array;
-  /** What was written; for cas what was expected. */
+  /** The value written, or the expected value of a `cas`. */
   readonly value: Int32Array;
-  /** What cas writes; 0 elsewhere. */
+  /** The new value of a `cas`; 0 for other operations. */
   readonly to: Int32Array;
   readonly result: Int32Array;
   readonly invoke: Float64Array;
@@ -37,13 +40,13 @@ export interface Columns {
   readonly position?: Float64Array;
   /** 1-based line of the file each row began on; absent where there was no file. */
   readonly line?: Int32Array;
-  /** The last line, where it was cut off and is left out (`recover`). */
+  /** Number of the truncated last line, if `recover` skipped one. */
   readonly torn?: number;
-  /** What times are counted from, where those of the file are beyond 2^53. */
+  /** The offset subtracted from timestamps that exceed 2^53. */
   readonly origin?: bigint;
-  /** What the program that wrote the file is known to mean, where nobody names a model. */
+  /** Defaults implied by the file format, used if no model is specified. */
   readonly suggested?: Suggested;
-  /** `op field` -> the first line that leaves the field out. */
+  /** Maps "op field" to the first line on which that operation omits that field. */
   readonly absent?: ReadonlyMap<string, number>;
   /** Processes, keys, values and results by their id. */
   readonly table: Interner;
@@ -275,6 +278,7 @@ function pairOf(value: unknown, row: number): readonly [unknown, unknown] {
   throw new HistoryError(`operation ${row}: the value of cas must be [from, to]`);
 }
 
+/** Converts operations to columnar form, merging retries that share a token. */
 export function toColumns(operations: readonly Operation[]): Columns {
   return inOneGo(columnTurns(operations));
 }
@@ -288,7 +292,7 @@ export function* columnTurns(operations: readonly Operation[]): Turns<Columns> {
   return builder.columns();
 }
 
-/** The operation of one row, for reports and for models that step over operations. */
+/** Returns the operation in the given row. */
 export function operationAt(columns: Columns, row: number): Operation {
   const name = columns.names[columns.op[row] as number] as string;
   const value = columns.table.value(columns.value[row] as number);

@@ -11,10 +11,12 @@ export const sessionGuarantees = [
   'writes-follow-reads',
 ] as const;
 
+/** One of the four session guarantees of Terry et al. (1994). */
 export type SessionGuarantee = (typeof sessionGuarantees)[number];
 
 const causalLevels = ['causal', 'causal-convergence', 'causal-memory'] as const;
 
+/** A variant of causal consistency, as defined by Bouajjani et al. (2017). */
 export type CausalLevel = (typeof causalLevels)[number];
 
 export const isolationLevels = [
@@ -29,8 +31,10 @@ export const isolationLevels = [
   'serializable-and-per-item-linearizable',
 ] as const;
 
+/** A transaction isolation level that {@link checkTransactions} supports. */
 export type IsolationLevel = (typeof isolationLevels)[number];
 
+/** A consistency model with its parameters. See {@link consistencyNamed}. */
 export type Consistency =
   | { readonly kind: 'linearizable' | 'sequential' }
   | { readonly kind: 'causal'; readonly level: CausalLevel }
@@ -38,7 +42,7 @@ export type Consistency =
   | { readonly kind: 'staleness'; readonly bound: number }
   | { readonly kind: 'transactions'; readonly level: IsolationLevel };
 
-/** All names, as help and errors list them. */
+/** The supported consistency models, as listed in help and error messages. */
 export const consistencyNames: readonly string[] = [
   'linearizable',
   'sequential',
@@ -48,7 +52,10 @@ export const consistencyNames: readonly string[] = [
   ...isolationLevels,
 ];
 
-/** The model by its name: `sequential`, `session=monotonic-reads`, `staleness=500`. */
+/**
+ * Parses a name such as `sequential`, `session=monotonic-reads` or `staleness=500`.
+ * @throws {@link HistoryError} if the name or its parameter is invalid.
+ */
 export function consistencyNamed(text: string): Consistency {
   const [name = '', ...rest] = text.split('=');
   const value = rest.length === 0 ? undefined : rest.join('=');

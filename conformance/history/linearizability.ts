@@ -23,55 +23,66 @@ import type { Switches } from './search/switches.ts';
 import { inOneGo, inTurns } from './turns.ts';
 import type { Turns } from './turns.ts';
 
+/** The result of a check. `unknown` means that it was inconclusive and is not a pass. */
 export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
 
+/** Limits and output options for a history check. Reaching a limit gives the verdict `unknown`. */
 export interface CheckOptions {
-  /** Wall time after which what is undecided is unknown. Default: none. */
+  /** Wall-clock limit in milliseconds. Default: none. */
   readonly limitMs?: number;
-  /** Steps of search over all keys. Default: none. */
+  /** Maximum number of search steps across all keys. Default: none. */
   readonly maxSteps?: number;
-  /** Memory of the searches, estimated. Default: none. */
+  /** Limit on the estimated memory of the search, in bytes. Default: none. */
   readonly maxMemoryBytes?: number;
-  /** Of the hash; a violation is always confirmed under a second one. */
+  /** Hash seed. A violation found by search is confirmed with a second seed. */
   readonly seed?: number;
+  /** Disables individual optimizations. Default: all enabled. */
   readonly switches?: Partial<Switches>;
-  /** Called with a violation before it is explained, which takes a while. */
+  /** Called as soon as a violation is found, before it is minimized and explained. */
   readonly onViolation?: (result: HistoryResult) => void;
-  /** Gives the order found where the verdict is ok. */
+  /** Includes a valid order of the operations in an `ok` result. Default: false. */
   readonly order?: boolean;
-  /** Time to make a violation small. Default 2000; 0 gives the verdict and the key only. */
+  /** Milliseconds to spend minimizing a violation; 0 reports only the key. Default: 2000. */
   readonly explainMs?: number;
 }
 
-/** How far the check came on a key it could not decide. */
+/** Progress on a key that was not decided: `placed` out of `of` operations were ordered. */
 export interface Undecided {
   readonly key: unknown;
   readonly placed: number;
   readonly of: number;
 }
 
+/** The verdict of a history check and its evidence. */
 export interface HistoryResult extends Partial<Explanation> {
   readonly verdict: HistoryVerdict;
+  /** Number of operations in the history. */
   readonly operations: number;
+  /** Number of search steps taken. */
   readonly steps: number;
-  /** On violation and unknown: one sentence. */
+  /** Explains a `violation` or `unknown` verdict. */
   readonly reason?: string;
-  /** On violation and unknown: the key. */
+  /** The key that caused a `violation` or `unknown` verdict. */
   readonly key?: unknown;
-  /** On violation: operations that are on their own no linearizable history. */
+  /** The operations that demonstrate a violation. */
   readonly operationsInvolved?: readonly Operation[];
-  /** On unknown: every key left open, the one that spent the budget first. */
+  /** On `unknown`: the undecided keys, starting with the one that reached the limit. */
   readonly undecided?: readonly Undecided[];
+  /** On `unknown`: which limit was reached. */
   readonly spent?: 'steps' | 'time' | 'memory';
-  /** On violation of another consistency model: the name of the anomaly. */
+  /** The name of the anomaly, for models other than linearizability. */
   readonly anomaly?: string;
-  /** On ok, where it was asked for: the operations that took effect, in an order that is legal. */
+  /** On `ok`, if requested: the operations that took effect, in a valid order. */
   readonly order?: readonly Operation[];
-  /** Facts that are no verdict, one a line: how stale reads were, what else was broken. */
+  /** Additional findings, such as observed staleness or further anomalies. */
   readonly notes?: readonly string[];
 }
 
-/** Decides in one go. */
+/**
+ * Checks synchronously whether `history` is linearizable under `model`. The verdict is `unknown` if
+ * a limit is reached.
+ * @throws {@link HistoryError} if the history is malformed.
+ */
 export function checkLinearizable(
   history: readonly Operation[] | Columns,
   model: Model,
@@ -80,7 +91,7 @@ export function checkLinearizable(
   return inOneGo(checkingTurns(history, model, options));
 }
 
-/** The same, but lets others run every 20 ms of search; `signal` ends it early. */
+/** Like {@link checkLinearizable}, but yields to the event loop every 20 ms and can be aborted. */
 export function checkLinearizableAsync(
   history: readonly Operation[] | Columns,
   model: Model,

@@ -16,39 +16,44 @@ import { HistoryError, OperationError } from './operation.ts';
 import type { TimelineOptions, Band } from './why/timeline.ts';
 import type { Operation } from './operation.ts';
 
+/** Options for {@link linearizeFiles}. */
 export interface LinearizeOptions {
-  /** A built-in model's name, or a model of one's own; by default the one that has the operations. */
+  /** A built-in model's name or a custom model. Default: inferred from the operations. */
   readonly model?: string | Model;
-  /** The state before the first operation; of kv and register the value of every key. */
+  /** The initial state; for `kv` and `register`, the initial value of every key. */
   readonly init?: unknown;
-  /** What the history is held to, by its name; linearizable by default. */
+  /** The name of the consistency model. Default: `linearizable`. */
   readonly consistency?: string;
-  /** What a file is called in errors; its path by default. */
+  /** The file name shown in errors. Default: its path. */
   readonly name?: string;
-  /** Wall time for each file. */
+  /** Wall-clock limit per file, in milliseconds. */
   readonly limitMs?: number;
+  /** Limit on the estimated memory of the search, in bytes. Default: none. */
   readonly maxMemoryBytes?: number;
+  /** Skips a truncated last line; pending operations get an unknown outcome. Default: false. */
   readonly recover?: boolean;
-  /** Gives the order found where the verdict is ok. */
+  /** Includes a valid order of the operations in an `ok` result. Default: false. */
   readonly order?: boolean;
   readonly signal?: AbortSignal;
-  /** Told what would be the result if nothing more came: a step of the model may take for ever. */
+  /** Receives provisional results, for use if a custom model never returns. */
   readonly known?: (result: FileResult) => void;
   /** Draws a timeline of each file. */
   readonly timeline?: Omit<TimelineOptions, 'title'>;
 }
 
+/** The result of checking one history file. */
 export interface FileResult extends HistoryResult {
   readonly file: string;
-  /** The name of the model it was held to. */
+  /** The name of the model that the history was checked against. */
   readonly model: string;
   readonly seconds: number;
-  /** One HTML file, where it was asked for. */
+  /** A self-contained HTML timeline, if requested. */
   readonly timeline?: string;
 }
 
+/** The combined result of checking several history files. */
 export interface LinearizeResult {
-  /** violation where any file violates, else unknown where any is undecided. */
+  /** The worst verdict of any file: `violation`, then `unknown`, then `ok`. */
   readonly verdict: HistoryVerdict;
   readonly operations: number;
   readonly seconds: number;
@@ -57,11 +62,15 @@ export interface LinearizeResult {
   readonly files: readonly FileResult[];
 }
 
-/** 0 ok, 1 violation, 4 unknown; bad input is a HistoryError, which the command turns into 2. */
+/** Maps a verdict to the CLI's exit code: 0 for `ok`, 1 for `violation`, 4 for `unknown`. */
 export function exitCodeOf(verdict: HistoryVerdict): 0 | 1 | 4 {
   return verdict === 'ok' ? 0 : verdict === 'violation' ? 1 : 4;
 }
 
+/**
+ * Reads and checks history files, like `bisim linearize`.
+ * @throws {@link HistoryError} if a file is unreadable, malformed or empty.
+ */
 export async function linearizeFiles(
   paths: readonly string[],
   options: LinearizeOptions,

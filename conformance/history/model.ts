@@ -10,39 +10,45 @@ import type { Turns } from './turns.ts';
 /** What a model looks at to say whether an operation is one of its own. */
 export type Shape = Pick<Operation, 'op' | 'value' | 'result' | 'status'>;
 
+/**
+ * The sequential specification of a data type with state `S`, which histories are checked against.
+ */
 export interface Model<S = unknown> {
   readonly name: string;
-  /** The operations it knows; any other is refused before checking. */
+  /** The supported operation names. Any other operation is an error. */
   readonly operations: readonly string[];
+  /** The initial state. */
   readonly init: S;
   /**
-   * The state after the operation, or undefined where its result is impossible in `state`. For
-   * an `info` operation the result is unknown and must not be read. Must not change `state`, and
-   * must depend on its arguments alone: it is called once for each state and operation.
+   * Returns the next state, or undefined if the operation's result is impossible in `state`. Must
+   * not read the result of an `info` operation. Must be deterministic and leave `state` unchanged,
+   * because results are cached.
    */
   step(state: S, operation: Operation): S | undefined;
-  /** Operations with different partitions are checked apart. Default: one partition. */
+  /** Operations in different partitions are checked independently. Default: one partition. */
   partition?(operation: Operation): unknown;
-  /** True where the operation changes no state whatever the state is (a read). */
+  /** Returns true for read-only operations, which speeds up the search. */
   pure?(operation: Operation): boolean;
   /**
-   * A text or number, the same for equal states; needed where states are objects of a class.
-   * Without `equal`, states of one hash are one state.
+   * Hashes a state; required for class instances. Without `equal`, states with the same hash are
+   * treated as equal.
    */
   hash?(state: S): string | number;
+  /** Compares two states that have the same hash. */
   equal?(a: S, b: S): boolean;
-  /** Fields the operation must have in a file; `result` only where it was answered. */
+  /** The fields that an operation must have in a file; `result` applies only if it completed. */
   requires?(op: string): readonly ('key' | 'value' | 'result')[];
-  /** What is wrong with the fields of an operation, in words; undefined where all is well. */
+  /** Validates an operation's fields. Returns an error message, or undefined if they are valid. */
   refuses?(operation: Shape): string | undefined;
+  /** Formats an operation for reports. */
   describe?(operation: Operation): string;
-  /** A machine of the user's own, which is searched in the place of one that steps the model. */
+  /** Builds a custom {@link Machine} for the search to use instead of `step`. */
   compile?(columns: Columns, partition: Partition): Turns<Machine>;
   /** For the built-in models of registers, whose values are searched as integers. */
   readonly registers?: Registers;
-  /** What operations leave of interned values, for the built-in models. */
+  /** For built-in models: the transition function on interned values. */
   valueSteps?(columns: Columns): ValueSteps;
-  /** Rows to their partition's interned id, for the built-in models. */
+  /** For built-in models: the interned partition ID of each row. */
   partitionColumn?(columns: Columns): Int32Array;
 }
 
@@ -90,9 +96,12 @@ export interface Partition {
   readonly infoAt: Int32Array;
 }
 
+/** A model compiled for one partition, with states and effects represented as integers. */
 export interface Machine {
   readonly initial: number;
-  /** Effect of each local operation (what it requires and does, without who and when), or -1. */
+  /**
+   * Each operation's effect (its precondition and update, regardless of process and time), or -1.
+   */
   readonly effect: Int32Array;
   /** By effect: 1 where it never changes a state. */
   readonly pure: Uint8Array;
@@ -100,7 +109,7 @@ export interface Machine {
   next(state: number, effect: number): number;
   /** The value of a state, for reports. */
   show(state: number): string;
-  /** What is known of effects beforehand; absent for models that only have a step. */
+  /** Static information about the effects; absent for models that only define `step`. */
   readonly known?: KnownEffects;
 }
 

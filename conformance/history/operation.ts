@@ -4,26 +4,32 @@
  * nobody knows is `info`: it may take effect at any time after its invoke, or never.
  */
 
+/**
+ * An operation's outcome: `ok` took effect, `fail` had no effect, and `info` is unknown (it may
+ * take effect at any time after its call, or never).
+ */
 export type Status = 'ok' | 'fail' | 'info';
 
+/** Identifies a client, which runs one operation at a time. */
 export type ProcessName = number | string;
 
-/** One client operation. Times are integers in any unit; on a tie the call comes first. */
+/** A client operation. Timestamps may use any unit; intervals that touch count as concurrent. */
 export interface Operation {
   readonly process: ProcessName;
   readonly op: string;
   readonly key?: unknown;
-  /** What was written; `[from, to]` for cas. */
+  /** The value written; `[from, to]` for `cas`. */
   readonly value?: unknown;
-  /** What was seen; missing is null; a boolean for cas. */
+  /** The value returned: null for a missing key, a boolean for `cas`. */
   readonly result?: unknown;
+  /** The time of the call. */
   readonly invoke: number;
-  /** Null where nobody knows whether, or when, the operation ended (`info`). */
+  /** The time of the response, or null if the status is `info`. */
   readonly return: number | null;
   readonly status: Status;
-  /** An eventually consistent read: no part of the linearizability check. */
+  /** Marks an eventually consistent read, which need not be linearizable. */
   readonly eventual?: boolean;
-  /** Operations that carry one token are retries of one operation. */
+  /** Idempotency token: calls that share it are retries of one operation, applied at most once. */
   readonly token?: string;
   /** The log position the server returned. */
   readonly position?: number;
@@ -45,9 +51,10 @@ interface ReturnEvent {
   readonly status: Status;
 }
 
+/** The call or the response of an operation. See {@link historyOf}. */
 export type HistoryEvent = InvokeEvent | ReturnEvent;
 
-/** The history itself is malformed. No verdict is given on such a one. */
+/** Thrown when a history is malformed and cannot be checked. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
 }
@@ -77,8 +84,8 @@ export class OperationError extends HistoryError {
 }
 
 /**
- * Pairs invoke and return events into operations, with the index in `events` as the time. What
- * never returned is `info`. Operations come in the order of their invocations.
+ * Pairs calls with responses, using each event's index as its timestamp. Calls without a response
+ * get the status `info`. Returns the operations in call order.
  */
 export function historyOf(events: readonly HistoryEvent[]): Operation[] {
   const operations: Operation[] = [];

@@ -56,6 +56,7 @@ const modelTimeoutMs = 600_000;
 const pairsFactor = 20;
 const pairsSpare = 2_000;
 
+/** Runs mutation testing on a binding's spec and code, like `bisim mutate`. */
 export async function mutateBinding(bound: BoundModel, o: MutateOptions): Promise<MutateReport> {
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
   const run = new MutationRun(bound, o, temporary);

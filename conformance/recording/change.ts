@@ -7,14 +7,14 @@ import type { TlaValue } from '../value/value.ts';
 
 export type ChangeKind = 'put' | 'add' | 'remove' | 'append' | 'drop';
 
-/** One change of the part that `path` leads to: keys of functions, from the variable inwards. */
+/** An update to part of a variable. `path` lists the keys that lead to it, outermost first. */
 export interface PartChange {
   readonly path: readonly TlaValue[];
   readonly kind: ChangeKind;
   readonly value: TlaValue;
 }
 
-/** Changes of one variable, in order; all that they do not name stays as it was. */
+/** A sequence of partial updates to one variable. Everything else in the variable is unchanged. */
 export class Change {
   readonly parts: readonly PartChange[];
 
@@ -22,27 +22,27 @@ export class Change {
     this.parts = parts;
   }
 
-  /** The part becomes the value. */
+  /** Sets the value at `path`. */
   put(path: readonly TlaValue[], value: TlaValue): Change {
     return this.#with({ path, kind: 'put', value });
   }
 
-  /** The part, a set, gains these elements. */
+  /** Adds elements to the set at `path`. */
   add(elements: Iterable<TlaValue>, path: readonly TlaValue[] = []): Change {
     return this.#with({ path, kind: 'add', value: new Set(elements) });
   }
 
-  /** The part, a set, loses these elements. */
+  /** Removes elements from the set at `path`. */
   remove(elements: Iterable<TlaValue>, path: readonly TlaValue[] = []): Change {
     return this.#with({ path, kind: 'remove', value: new Set(elements) });
   }
 
-  /** The part, a sequence, grows by these at its end. */
+  /** Appends elements to the sequence at `path`. */
   append(elements: Iterable<TlaValue>, path: readonly TlaValue[] = []): Change {
     return this.#with({ path, kind: 'append', value: [...elements] });
   }
 
-  /** The part, a sequence, loses so many at its beginning. */
+  /** Removes the first `count` elements of the sequence at `path`. */
   drop(count: number, path: readonly TlaValue[] = []): Change {
     return this.#with({ path, kind: 'drop', value: count });
   }
@@ -52,7 +52,7 @@ export class Change {
   }
 }
 
-/** Begins a change of parts: `changed: { log: change().put(['r1'], log) }`. */
+/** Starts a partial update, for example `{ log: change().put(['r1'], log) }`. */
 export function change(): Change {
   return new Change();
 }

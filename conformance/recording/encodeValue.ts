@@ -9,7 +9,7 @@ import { isModelValue, type TlaValue } from '../value/value.ts';
 export type JsonValue =
   string | number | boolean | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-/** A value that TLA+ does not have was given to a recorder. */
+/** Reports that a recorded value has no TLA+ representation. */
 export class NotRecordableError extends Error {
   override readonly name = 'NotRecordableError';
 }

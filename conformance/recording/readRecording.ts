@@ -24,6 +24,7 @@ interface ReadRecording extends Decoding {
   readonly hash?: Hash;
 }
 
+/** Reads and parses a recording for trace validation. */
 export async function readRecording(path: string, o: ReadRecording): Promise<Recording> {
   const reader = new EventReader(o);
   let rest: Buffer[] = [];

@@ -11,7 +11,7 @@ import type { TlaValue } from '../value/value.ts';
 import { Change, encodeChange } from './change.ts';
 import { encodeValue, type JsonValue } from './encodeValue.ts';
 
-/** The logical clock; several recorders of one program may share it. */
+/** A logical (Lamport) clock, which several recorders in one program may share. */
 export interface Clock {
   time: number;
 }
@@ -30,39 +30,46 @@ const beforeNext = new WeakMap<Clock, Before>();
 /** Beyond, the oldest are forgotten: an event that so many messages led to waits for the later ones. */
 const heardMax = 64;
 
+/** TLA+ values keyed by parameter, variable or constant name. */
 export type RecordedValues = Readonly<Record<string, TlaValue>>;
+/** The new value or partial update of each variable that a step changed. */
 export type RecordedChanges = Readonly<Record<string, TlaValue | Change>>;
 
+/** Options for {@link createRecorder}. */
 export interface RecorderOptions {
-  /** Appended to; made where it does not exist. */
+  /** The file to append to. It is created if necessary. */
   readonly file: string;
-  /** Who acts; the recordings of one run are merged by clock, then by this name. */
+  /** The name of this process. Recordings of one run are merged by clock, then by this name. */
   readonly process: string;
-  /** Recordings with the same run are one trace. */
+  /** Recordings with the same run name are validated as one trace. */
   readonly run?: string;
   readonly clock?: Clock;
-  /** The recording ends, and says so, before the file grows beyond this. No bound if not given. */
+  /**
+   * Maximum file size in bytes. At the limit, recording stops and writes a marker. Default: none.
+   */
   readonly maxBytes?: number;
-  /** Lines are gathered up to so many bytes before they are written; 0: each at once. The rest at exit. */
+  /** Write buffer size in bytes; 0 writes each line immediately. The buffer is flushed at exit. */
   readonly batchBytes?: number;
-  /** What the variables are at the start; without it any initial state of the spec may be it. */
+  /** The initial values of the variables. Default: any initial state of the spec. */
   readonly state?: RecordedValues;
-  /** The spec's constants in this run, where they are not those of the cfg: who took part, say. */
+  /** Constants that differ from the cfg in this run, such as the set of participants. */
   readonly constants?: RecordedValues;
-  /** Told once, when recording ends early. What it throws, the program gets. Default: silence. */
+  /** Called once if recording stops early. Exceptions that it throws propagate to the program. */
   readonly onError?: (error: Error) => void;
 }
 
+/** Options for recording one step. */
 export interface RecordOptions {
-  /** Variables that `changed` does not name may have changed too. */
+  /** Allows variables that `changed` omits to have changed too. Default: false. */
   readonly partial?: boolean;
 }
 
+/** Records a program's steps for trace validation with `bisim validate`. */
 export interface Recorder {
   /**
-   * One step: the action of the spec (several: one step of the program is all of them, in order),
-   * its arguments by the names of the spec's parameters, and the variables it changed. Arguments
-   * left out may be anything; without `changed`, nothing is said about the variables.
+   * Records one step: its spec action (or a sequence of actions), its arguments by parameter name,
+   * and the variables it changed. Omitted arguments may have any value. Without `changed`, the
+   * variables are unconstrained.
    */
   record(
     action: string | readonly string[],
@@ -70,18 +77,19 @@ export interface Recorder {
     changed?: RecordedChanges,
     options?: RecordOptions,
   ): void;
-  /** What to send along with a message, so that its receiver's events come after ours. */
+  /** Returns a clock value to attach to an outgoing message, for the recipient's `receive`. */
   send(): number;
   /**
-   * Takes what came with a message. With the name of the process that sent it, `bisim validate` knows
-   * whose events stand before the next one, also where more than two processes take part. The
-   * number may come as its digits, from a header say; anything else is a message that carried none.
+   * Merges the clock value of an incoming message, given as a number or a decimal string; other
+   * values are ignored. With more than two processes, pass the sender's name as `from` so that
+   * validation knows whose events precede the next one.
    */
   receive(token: number | string, from?: string): void;
-  /** Writes what is gathered. */
+  /** Writes buffered events to the file. */
   flush(): void;
+  /** Flushes and closes the file. */
   close(): void;
-  /** Why recording ended early; undefined while all is well. */
+  /** The reason why recording stopped early, if it did. */
   readonly error: Error | undefined;
 }
 
@@ -296,7 +304,7 @@ function encoded(values: RecordedChanges): Record<string, JsonValue> {
   return all;
 }
 
-/** Begins to record into a file; see `Recorder`. */
+/** Creates a {@link Recorder} that appends to a file. */
 export function createRecorder(options: RecorderOptions): Recorder {
   return new FileRecorder(options);
 }

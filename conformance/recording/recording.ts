@@ -9,27 +9,28 @@ export type RecordedChange =
 
 export type Values = ReadonlyMap<string, TlaValue>;
 
+/** One parsed event of a recording. */
 export interface RecordedEvent {
   readonly file: string;
-  /** From 1; of ITF the number of the state. */
+  /** The one-based line number, or the state number in an ITF trace. */
   readonly line: number;
   readonly clock: number;
-  /** Clocks that messages brought since the process's last event; see `causesOf`. */
+  /** Clock values received since the previous event of this process. */
   readonly heard?: readonly number[];
-  /** The latest that came from each process whose name is known. */
+  /** The latest clock value received from each named process. */
   readonly heardFrom?: Readonly<Record<string, number>>;
-  /** The clock grew by more than this event, and the recording does not say why. */
+  /** The clock advanced by more than one without a recorded message. */
   readonly jumped?: boolean;
-  /** When it was under way, by one clock for all processes; else its place in its file counts. */
+  /** Start and end on a clock shared by all processes. If absent, file order applies. */
   readonly span?: { readonly begin: number; readonly end: number };
-  /** Events of one file with spans are in order only within a lane; see `withLanes`. */
+  /** Events with spans follow file order only within the same lane. */
   readonly lane?: number;
   readonly process: string;
-  /** In order; none: any action of the spec, or none at all. */
+  /** The actions, in order. An empty list matches any action or a stuttering step. */
   readonly actions: readonly string[];
-  /** For all actions, or one for each. */
+  /** One set of arguments shared by all actions, or one set per action. */
   readonly args: readonly Values[];
-  /** Undefined: nothing is known of the variables. */
+  /** Undefined if the event does not constrain the variables. */
   readonly changed: ReadonlyMap<string, RecordedChange> | undefined;
   readonly partial: boolean;
 }

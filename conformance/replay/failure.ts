@@ -79,6 +79,7 @@ export interface FailureReport {
   readonly error?: { readonly message: string; readonly stack?: string };
 }
 
+/** A mismatch between code and model, with a formatted report in `text`. */
 export interface Failure extends FailureReport {
   readonly text: string;
 }

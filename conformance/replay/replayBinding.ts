@@ -29,40 +29,45 @@ import { keepFailures } from './keepFailures.ts';
 import { runShares, SharesEnded } from './shares/sharePool.ts';
 import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
 
+/** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
   readonly mode?: ReplayMode;
   readonly coverage?: ShareSettings['coverage'];
   readonly inRow?: number;
-  /** Files to replay alone. */
+  /** Trace files to replay instead of the state graph. */
   readonly traces?: readonly string[];
-  /** Simulation: behaviours, and steps of each; walks: steps of the longest. */
+  /** Number of behaviours to simulate. Default: 1000. */
   readonly num?: number;
+  /** Maximum steps per simulated behaviour (default: 100) or walk (default: 200). */
   readonly depth?: number;
+  /** Total steps across all walks. Default: 10,000. */
   readonly steps?: number;
   readonly seed?: number;
   readonly shard?: Shard;
   readonly parallel?: number;
+  /** Checks that running code refuses the actions that the model disables. */
   readonly offers?: boolean;
   readonly maxFailures?: number;
-  /** Failing traces are kept in this folder. */
+  /** The directory in which to save failing traces. */
   readonly save?: string;
   readonly timeoutMs?: number;
   readonly memoryMb?: number;
   readonly jar?: string;
-  /** False: nothing is taken from earlier runs, nothing kept for later ones. */
+  /** Set to false to neither read nor write cached results. */
   readonly cache?: boolean;
-  /** Run in this thread: tests of code that is loaded already. */
+  /** Runs in the current thread instead of a worker, for code that is already loaded. */
   readonly here?: boolean;
   readonly signal?: AbortSignal;
-  /** What relative paths start from. */
+  /** The base directory for relative paths. */
   readonly from?: string;
   readonly onDetail?: (text: string) => void;
   readonly onWarning?: (text: string) => void;
 }
 
+/** The result of {@link replayBinding}. */
 export interface ReplayOutcome {
   readonly report: ReplayReport;
-  /** By edge of `graph`: 1 where the code took it. */
+  /** Indexed by edge of `graph`: 1 if the code took it. */
   readonly taken?: Uint8Array;
   readonly graph?: ModelGraph;
 }
@@ -76,6 +81,7 @@ const stepsDefault = 10_000;
 const maxFailuresDefault = 10;
 const form = 'replay-1';
 
+/** Runs model-based tests of a pure or running binding, like `bisim replay`. */
 export async function replayBinding(
   bound: BoundModel,
   options: ReplayBindingOptions = {},

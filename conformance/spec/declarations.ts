@@ -80,7 +80,7 @@ export function declarationsOf(syntax: SpecSyntax): SpecDeclarations {
   };
 }
 
-/** Everything SANY knows of the root module. One start of Java. */
+/** Parses a spec with SANY and returns the root module's declarations. Requires Java. */
 export async function readSpec(o: SpecSource): Promise<SpecDeclarations> {
   return declarationsOf(await loadSyntax(o, await contentKey(o)));
 }

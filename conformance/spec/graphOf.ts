@@ -131,6 +131,9 @@ function named(tlc: TlcResult, wrapper: Wrapper, actions: readonly SpecAction[])
   return { ...tlc, trace };
 }
 
+/**
+ * Model-checks a spec with TLC and builds its state graph, with actions and arguments on the edges.
+ */
 export async function stateGraph(o: GraphOptions): Promise<GraphResult> {
   const { model, tlc: failed } = await prepareModel(o, 'replay');
   if (!model) return { tlc: failed! };
@@ -190,7 +193,7 @@ function upTo(trace: Trace, step: number): Trace {
   return { ...trace, length: step + 1, states, labels: trace.labels.slice(0, step) };
 }
 
-/** Random behaviours, whose steps carry their actions and arguments. */
+/** Generates random behaviours with TLC, including the action and arguments of each step. */
 export async function simulate(
   o: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
 ): Promise<SimulationResult> {

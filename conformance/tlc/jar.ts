@@ -201,6 +201,7 @@ async function fetchJar(folder: string, o: JarOptions, notes: string[]): Promise
   throw new EnvironmentError('no-jar', `TLC could not be had from any source:${tried}`, whatToDo);
 }
 
+/** Locates the TLC jar, downloading it if necessary, and verifies its checksum. */
 export async function getJar(o: JarOptions = {}): Promise<Jar> {
   const environment = o.environment ?? process.env;
   if (o.jar !== undefined) return named(o.jar, 'option', o);

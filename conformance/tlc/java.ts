@@ -49,7 +49,7 @@ export function readJavaVersion(text: string): { version: string; major: number 
 
 const found = new Map<string, Promise<Java>>();
 
-/** The first Java that is new enough. Answers are kept for the life of the process. */
+/** Finds a Java runtime that is recent enough for TLC. The result is cached for the process. */
 export function findJava(o: { environment?: NodeJS.ProcessEnv } = {}): Promise<Java> {
   const environment = o.environment ?? process.env;
   const key = `${environment['JAVA_HOME'] ?? ''}\0${environment['PATH'] ?? ''}`;

@@ -107,12 +107,13 @@ export interface TlcReading {
   readonly version: string;
 }
 
+/** The parsed output of a TLC run, with its command line and duration. */
 export interface TlcResult extends TlcReading {
   readonly jar: string;
   readonly seconds: number;
   readonly exitCode: number | undefined;
   readonly command: readonly string[];
-  /** How many searched, where one process did. */
+  /** Number of worker threads, unless the run was distributed. */
   readonly workers?: number | 'auto';
   /** Files TLC wrote in simulation with traces, by name; empty otherwise. */
   readonly traceFiles: readonly { readonly name: string; readonly bytes: Uint8Array }[];

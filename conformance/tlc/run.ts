@@ -19,38 +19,39 @@ import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 
 export type { SimulateMode } from './flags.ts';
 
+/** Options for {@link runTlc}. */
 export interface TlcOptions {
   /** Path to the root .tla; its folder is staged. */
   readonly module: string;
   /** Path to a .cfg, or its text. */
   readonly cfg: string;
   readonly modules?: readonly GeneratedModule[];
-  /** The name of the one of `modules` to run instead of `module`. */
+  /** The name of an entry in `modules` to check instead of `module`. */
   readonly root?: string;
   readonly libraryPaths?: readonly string[];
   readonly mode?: 'check' | SimulateMode | DepthFirstMode;
-  /** Reads the state graph while TLC writes it. Called again, from the start, if the JVM has to be restarted. */
+  /** Consumes TLC's state graph as a stream. Called again, from the start, if the JVM restarts. */
   readonly dump?: (stream: AsyncIterable<Uint8Array>) => Promise<void>;
-  /** Threads of TLC. One is canonical: with more, counterexamples may be a step longer. */
+  /** Number of TLC threads. Default: 1, which gives the shortest counterexamples. */
   readonly workers?: number | 'auto';
   readonly timeoutMs: number;
   readonly memoryMb: number;
-  /** False: a state without successors is no error. Default: as the cfg says. */
+  /** Whether a state without successors is an error. Default: the cfg's setting. */
   readonly deadlock?: boolean;
-  /** Counts how often each action and each expression was evaluated: a third more time at worst (measured). */
+  /** Counts evaluations of each action and expression, which takes up to a third more time. */
   readonly coverage?: boolean;
-  /** Goes on after a violated invariant: TlcResult.further. */
+  /** Continues after an invariant violation; later violations are in the result's `further`. */
   readonly continueAfter?: boolean;
-  /** When liveness is checked: now and then, or once all states are found. */
+  /** Checks liveness periodically (`default`) or once all states are found (`final`). */
   readonly liveness?: 'default' | 'final';
   readonly checkpoints?: Checkpoints;
-  /** Stages .class and .jar files too: code beside the spec then runs. */
+  /** Allows TLC to run Java overrides (.class and .jar files) next to the spec. */
   readonly allowOverrides?: boolean;
-  /** Fewer than some 150,000 steps are expected: compiled lightly, which then takes half the CPU time. */
+  /** Tunes the JVM for runs below about 150,000 steps, which halves their CPU time. */
   readonly tiny?: boolean;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: TlcProgress) => void;
-  /** Told before the search where a property is a temporal formula, not a matter of single steps. */
+  /** Called before the search if a property requires liveness checking. */
   readonly onTemporal?: () => void;
   readonly jar?: JarOptions;
 }
@@ -99,6 +100,7 @@ async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['trace
   return files;
 }
 
+/** Runs TLC on a temporary copy of the spec and parses its output. */
 export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(o.cfg);
   const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);

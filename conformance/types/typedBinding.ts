@@ -6,18 +6,18 @@ import type { Binding } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import type { z } from 'zod';
 
-/** What a generated file says of a spec. */
+/** The shape of the `Spec` type that `bisim types` generates. */
 export interface TypedSpec {
   readonly state: object;
   readonly constants: object;
-  /** By action: its arguments. */
+  /** The arguments of each action, keyed by its name. */
   readonly arguments: object;
 }
 
 /** A zod schema for each field of a type. */
 export type Schemas<Fields> = { readonly [Name in keyof Fields]: z.ZodType<Fields[Name]> };
 
-/** One function an action, each with its own arguments. */
+/** The `actions` of a typed binding: one function per action, with typed arguments. */
 export type Bound<Code, Spec extends TypedSpec> = {
   readonly [Name in keyof Spec['arguments']]: (
     state: Code,
@@ -32,7 +32,9 @@ type Seen<Spec extends TypedSpec, Whole, Part> =
   | ({ readonly hidden: readonly (keyof Spec['state'] & string)[] } & Part)
   | ({ readonly hidden?: never } & Whole);
 
-/** For `defineBinding<Code, TypedBinding<Code, Spec>>`: an action that is missing does not compile. */
+/**
+ * A {@link Binding} typed by a generated spec type, so that a missing action is a compile error.
+ */
 export type TypedBinding<Code, Spec extends TypedSpec> = Omit<
   Binding<Code>,
   'actions' | 'init' | 'decode' | 'view' | 'hidden'
@@ -42,7 +44,7 @@ export type TypedBinding<Code, Spec extends TypedSpec> = Omit<
   readonly actions: Bound<Code, Spec>;
 } & Seen<Spec, { view(state: Code): Spec['state'] }, { view(state: Code): Partial<Spec['state']> }>;
 
-/** For `defineRunningBinding<Subject, TypedRunningBinding<Subject, Spec>>`. */
+/** A {@link RunningBinding} typed by a generated spec type, for {@link defineRunningBinding}. */
 export type TypedRunningBinding<Subject, Spec extends TypedSpec> = Omit<
   RunningBinding<Subject>,
   'actions' | 'start' | 'observe' | 'hidden'

@@ -125,7 +125,7 @@ function attempt<T>(read: () => T): { readonly found?: T; readonly why?: string 
   }
 }
 
-/** The whole file. */
+/** Generates the TypeScript source that `bisim types` writes for a spec. */
 export async function typesOf(files: SpecFiles, o: TypesOptions): Promise<TypesText> {
   const types = await inferTypes(files, o);
   const { from = 'bisim' } = o;

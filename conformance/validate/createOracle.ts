@@ -16,7 +16,7 @@ import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { StepViews } from './stepViews.ts';
 
-/** The parts of a binding that judging takes. */
+/** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
   readonly spec: string;
   readonly model?: string;
@@ -25,24 +25,26 @@ export interface Judged<S> {
   view(state: S): CodeView;
 }
 
+/** The spec action and arguments that match a step. */
 export interface JudgedStep {
-  /** Of the spec. */
+  /** The name of the spec action. */
   readonly action: string;
   readonly args: readonly TlaValue[];
 }
 
+/** Checks individual state transitions against a spec. Created by {@link createOracle}. */
 export interface StepOracle<S> {
   /**
-   * The action that leads from one state to the other; of several the `expected` one, or else the first.
-   * Throws `StepRefused` where none does.
+   * Returns an action that leads from `before` to `after`, preferring `expected` if several do.
+   * @throws {@link StepRefused} if there is none.
    */
   step(before: S, after: S, expected?: string): JudgedStep;
 }
 
-/** No action of the spec allows the step. */
+/** Thrown when no action of the spec allows a step. */
 export class StepRefused extends Error {
   override readonly name = 'StepRefused';
-  /** The action of which least is false. */
+  /** The action that came closest to matching. */
   readonly action: string;
   readonly location: { readonly file: string; readonly line: number; readonly column: number };
 
@@ -59,10 +61,13 @@ export class StepRefused extends Error {
   }
 }
 
+/** Options for {@link createOracle}. */
 export interface OracleOptions {
-  /** Paths are relative to the project around it; the current folder unless given. */
+  /**
+   * A directory in the project, against whose root paths are resolved. Default: the current one.
+   */
   readonly from?: string;
-  /** Of one step; a minute unless given. */
+  /** Time limit per step, in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number;
 }
 
@@ -85,6 +90,7 @@ function refuseUnknown(action: string, { judged }: Program): void {
   throw new UsageError('unknown-action', `the spec has no action ${action}`, next);
 }
 
+/** Creates a test oracle that checks individual steps against a spec, without a state graph. */
 export async function createOracle<S>(
   binding: Judged<S>,
   { from = process.cwd(), timeoutMs = limits.timeoutMs }: OracleOptions = {},

@@ -32,45 +32,48 @@ import { settleOrders, stepsMaxDefault } from './settleOrders.ts';
 import { verdictOf } from './verdict.ts';
 import { TracePlan, type PlannedTrace, type TraceRules } from './tracePlan.ts';
 
+/** Options for {@link validateTraces}. */
 export interface ValidateOptions {
   readonly timeoutMs?: number;
   readonly memoryMb?: number;
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
   readonly cache?: Cache;
-  /** All files are one trace. */
+  /** Treats all files as one run. Default: false. */
   readonly merge?: boolean;
-  /** Where recordings of one run fit in no order yet, each search for one ends after so many steps. */
+  /** Step limit for each search for a valid interleaving of one run's recordings. */
   readonly orderStepsMax?: number;
-  /** False: rejected traces are not run once more for their reason. */
+  /** Set to false to skip the extra run that diagnoses a rejected trace. */
   readonly explain?: boolean;
-  /** What relative names in reports start from. */
+  /** The base directory for relative paths in reports. */
   readonly from?: string;
   readonly onProgress?: (text: string) => void;
 }
 
-/** One event that the spec allowed: for coverage by implementation traces. */
+/** A recorded event that the spec allowed, used to measure coverage. */
 export interface MatchedStep {
   readonly trace: string;
   readonly file: string;
   readonly line: number;
   readonly actions: readonly string[];
-  /** Arguments as TLA+ text, by parameter; those recorded. */
+  /** The recorded arguments as TLA+ text, by parameter name. */
   readonly args: Readonly<Record<string, string>>;
 }
 
+/** The result of validating one trace. */
 export interface ValidatedTrace {
   readonly name: string;
   readonly verdict: 'accepted' | 'rejected' | 'unknown';
   readonly events: number;
-  /** How many events, from the first, are steps of the spec. */
+  /** Length of the longest prefix of events that the spec allows. */
   readonly matched: number;
   readonly notes: readonly string[];
   readonly rejection?: Rejection;
-  /** Absent where nothing was judged. */
+  /** The evaluator that produced the verdict; absent if the trace was not checked. */
   readonly judgedBy?: 'engine' | 'tlc';
 }
 
+/** The result of {@link validateTraces}. */
 export interface ValidateOutcome {
   readonly verdict: 'ok' | 'violation' | 'unknown' | 'error';
   readonly spec: string;
@@ -79,7 +82,7 @@ export interface ValidateOutcome {
   readonly matchedSteps: readonly MatchedStep[];
   /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
   readonly hidden: readonly string[];
-  /** Spoilt copies that ran in the same JVM: all must be rejected where they were spoilt. */
+  /** Self-test: deliberately corrupted traces, each of which must be rejected at the corruption. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
   readonly problems: readonly string[];
   readonly cached: boolean;
@@ -128,6 +131,7 @@ function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
   return { hidden, silent, silentMax, composed, optional };
 }
 
+/** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
 export async function validateTraces(
   bound: HeldTo,
   paths: readonly string[],

@@ -10,34 +10,37 @@ import type { Judged } from './createOracle.ts';
 
 /** A step that no action of the spec allows. */
 export interface RefusedStep {
-  /** The action of which least is false, and the first of its conjuncts that is. */
+  /** The action that came closest to matching; `location` is its first false conjunct. */
   readonly action: string;
   readonly location: { readonly file: string; readonly line: number; readonly column: number };
-  /** The same in words, with what the step changed. */
+  /** A description of the violation and of what the step changed. */
   readonly message: string;
 }
 
+/** Options for {@link watchSteps}. */
 export interface WatchOptions {
+  /** Called for each checked step that the spec does not allow. */
   readonly onRefused: (step: RefusedStep) => void;
-  /** Steps cannot be judged, and none will be from here on. */
+  /** Called if monitoring stops permanently because of an error. */
   readonly onEnded?: (error: Error) => void;
-  /** Of what `view` throws: it says that this step cannot be shown, and nothing of the next. */
+  /** Returns true if an error thrown by `view` should only skip that step. */
   readonly isSkipped?: (error: unknown) => boolean;
-  /** Of one core, at most; 0.05 unless given. */
+  /** Maximum fraction of one CPU core to use. Default: 0.05. */
   readonly share?: number;
-  /** Of the thread; 256 unless given. */
+  /** Heap limit of the worker thread in MB. Default: 256. */
   readonly memoryMb?: number;
-  /** What relative paths of the binding start from. */
+  /** The base directory for relative paths. */
   readonly from?: string;
 }
 
+/** A runtime monitor and its counters. Created by {@link watchSteps}. */
 export interface StepWatch<S> {
-  /** For the place at which the process takes its steps. Never throws. */
+  /** Call on every state transition. Never throws. */
   see(before: S, after: S): void;
   readonly seen: number;
   readonly judged: number;
   readonly refused: number;
-  /** Those in which an expression had no value, or took too long, and those that were skipped. */
+  /** Number of steps that were skipped, timed out or could not be evaluated. */
   readonly undecided: number;
   close(): Promise<void>;
 }
@@ -153,7 +156,10 @@ class Watch<S> implements StepWatch<S> {
   }
 }
 
-/** Java is needed once for each text of the spec. */
+/**
+ * Monitors a running program by checking a sample of its steps against the spec in a worker thread.
+ * Java is needed once per version of the spec.
+ */
 export function watchSteps<S>(binding: Judged<S>, o: WatchOptions): StepWatch<S> {
   const { share = shareDefault } = o;
   if (!(share > 0 && share <= 1))

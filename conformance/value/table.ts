@@ -13,33 +13,34 @@ export type ValueId = number;
 
 const encoder = new TextEncoder();
 
+/** Interns TLA+ values, so that equal values have the same integer ID. */
 export class ValueTable {
-  /** For this room and the graph readers and writers of graph/ alone. */
+  /** Low-level storage, intended only for Bisim's own graph readers and writers. */
   readonly store = new ValueStore();
   private readonly interner = new Interner(this.store);
   private readonly parser = new ValueParser(this.store);
 
-  /** One TLA+ value as TLC prints it; it may wrap over lines. Throws ValueError. */
+  /** Parses and interns a value as TLC prints it. Throws `ValueError` on invalid text. */
   parse(text: string): ValueId {
     const bytes = encoder.encode(text);
     return this.parser.parse(bytes, 0, bytes.length);
   }
 
-  /** The same, from UTF-8 bytes [start, end). */
+  /** Like `parse`, for the UTF-8 bytes in the range [start, end). */
   parseBytes(bytes: Uint8Array, start: number, end: number): ValueId {
     return this.parser.parse(bytes, start, end);
   }
 
   /**
-   * The number of a JavaScript value. Throws ValueError on what is no TLA+ value: fractions, unsafe
-   * numbers, undefined, null, functions, symbols, class instances, cycles.
-   * Takes constant time for what `value` returned and for results of `memo`.
+   * Returns the ID of a value, in constant time for results of `value` and {@link memo}. Throws
+   * `ValueError` for fractions, unsafe integers, undefined, null, functions, symbols, class
+   * instances and cycles.
    */
   intern(value: TlaValue): ValueId {
     return this.interner.intern(value);
   }
 
-  /** The value, frozen all the way down; the same object each time. */
+  /** Returns the deeply frozen value with this ID; always the same object. */
   value(id: ValueId): TlaValue {
     const made = this.store.forms[id];
     if (made !== undefined) return made;
@@ -56,7 +57,7 @@ export class ValueTable {
     return formatValue(this.store, id);
   }
 
-  /** How many different values the table holds, parts of values included. */
+  /** Number of distinct values in the table, including nested ones. */
   get size(): number {
     return this.store.size;
   }

@@ -12,7 +12,7 @@ import { ValueError } from './valueError.ts';
 const brand = Symbol.for('bisim.modelValue');
 const registryKey = Symbol.for('bisim.modelValues');
 
-/** An uninterpreted TLC constant (`a1 = a1` in a cfg). Made by `modelValue` alone, one per name. */
+/** An uninterpreted TLC constant (`a1 = a1` in a cfg). Create one with {@link modelValue}. */
 export class ModelValue {
   readonly name: string;
   readonly [brand] = true;
@@ -27,6 +27,10 @@ export class ModelValue {
   }
 }
 
+/**
+ * A TLA+ value in JavaScript. Arrays are sequences, plain objects are records, `Map`s are functions
+ * and `Set`s are sets. Numbers must be integers.
+ */
 export type TlaValue =
   | boolean
   | number
@@ -47,7 +51,7 @@ function registry(): Map<string, ModelValue> {
 const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 const reserved = new Set(['TRUE', 'FALSE', 'BOOLEAN', 'STRING', 'Int', 'Nat', 'Real', 'SUBSET']);
 
-/** The model value of that name; the same object each time. Throws where TLA+ knows no such name. */
+/** Returns the unique model value with this name. Throws if it is not a valid TLA+ identifier. */
 export function modelValue(name: string): ModelValue {
   const known = registry().get(name);
   if (known !== undefined) return known;
@@ -63,7 +67,7 @@ export function modelValue(name: string): ModelValue {
   return made;
 }
 
-/** True for model values of any copy of this module. */
+/** Tests for a model value, including one created by another copy of this package. */
 export function isModelValue(value: unknown): value is ModelValue {
   return (
     typeof value === 'object' && value !== null && (value as { [brand]?: unknown })[brand] === true
@@ -71,10 +75,8 @@ export function isModelValue(value: unknown): value is ModelValue {
 }
 
 /**
- * Remembers f's result for each argument object, for as long as that object lives.
- *
- * A binding wraps the parts of its view in it: code states share structure, so most parts of a view
- * are seen again. The result is frozen all the way down, which lets `intern` know it by identity.
+ * Memoizes `f` by the identity of its argument and deeply freezes the results. Use it for parts of
+ * a binding's `view`: immutable states share structure, so most parts are converted only once.
  */
 export function memo<A extends object, R extends TlaValue>(
   f: (argument: A) => R,

@@ -32,29 +32,32 @@ import { nothing } from './task.ts';
 import { taskError } from '../model/taskError.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
+/** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
   readonly from: string;
   readonly config?: string;
   readonly tier: 'fast' | 'long';
   readonly only?: string;
-  /** False: nothing is taken from earlier runs, nothing kept for later ones. */
+  /** Set to false to neither read nor write cached results. */
   readonly cache: boolean;
   readonly record: boolean;
   readonly jar?: string;
   readonly signal: AbortSignal;
   readonly progress: ProgressSink;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Some reporter shows graphs. */
+  /** Collects state graph drawings for the HTML report. */
   readonly pictures: boolean;
 }
 
+/** The result of {@link verify}. */
 export interface VerifyResult {
   readonly report: VerifyReport;
   readonly pictures: VerifyPictures;
-  /** For --debug: where each error came from. */
+  /** Stack traces of errors, which `--debug` prints. */
   readonly stacks: readonly string[];
 }
 
+/** Runs all checks in the project configuration, like `bisim verify`. */
 export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const begun = performance.now();
   const transpiled = cacheFolder('transpiled');

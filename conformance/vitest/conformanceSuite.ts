@@ -29,25 +29,26 @@ import { testFile } from './testFile.ts';
 import { checkTraceFile, traceFilesOf, type TraceCheck } from './traceChecks.ts';
 import { behaviourName } from './tourNames.ts';
 
+/** Options for {@link conformanceSuite}. */
 export interface SuiteOptions {
-  /** A cfg other than the binding's own, relative to the test file. */
+  /** A model configuration (.cfg), relative to the test file. Default: the binding's model. */
   readonly model?: string;
   /**
-   * `edges`: every edge of the graph, in both directions, a test an action (pure code only; its
-   * default). `tours`: paths from the start that together take every edge, a test a path.
+   * `edges` checks every transition, with one test per action (pure bindings only, and their
+   * default). `tours` runs paths that together cover every edge, with one test per path.
    */
   readonly mode?: 'edges' | 'tours';
-  /** Of tours. */
+  /** Random seed for tours. */
   readonly seed?: number;
-  /** Tours: what clients saw must be linearizable; a model's name (`kv`, `register`, …) or a model. */
+  /** Checks each tour's client history for linearizability under this model, such as `kv`. */
   readonly histories?: string | HistoryModel;
-  /** Trace files, or folders of them, relative to the test file: each is a test of its own. */
+  /** Trace files or directories, relative to the test file. Each trace becomes a test. */
   readonly traces?: readonly string[];
-  /** Actions that the model may never enable. */
+  /** Actions that are allowed to be never enabled in this model. */
   readonly mayMiss?: readonly string[];
-  /** Of one test. */
+  /** Timeout per test, in milliseconds. */
   readonly timeoutMs?: number;
-  /** Where paths start from; the test file if not given. */
+  /** The location against which paths are resolved. Default: the test file. */
   readonly from?: string;
 }
 
@@ -63,7 +64,10 @@ interface Suite {
   readonly timeout: number;
 }
 
-/** Call it in a test file, at the top or in a describe. */
+/**
+ * Registers vitest tests that check a binding against its model. Call it at the top level of a test
+ * file or inside `describe`.
+ */
 export function conformanceSuite<S>(
   given: Binding<S> | RunningBinding<S>,
   options: SuiteOptions = {},

@@ -21,11 +21,13 @@ import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
 import { traceSteps, type GivenTrace } from './traceSteps.ts';
 import { walkTrace } from './traceWalk.ts';
 
+/** Options for the `toConform` matcher. */
 export interface ConformOptions {
-  /** A cfg other than the binding's own, relative to the test file. */
+  /** A model configuration (.cfg), relative to the test file. Default: the binding's model. */
   readonly model?: string;
-  /** As of `conformanceSuite`. */
+  /** See {@link SuiteOptions.mode}. */
   readonly mode?: 'edges' | 'tours';
+  /** Random seed for tours. */
   readonly seed?: number;
 }
 
@@ -138,7 +140,10 @@ function asBinding(value: unknown, matcher: string): Any {
   );
 }
 
-/** Importing bisim/vitest registers them; a setup file may do it for all test files. */
+/**
+ * Registers `toConform`, `toBeBehaviorOf`, `toBeLinearizable` and `toBeStepOf` with vitest.
+ * Importing `bisim/vitest` does this automatically.
+ */
 export function registerMatchers(): void {
   expect.extend({
     toConform: awaited('toConform', toConform),

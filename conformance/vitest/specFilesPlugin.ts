@@ -16,7 +16,7 @@ interface SpecFilesPlugin {
 const binds = /\bdefine(?:Running)?Binding\b|\bconformanceSuite\b|\btoConform\b/;
 const named = /(['"`])((?:(?!\1)[^\\\n])+\.(?:tla|cfg))\1/g;
 
-/** Add it to `plugins` in vitest.config.ts. */
+/** Reruns tests in watch mode when their specs change. Add it to `plugins` in vitest.config.ts. */
 export function bisimPlugin(): SpecFilesPlugin {
   return {
     name: 'bisim:spec-files',

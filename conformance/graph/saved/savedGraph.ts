@@ -29,6 +29,7 @@ interface RecordingHeader extends RecordedCounts {
   readonly hash: string;
 }
 
+/** Serializes a state graph to Bisim's binary format. */
 export function encodeGraph(graph: StateGraph, options: EncodeOptions = {}): Uint8Array {
   const small = options.effort !== 'fast';
   const streams = joinColumns(writeStreams(graph, small ? 2000 : 300));
@@ -50,7 +51,7 @@ export function recordingHeader(bytes: Uint8Array): RecordingHeader {
   return open(bytes).header;
 }
 
-/** The graph of a recording; `hash`, where given, must be the one it was made with. */
+/** Deserializes the output of {@link encodeGraph}. If given, `hash` must match the stored one. */
 export function decodeGraph(
   bytes: Uint8Array,
   options: { hash?: string | undefined } = {},

@@ -31,7 +31,7 @@ const formatPage = 'https://apalache-mc.org/docs/adr/015adr-trace.html';
 
 type Fields = { readonly [name: string]: Json };
 
-/** The file's text, a state a line; the same text for equal traces. */
+/** Serializes a trace deterministically as ITF (Informal Trace Format), one state per line. */
 export function writeItf(trace: Trace, o: TraceFacts = {}): string {
   const steps = stepsWriter(trace, o, 'bigint');
   const { modelValues } = steps;
@@ -95,7 +95,7 @@ export function stepsWriter(
   };
 }
 
-/** The trace of a file's text. */
+/** Parses a trace in ITF (Informal Trace Format). */
 export function readItf(text: string, o: ReadTraceOptions = {}): NamedTrace {
   const { file } = o;
   if (text.trim() === '') refuseTrace(file, 'the file is empty', { code: 'no-states' });

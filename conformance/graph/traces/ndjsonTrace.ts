@@ -17,7 +17,7 @@ import {
 
 const formatName = 'bisim.trace.1';
 
-/** One trace; the texts of several may be joined. */
+/** Serializes a trace as NDJSON. The output for several traces can be concatenated. */
 export function writeNdjsonTrace(trace: Trace, o: TraceFacts = {}): string {
   const steps = stepsWriter(trace, o, 'number');
   const { modelValues } = steps;
@@ -34,7 +34,7 @@ export function writeNdjsonTrace(trace: Trace, o: TraceFacts = {}): string {
   return [JSON.stringify(head), ...lines, ''].join('\n');
 }
 
-/** The one trace of the text. */
+/** Parses NDJSON text that contains exactly one trace. */
 export function readNdjsonTrace(text: string, o: ReadTraceOptions = {}): NamedTrace {
   const [trace, ...more] = readNdjsonTraces(text, o);
   if (trace === undefined || more.length > 0) {
@@ -43,7 +43,7 @@ export function readNdjsonTrace(text: string, o: ReadTraceOptions = {}): NamedTr
   return trace;
 }
 
-/** All traces of the text, at least one. */
+/** Parses NDJSON text that contains one or more traces. */
 export function readNdjsonTraces(text: string, o: ReadTraceOptions = {}): NamedTrace[] {
   if (text.length > traceCharsMax) refuseTrace(o.file, 'the file is too large for a trace');
   const lines = text.split('\n');

@@ -13,14 +13,15 @@ import { ValueError } from '../../value/valueError.ts';
 import type { EdgeLabel } from '../graph.ts';
 import { GraphError } from '../graphError.ts';
 
+/** A finite behaviour: a sequence of states and the actions between them. */
 export interface Trace {
   readonly variables: readonly string[];
   readonly values: ValueTable;
-  /** How many states. */
+  /** Number of states. */
   readonly length: number;
-  /** One row of value numbers per state. */
+  /** One row per state, each with one ID in `values` per variable. */
   readonly states: Int32Array;
-  /** labels[k] is the step from state k to state k + 1; undefined where the file does not tell. */
+  /** Entry k is the step from state k to state k + 1, or undefined if the file omits it. */
   readonly labels: readonly (EdgeLabel | undefined)[];
 }
 

@@ -11,41 +11,47 @@ import type { Trace } from './simulation.ts';
 /** Longer text is no trace that anyone replays. */
 export const traceCharsMax = 256 << 20;
 
-/** One step as a file tells it: the action, and its arguments by name, in the file's order. */
+/** A step read from a trace file: the action and its named arguments, in file order. */
 export interface NamedStep {
   readonly action: string;
   readonly args: ReadonlyMap<string, TlaValue>;
 }
 
-/** A trace with what a file can say of it. */
+/** A trace with the argument names and metadata from its file. */
 export interface NamedTrace extends Trace {
-  /** named[k] is the step from state k to state k + 1; undefined where the file does not tell. */
+  /** Entry k is the step from state k to state k + 1, or undefined if the file omits it. */
   readonly named: readonly (NamedStep | undefined)[];
-  /** The behaviour goes back to this state (from 0); its own last state: it stutters for ever. */
+  /**
+   * Zero-based index of the state that the behaviour loops back to. The last index means
+   * stuttering.
+   */
   readonly loop?: number;
-  /** What else the file says of itself, where it is text: its source, its description. */
+  /** Textual metadata from the file, such as its source and description. */
   readonly facts: Readonly<Record<string, string>>;
 }
 
-/** What to write beside the states. */
+/** Metadata to write with a trace. */
 export interface TraceFacts {
-  /** By action: the names of its arguments. Without them arguments are written as a list. */
+  /** Parameter names by action. If omitted, arguments are written as a list. */
   readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
   readonly loop?: number;
-  /** Any text by name, such as `source: 'Voting.tla'`. */
+  /** Arbitrary textual metadata, such as `source: 'Voting.tla'`. */
   readonly facts?: Readonly<Record<string, string>>;
 }
 
+/** Options for parsing a trace. */
 export interface ReadTraceOptions {
-  /** What errors call the text. */
+  /** The file name shown in errors. */
   readonly file?: string;
-  /** The table that the trace's values go to; one of its own if not given. */
+  /** The table in which to intern values. Default: a new table. */
   readonly values?: ValueTable;
-  /** The order of the columns, and the only variables there may be. */
+  /** The expected variables, in column order. */
   readonly variables?: readonly string[];
-  /** Texts that are model values: other tools write `a1` and `a1_OF_ACCEPTOR` as strings. */
+  /**
+   * Strings to read as model values, since other tools write `a1` and `a1_OF_ACCEPTOR` as strings.
+   */
   readonly modelValues?: Iterable<string>;
-  /** The order of arguments in labels; as they come in the file if not given. */
+  /** Parameter names by action, which set the order of arguments. Default: file order. */
   readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
 }
 

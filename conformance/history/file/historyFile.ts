@@ -18,7 +18,10 @@ const lineBytesMax = 64 * 1024 * 1024;
 const newline = 10;
 const brace = 123;
 
-/** Reads bytes. The file is read to its end before anything is returned. */
+/**
+ * Reads a complete history from a byte stream.
+ * @throws {@link HistoryError} if the input is malformed.
+ */
 export async function readHistory(
   source: AsyncIterable<Uint8Array>,
   options: ReadOptions = {},
@@ -145,8 +148,9 @@ function beginningOf(path: string): Buffer | undefined {
 }
 
 /**
- * Reads a file; `-` is standard input, a folder the files that one run left there, and `runs.json#2` the
- * second of the histories that one file holds.
+ * Reads a history file, detecting its format. `path` may also be `-` for standard input, the
+ * directory of a test run, or `runs.json#2` for the second history in a file.
+ * @throws {@link HistoryError} if the input is unreadable or malformed.
  */
 export async function readHistoryFile(path: string, options: ReadOptions = {}): Promise<Columns> {
   const named = { name: path, ...options };

@@ -12,18 +12,21 @@ import { Times } from './times.ts';
 import { withExactNumbers } from './exactNumbers.ts';
 import { seenByModel } from '../models/seenByModel.ts';
 
+/** Options for reading a history. */
 export interface ReadOptions {
-  /** Shown in errors. */
+  /** The file name shown in errors. */
   readonly name?: string;
-  /** Operations it does not know, and fields it requires, are refused at their line. */
+  /**
+   * If set, operations that this model does not support or that lack a required field are errors.
+   */
   readonly model?: Model;
-  /** A torn last line is dropped; what was open is of unknown outcome. */
+  /** Skips a truncated last line; pending operations get an unknown outcome. Default: false. */
   readonly recover?: boolean;
-  /** Which one, from 1, where a file holds several. */
+  /** The one-based index of the history to read, if the file contains several. */
   readonly history?: number;
 }
 
-/** A line of a history file that cannot be read, and what was expected there. */
+/** An error at a specific line of a history file. */
 export class HistoryFileError extends HistoryError {
   readonly file: string;
   readonly line: number;

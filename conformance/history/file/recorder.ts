@@ -12,36 +12,39 @@ import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } fr
 import { HistoryError } from '../operation.ts';
 import type { Operation, ProcessName, Status } from '../operation.ts';
 
+/** Options for {@link createHistoryRecorder}. */
 export interface RecorderOptions {
   /**
-   * The file; an existing one is continued, without the line that a killed writer left unfinished.
-   * Or a function that takes whole lines.
+   * A file to append to, or a function that receives each line. An incomplete last line in an
+   * existing file is dropped.
    */
   readonly to: string | ((line: string) => void);
   /**
-   * Whole numbers that never decrease, one clock for all who write to a file. Default:
-   * microseconds since the machine started, which all its processes share.
+   * Returns non-decreasing integer timestamps. All writers of a file must share one clock. Default:
+   * the machine's monotonic clock in microseconds.
    */
   readonly clock?: () => number;
 }
 
+/** The invocation of a client operation. */
 export interface RecordedCall {
-  /** Who calls. After a restart a process takes a new name: its last call may still be open. */
+  /** The client. Use a new name after a restart, since its last call may still be pending. */
   readonly process: ProcessName;
   readonly op: string;
   readonly key?: unknown;
   readonly value?: unknown;
   readonly eventual?: boolean;
-  /** Calls with one token are attempts of one operation, which takes effect once at most. */
+  /** Idempotency token: calls that share it are retries of one operation, applied at most once. */
   readonly token?: string;
 }
 
+/** Records client calls and responses as a JSON Lines history. */
 export interface HistoryRecorder {
-  /** Before the request is sent. A process does one thing at a time. */
+  /** Call before sending a request. Each process may have only one pending operation. */
   invoke(call: RecordedCall): void;
   /**
-   * When the answer is there; `info` where nobody knows what became of the request. `position` is
-   * the place in the server's log, where it told one.
+   * Call when the response arrives, or with status `info` if the outcome is unknown. `position` is
+   * the operation's index in the server's log, if known.
    */
   return(
     process: ProcessName,
@@ -49,11 +52,14 @@ export interface HistoryRecorder {
     result?: unknown,
     extra?: { readonly position?: number },
   ): void;
-  /** Open operations stay open: their outcome is unknown. */
+  /** Stops recording. Pending operations have an unknown outcome. */
   close(): void;
 }
 
-/** Throws HistoryError for what no history can hold; the file's own errors as node throws them. */
+/**
+ * Creates a history recorder. It throws {@link HistoryError} for invalid events and passes file
+ * system errors through.
+ */
 export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder {
   const { to, clock = microseconds } = options;
   const file = typeof to === 'string' ? continued(to, clock) : undefined;
@@ -176,7 +182,7 @@ function refuseLoss(value: unknown, what: string): void {
   );
 }
 
-/** Operations as lines of the other form, one operation a line. */
+/** Serializes completed operations as JSON Lines, one operation per line. */
 export function* historyLines(operations: Iterable<Operation>): Iterable<string> {
   for (const operation of operations) yield `${JSON.stringify(operation)}\n`;
 }

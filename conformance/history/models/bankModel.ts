@@ -67,7 +67,7 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The bank with the given balances at the beginning. */
+/** Creates a {@link bank} model with the given initial balances. */
 export function bankModel(init: Balances = {}): Model<Balances> {
   return {
     name: 'bank',
@@ -80,6 +80,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
   };
 }
 
+/** Bank accounts with `deposit`, `transfer` and a `read` of all balances. */
 export const bank: Model<Balances> = bankModel();
 
 /** Before the first read: what was moved since the beginning. */

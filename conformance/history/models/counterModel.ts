@@ -15,6 +15,7 @@ function step(count: number, { op, value, result, status }: Operation): number |
   return after;
 }
 
+/** A counter per key, initially 0, with `add`, `increment`, `decrement` and `read` or `get`. */
 export const counter: Model<number> = {
   name: 'counter',
   operations: ['add', 'increment', 'decrement', 'read', 'get'],

@@ -84,15 +84,17 @@ function registers(
   };
 }
 
-/** The store, with `init` as the first value of every key, and `missing` as that of a deleted one. */
+/** Creates a {@link kv} model in which keys start as `init` and deleted keys read as `missing`. */
 export function kvModel(init: unknown = null, missing: unknown = null): Model {
   return registers('kv', { init, missing }, kvKinds, kvRequired);
 }
 
-/** Registers with read, write and cas, each key one register. */
+/** Creates a {@link register} model in which every register starts as `init`. */
 export function registerModel(init: unknown = null): Model {
   return registers('register', { init, missing: null }, registerKinds, registerRequired);
 }
 
+/** A key-value store with `get`, `put`, `append`, `cas` and `delete`. Keys start as null. */
 export const kv: Model = kvModel();
+/** A register per key, initially null, with `read`, `write` and `cas`. */
 export const register: Model = registerModel();

@@ -23,8 +23,10 @@ const all: Readonly<Record<string, Model>> = {
   etcd: etcd,
 };
 
+/** The names of the built-in models. */
 export const modelNames: readonly string[] = Object.keys(all);
 
+/** Returns the built-in model with this name, or undefined. */
 export function modelNamed(name: string): Model | undefined {
   return Object.hasOwn(all, name) ? all[name] : undefined;
 }

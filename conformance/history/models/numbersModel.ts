@@ -34,6 +34,7 @@ function refuses({ op, value, result, status }: Shape): string | undefined {
   return gives && !isNumber(value) ? 'field "value": expected a number' : undefined;
 }
 
+/** A numeric key-value store with `get`, `put`, `delete`, `increment`, `decrement` and `add`. */
 export const numbers: Model<number | null> = {
   name: 'numbers',
   operations: [...reads, ...puts, 'delete', 'increment', 'decrement', 'add'],

@@ -19,6 +19,7 @@ function step(line: Line, operation: Operation): Line | undefined {
   return rest;
 }
 
+/** A FIFO queue with `enqueue`, `dequeue` (null if empty), `size` and `empty`. */
 export const queue: Model<Line> = {
   name: 'queue',
   operations: ['enqueue', 'dequeue', ...sizes],

@@ -47,6 +47,7 @@ function hash(members: Members): string {
   return ids.sort((a, b) => a - b).join();
 }
 
+/** A set with `add` or `write`, `remove`, `contains`, `read`, `size` and `empty`. */
 export const set: Model<Members> = {
   name: 'set',
   operations: ['add', 'write', 'remove', 'contains', 'read', ...sizes],

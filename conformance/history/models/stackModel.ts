@@ -18,6 +18,7 @@ function step(pile: Pile, operation: Operation): Pile | undefined {
     : undefined;
 }
 
+/** A stack with `push`, `pop` (null if empty), `size` and `empty`. */
 export const stack: Model<Pile> = {
   name: 'stack',
   operations: ['push', 'pop', ...sizes],

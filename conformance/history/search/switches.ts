@@ -1,34 +1,35 @@
 /**
- * Every idea of the engine can be turned off. Verdicts must not change (the fuzzer compares all
- * combinations with brute force); only the cost does (the ablation table of the bench).
+ * Optimizations of the linearizability checker, which can be disabled for testing and benchmarks.
+ * They affect cost, not correctness.
  */
 export interface Switches {
-  /** partition.ts: keys are checked apart. */
+  /** Checks keys independently. */
   readonly splitByKey: boolean;
-  /** visited.ts: 64-bit hashes in a flat table, instead of exact texts in a Set. */
+  /** Stores visited configurations as 64-bit hashes instead of exact strings. */
   readonly hashedMemory: boolean;
-  /** legalReads.ts: what changes nothing and is legal is no branch point. */
+  /** Applies legal reads immediately, without branching. */
   readonly readsAtOnce: boolean;
-  /** symmetry.ts: of operations with one effect, one is tried. */
+  /** Tries only one of several operations with the same effect. */
   readonly sameEffectOnce: boolean;
-  /** infoGroups.ts: unknown outcomes are tried only where something observes them. */
+  /** Tries an operation of unknown outcome only when another one observes it. */
   readonly infoOnDemand: boolean;
-  /** dominance.ts: what used more unknown outcomes for the same is given up. */
+  /** Prunes configurations that use more unknown outcomes to reach the same point. */
   readonly infoDominance: boolean;
-  /** zones.ts: unique written values need no search. */
+  /** Decides histories with unique written values without a search. */
   readonly uniqueValues: boolean;
-  /** timeOrder.ts, shortSearch.ts: the usual order, and those near it, before anything is set up. */
+  /** Tries the order of responses, and similar orders, before the full search. */
   readonly timeOrder: boolean;
-  /** narrow.ts: what must come before an operation bounds its span of time. */
+  /** Narrows each operation's interval using the operations that must precede it. */
   readonly narrowing: boolean;
-  /** lastMaker.ts: a state still needed is not left when nothing can bring it back in time. */
+  /** Avoids leaving a state that is still needed and cannot be restored in time. */
   readonly lastMaker: boolean;
-  /** staleReads.ts: one sweep finds reads that no order can explain. */
+  /** Detects impossible reads in one pass. */
   readonly staleReads: boolean;
-  /** rounds.ts: a hard key does not hide a violation in an easy one. */
+  /** Searches keys in rounds, so that a hard key does not hide a violation on an easy one. */
   readonly rounds: boolean;
 }
 
+/** The default {@link Switches}, with every optimization enabled. */
 export const allOn: Switches = {
   splitByKey: true,
   hashedMemory: true,

@@ -27,12 +27,14 @@ type Timed = `${CycleName}-process` | `${CycleName}-realtime`;
 
 export type AnomalyName = DirectAnomaly['anomaly'] | CycleName | Timed | 'no-version-order';
 
+/** An isolation anomaly, named as in Adya's thesis and Elle, and the transactions involved. */
 export interface FoundAnomaly {
   readonly anomaly: AnomalyName;
   readonly reason: string;
   readonly operations: readonly Operation[];
 }
 
+/** The result of {@link checkTransactions}. */
 export interface TransactionResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly level: IsolationLevel;
@@ -40,7 +42,9 @@ export interface TransactionResult {
   readonly reason?: string;
   readonly operationsInvolved?: readonly Operation[];
   readonly anomalies: readonly FoundAnomaly[];
-  /** On ok, but for read committed: those that took effect, as they committed in an order found. */
+  /**
+   * On `ok`, except at read committed: a valid commit order of the transactions that took effect.
+   */
   readonly order?: readonly Operation[];
 }
 
@@ -49,7 +53,11 @@ export interface TransactionOptions {
   readonly limitMs?: number;
 }
 
-/** Checks operations `txn` of a history against a level. */
+/**
+ * Checks a history of `txn` operations against an isolation level. The verdict is `unknown` if the
+ * search for a version order is inconclusive within `limitMs`.
+ * @throws {@link HistoryError} if a non-null value is written twice to one key.
+ */
 export function checkTransactions(
   history: readonly Operation[],
   level: IsolationLevel = 'strict-serializable',

@@ -36,6 +36,11 @@ export interface CausalOptions {
   readonly init?: unknown;
 }
 
+/**
+ * Checks a register history for causal consistency. Unsuccessful `cas` operations are ignored.
+ * @throws {@link HistoryError} unless written values are unique per key and differ from null and
+ * `init`.
+ */
 export function checkCausal(
   history: readonly Operation[],
   level: CausalLevel = 'causal',

@@ -21,6 +21,10 @@ import { attemptSteps, whySequential } from './sequentialWhy.ts';
 import { inOneGo, inTurns } from '../turns.ts';
 import type { Turns } from '../turns.ts';
 
+/**
+ * Checks sequential consistency: whether some legal order of all operations preserves the order
+ * within each process, regardless of real time.
+ */
 export function checkSequential(
   history: readonly Operation[] | Columns,
   model: Model,
@@ -29,6 +33,7 @@ export function checkSequential(
   return inOneGo(sequentialTurns(history, model, options));
 }
 
+/** Like {@link checkSequential}, but yields to the event loop and can be aborted. */
 export function checkSequentialAsync(
   history: readonly Operation[] | Columns,
   model: Model,

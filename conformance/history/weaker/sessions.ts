@@ -34,6 +34,11 @@ interface Breach {
   readonly operationsInvolved: readonly Operation[];
 }
 
+/**
+ * Checks session guarantees on each key of a register history, whose keys start as `init`. Each
+ * process is a session. Unsuccessful `cas` operations are ignored. Repeated values need a search,
+ * which gives `unknown` after `limitMs` milliseconds (default: 10,000).
+ */
 export function checkSessions(
   history: readonly Operation[],
   guarantees: readonly SessionGuarantee[],

@@ -16,12 +16,16 @@ import { brokenOrder, searchAmbiguousKeys } from './sessions.ts';
 import { overMakers, versionsOf, withoutRetries } from './versions.ts';
 import type { Versions } from './versions.ts';
 
+/** The requirements that {@link checkStaleness} enforces. */
 export interface StalenessBounds {
-  /** In the history's unit of time: longest time since the next version was certainly there. */
+  /**
+   * Maximum time from the completion of a definitely newer write to the start of a read, in the
+   * history's time unit. Default: unbounded.
+   */
   readonly staleness?: number;
-  /** Guarantees that must hold, as `checkSessions` asks them: of all operations. */
+  /** Session guarantees to enforce on all operations, as in {@link checkSessions}. */
   readonly sessions?: readonly SessionGuarantee[];
-  /** What every key begins with; null if it is left out. */
+  /** The initial value of every key. Default: null. */
   readonly init?: unknown;
 }
 
@@ -32,20 +36,25 @@ export interface BrokenGuarantee {
   readonly operations: readonly [Operation, Operation];
 }
 
+/** The result of {@link checkStaleness}. */
 export interface StalenessReport {
   /** `unknown` occurs only with `sessions`, if the search for a write order exceeds 10 seconds. */
   readonly verdict: 'ok' | 'violation' | 'unknown';
-  /** Eventual reads of a value that was there by their end. */
+  /** Number of eventual reads measured. Reads of values not yet written are excluded. */
   readonly reads: number;
   readonly staleReads: number;
   readonly worst?: { readonly staleness: number; readonly read: Operation };
-  /** By two operations of one session. What only several sessions show together stands in `reason` alone. */
+  /** Violations within one session. Those that involve several sessions appear only in `reason`. */
   readonly broken: readonly BrokenGuarantee[];
-  /** Against which bound the verdict fell. */
+  /** Explains a `violation` or `unknown` verdict. */
   readonly reason?: string;
 }
 
-/** Examines the reads marked `eventual` of a register-like history: get, put, cas, delete, read, write. */
+/**
+ * Measures the staleness of reads marked `eventual` in a register history and checks it against
+ * `bounds`. Writes are ordered by log position or else by real time, so concurrent writes without
+ * positions never make each other stale.
+ */
 export function checkStaleness(
   history: readonly Operation[],
   bounds: StalenessBounds = {},

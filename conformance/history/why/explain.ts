@@ -16,23 +16,25 @@ import { operationText } from './operationText.ts';
 import type { Describe } from './sentence.ts';
 import { whatIsWrong } from './whatIsWrong.ts';
 
+/** An operation that cannot extend the longest legal prefix, and the reason. */
 export interface Refused {
   readonly operation: Operation;
-  /** The operation in the words of the user's model. */
+  /** The operation as formatted by the model's `describe`. */
   readonly told?: string;
   readonly why: string;
 }
 
+/** The longest legal order that was found for a history with a violation. */
 export interface LongestPrefix {
-  /** In the order that is legal; of many the last ones. */
+  /** The operations of the prefix, in order; only the last ones if it is long. */
   readonly operations: readonly Operation[];
-  /** How many could be placed in all. */
+  /** The full length of the prefix. */
   readonly placed: number;
-  /** The operations in the words of the user's model. */
+  /** The operations as formatted by the model's `describe`. */
   readonly told?: readonly string[];
-  /** The state after them. */
+  /** The state after the prefix. */
   readonly state: string;
-  /** What could come next by time, and why it cannot. */
+  /** The operations that real time allows next, and why each fails. */
   readonly refused: readonly Refused[];
 }
 

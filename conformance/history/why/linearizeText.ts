@@ -3,6 +3,7 @@ import { headText } from '../linearizeFiles.ts';
 import type { FileResult } from '../linearizeFiles.ts';
 import { involvedLines, prefixLines } from './prefixLines.ts';
 
+/** Formats a result as `bisim linearize` prints it. */
 export function linearizeText(result: FileResult): string {
   const { longestPrefix } = result;
   const lines = involvedLines(result).map((line) => `    ${line}`);

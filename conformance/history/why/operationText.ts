@@ -7,7 +7,7 @@ const answerless = new Set(['put', 'append', 'delete', 'write']);
 /** These may answer what they made of it. */
 const counting = new Set(['increment', 'decrement']);
 
-/** `put "k" "a" by 3 [12,15]`, `get "k" = "a" by 4 [13,16]` */
+/** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */
 export function operationText(operation: Operation): string {
   const { op, key, value, result, process, invoke, status } = operation;
   const end = operation.return === null ? '?' : operation.return;

@@ -11,17 +11,18 @@ import type { HistoryResult } from '../linearizability.ts';
 import type { Operation } from '../operation.ts';
 import { prefixLines } from './prefixLines.ts';
 
-/** A span of time to mark: a fault, a change of leader. */
+/** An interval to highlight in a timeline, such as a fault or a leader change. */
 export interface Band {
   readonly from: number;
   readonly to: number;
   readonly label: string;
 }
 
+/** Options for {@link timelineHtml}. */
 export interface TimelineOptions {
   readonly title: string;
   readonly bands?: readonly Band[];
-  /** Operations in the words of the user's model. */
+  /** Formats an operation. */
   readonly describe?: Describe;
   /** The command that repeats the check. */
   readonly command?: string;
@@ -38,6 +39,7 @@ const characterWidth = 6.4;
 /** Operations of the violation that are named below the drawing. */
 const listedMax = 40;
 
+/** Renders a history and its result as a self-contained HTML timeline. */
 export function timelineHtml(
   history: readonly Operation[],
   result: HistoryResult,

@@ -57,7 +57,7 @@ interface BehaviourResult {
   readonly failure?: Failure;
 }
 
-/** A path through a graph as a trace: its states and the labels between them. */
+/** Converts a path through a state graph to a trace. */
 export function traceOf(graph: StateGraph, path: Path): Trace {
   const width = graph.variables.length;
   const states = new Int32Array((path.edges.length + 1) * width);
@@ -71,7 +71,7 @@ export function traceOf(graph: StateGraph, path: Path): Trace {
   return { variables, values, length: path.edges.length + 1, states, labels };
 }
 
-/** Runs one behaviour; for many of one model, a `BehaviourRunner` is faster. */
+/** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
 export function runBehaviour<S>(
   trace: Trace,
   binding: Binding<S>,
@@ -104,6 +104,7 @@ class Rejected extends Error {
   }
 }
 
+/** Replays traces of one model against a pure binding, reusing its setup between traces. */
 export class BehaviourRunner<S> {
   private readonly binding: Binding<S>;
   private readonly options: BehaviourOptions;
@@ -115,7 +116,7 @@ export class BehaviourRunner<S> {
   private readonly row: Int32Array;
   private view: CodeView = {};
 
-  /** All traces it runs must have the variables and the values of this one. */
+  /** Every trace must have the same variables and value table as `like`. */
   constructor(
     like: { readonly variables: readonly string[]; readonly values: ValueTable },
     binding: Binding<S>,
@@ -132,6 +133,7 @@ export class BehaviourRunner<S> {
     this.row = new Int32Array(like.variables.length).fill(-1);
   }
 
+  /** Replays `trace`, then checks the action in `probe`, if given, in the final state. */
   run(trace: Trace, probe?: Probe): BehaviourResult {
     if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
       throw new TypeError('the trace and the runner have different variables or value tables');

@@ -17,24 +17,26 @@ import { type ReplayOptions, Subject } from './subject.ts';
 export type { ReplayOptions } from './subject.ts';
 export type { Failure, FailureKind } from '../failure.ts';
 
+/** The verdict, coverage and failures of {@link replayGraph}. */
 export interface ReplayResult {
   /** `unknown`: a limit was reached before everything was compared, and no failure was found. */
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
-  /** What the verdict does not cover. */
+  /** A limitation of the verdict. */
   readonly warning?: string;
   readonly binding: string;
-  /** Unique edges of the graph, and how many of them the code took. */
+  /** Number of distinct edges in the graph. */
   readonly edges: number;
+  /** Number of edges that the code took. */
   readonly replayed: number;
   /** Edges of actions that the binding ignores: not run, and not covered. */
   readonly ignored: number;
   readonly nodes: number;
-  /** Nodes on the bound, compared as successors but not expanded. */
+  /** Number of nodes at the model's bound, which are compared as successors but not expanded. */
   readonly leaves: number;
-  /** Pairs of a node and a code state; as many as nodes where the binding decodes. */
+  /** Number of pairs of model and code states explored; equal to `nodes` with `decode`. */
   readonly pairs: number;
-  /** How often an action of the code was called. */
+  /** Number of calls to the binding's actions. */
   readonly calls: number;
   readonly perAction: readonly ActionCoverage[];
   readonly perLabel: readonly LabelCoverage[];
@@ -50,6 +52,10 @@ export const onlyIgnored =
 const uncoveredMax = 100;
 const progressEvery = 4096;
 
+/**
+ * Checks a pure binding against a whole state graph: in each state, the code must be able to take
+ * every transition of the model, and no others.
+ */
 export function replayGraph<S>(
   graph: StateGraph,
   binding: Binding<S>,

@@ -19,25 +19,26 @@ import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader, ViewError } from '../rows.ts';
 import { Whereabouts } from '../whereabouts.ts';
 
+/** Options for {@link replayGraph}. */
 export interface ReplayOptions {
   readonly constants: Constants;
   /** Keys: all actions of the spec. Values: the names of their parameters, in order. */
   readonly parameterNames: ParameterNames;
-  /** The cfg has an ACTION_CONSTRAINT: nodes without out-edges lie on the bound, and are not expanded. */
+  /** Set if the cfg has an ACTION_CONSTRAINT: nodes without successors are then not expanded. */
   readonly boundedLeaves: boolean;
-  /** How many failures are kept in full; the others are counted. Default 10. */
+  /** Maximum number of failures to report in full; the rest are only counted. Default: 10. */
   readonly maxFailures?: number;
   /** Ends the replay after that many failures: one is enough to kill a mutant. */
   readonly stopAfter?: number;
-  /** Called now and then, with nodes (or pairs) done and known. */
+  /** Called periodically with the number of nodes (or pairs) processed and discovered. */
   readonly onProgress?: (done: number, total: number) => void;
-  /** Explore pairs of a node and a code state though the binding has decode. */
+  /** Explores pairs of model and code states even if the binding has `decode`. */
   readonly pairs?: boolean;
-  /** Filled by replay, where given: by edge of the graph, 1 where the code took it. */
+  /** An output array indexed by edge: replay sets 1 for each edge that the code took. */
   readonly taken?: Uint8Array;
-  /** Of several runs that share the graph's nodes, this one expands each `count`th. */
+  /** Expands only every `count`th node, to split the graph across several runs. */
   readonly shard?: { readonly index: number; readonly count: number };
-  /** A graph without edges is no empty one: the code must do nothing there. */
+  /** Accepts a graph without edges, and checks that the code takes no step either. */
   readonly mayStandStill?: boolean;
   /** How many pairs are explored before the verdict is unknown. Default 5,000,000. */
   readonly pairsMax?: number;

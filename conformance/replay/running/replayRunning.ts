@@ -51,7 +51,7 @@ const lanesDefault = 16;
 const maxFailuresDefault = 10;
 const historiesMax = 100_000;
 
-/** Runs paths of a graph; with `offers`, also what the model does not allow on the way. */
+/** Replays paths against a running binding. With `offers`, disabled actions are tried too. */
 export async function replayRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,

@@ -34,6 +34,7 @@ const lanesDefault = 16;
 /** What was refused once at a node is asked for again in one visit of so many: paths differ. */
 const againEvery = 8;
 
+/** Tests a running binding on seeded random walks that favour edges not yet covered. */
 export async function walkRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,

@@ -23,6 +23,7 @@ const mutant = z.object({
   judgedBy: z.enum(['engine', 'tlc']).optional(),
 });
 
+/** The zod schema of the output of `bisim mutate --json`. */
 export const mutateReportSchema = z.object({
   schema: z.literal('bisim.mutate.1'),
   verdict: z.enum(['ok', 'violation', 'unknown', 'interrupted']),
@@ -42,5 +43,6 @@ export const mutateReportSchema = z.object({
   seconds: z.number(),
 });
 
+/** The output of `bisim mutate --json`. */
 export type MutateReport = z.infer<typeof mutateReportSchema>;
 export type MutantRow = MutateReport['mutants'][number];

@@ -3,6 +3,7 @@ import { z } from 'zod';
 
 const typed = z.object({ name: z.string(), type: z.string() });
 
+/** The zod schema of the output of `bisim types --json`. */
 export const typesReportSchema = z.object({
   schema: z.literal('bisim.types.1'),
   verdict: z.enum(['ok', 'violation']),

@@ -63,6 +63,7 @@ const mutantReport = z.object({
   breaks: breach.nullable().optional(),
 });
 
+/** The zod schema of the output of `bisim verify --json`. */
 export const verifyReportSchema = z.object({
   schema: z.literal('bisim.verify.1'),
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
@@ -89,7 +90,10 @@ export const verifyReportSchema = z.object({
   seconds: z.number(),
 });
 
+/** The output of `bisim verify --json`. */
 export type VerifyReport = z.output<typeof verifyReportSchema>;
 export type Breach = z.output<typeof breach>;
+/** The results for one model in a {@link VerifyReport}. */
 export type ModelReport = z.output<typeof modelReport>;
+/** The result for one mutant in a {@link VerifyReport}. */
 export type MutantReport = z.output<typeof mutantReport>;
