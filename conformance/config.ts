@@ -15,6 +15,8 @@ const paths = z.union([z.string().min(1), z.array(z.string().min(1))]);
 const roomSchema = z.strictObject({
   /** A directory that contains TLA+ modules and a models.json. */
   specs: z.string().min(1),
+  /** The protocol's name in the output of `bisim verify`. Default: the directory's path. */
+  title: z.string().min(1).optional(),
   /** The binding file or files for these models. If omitted, nothing is replayed. */
   binding: paths.optional(),
   /** Folders of the code under test, for reports. */

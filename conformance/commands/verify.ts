@@ -6,6 +6,7 @@ import { runVerb, type VerbFlags, verbFlags } from './verb.ts';
 interface Flags extends VerbFlags {
   readonly cache: boolean;
   readonly record: boolean;
+  readonly verbose: boolean;
   readonly tier: 'fast' | 'long';
   readonly config?: string;
   readonly only?: string;
@@ -58,6 +59,11 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
         optional: true,
       },
       ...jarFlags,
+      verbose: {
+        kind: 'boolean',
+        brief: 'List every model instead of one row per spec directory',
+        default: false,
+      },
     },
   },
   loader: async () => {

@@ -3,18 +3,34 @@
  * what was skipped and why, and every failure in full.
  */
 import { columns, grouped, seconds } from './columns.ts';
+import { protocolTable } from './protocolTable.ts';
 import type { MutantReport, VerifyReport } from './schemas/verifyReport.ts';
 
 const shownMax = 8;
+const shownInSummaryMax = 1;
 
-export function verifyPage(report: VerifyReport): string {
+export interface PageOptions {
+  /** List every model, even in a project with several spec directories. */
+  readonly verbose?: boolean;
+  /** Where the HTML report of this run is written. */
+  readonly htmlFile?: string | undefined;
+}
+
+export function verifyPage(
+  report: VerifyReport,
+  { verbose = false, htmlFile }: PageOptions = {},
+): string {
+  const directories = new Set(report.models.map(({ room }) => room));
+  // An interrupted run omits its unfinished models, so it has no verdict on a whole protocol.
+  const isSummary = !verbose && directories.size > 1 && report.verdict !== 'interrupted';
   const parts = [
     heading(report),
-    modelTable(report),
+    isSummary ? protocolTable(report) : modelTable(report),
     totals(report).join('\n'),
-    skippedList(report),
+    skippedList(report, verbose ? Infinity : isSummary ? shownInSummaryMax : shownMax),
     warningList(report),
     problemList(report),
+    htmlFile === undefined ? '' : `HTML report: ${htmlFile}`,
     closing(report),
   ];
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
@@ -133,15 +149,15 @@ function cachedNote(list: readonly MutantReport[]): string {
 }
 
 // What is skipped for one reason stands together; a long list is cut, the JSON has it all.
-function skippedList({ skipped }: VerifyReport): string {
+function skippedList({ skipped }: VerifyReport, limit: number): string {
   if (skipped.length === 0) return 'Skipped     nothing';
   const byReason = new Map<string, string[]>();
   for (const { what, reason } of skipped) {
     byReason.set(reason, [...(byReason.get(reason) ?? []), what]);
   }
   const lines = [...byReason].map(([reason, list]) => {
-    const more = list.length > shownMax ? ` and ${list.length - shownMax} more` : '';
-    return `  ${list.slice(0, shownMax).join(', ')}${more}: ${reason}`;
+    const more = list.length > limit ? ` and ${list.length - limit} more` : '';
+    return `  ${list.slice(0, limit).join(', ')}${more}: ${reason}`;
   });
   return ['Skipped', ...lines].join('\n');
 }

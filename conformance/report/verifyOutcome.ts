@@ -4,7 +4,7 @@
  */
 import { grouped, seconds } from './columns.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { verifyPage } from './page.ts';
+import { verifyPage, type PageOptions } from './page.ts';
 import type { DrawnGraph, ReportPage, ShownBehaviour, ShownHistory } from './reportPage.ts';
 import type { ModelReport, MutantReport, VerifyReport } from './schemas/verifyReport.ts';
 import { verifyOnly } from './verifyOnly.ts';
@@ -16,11 +16,15 @@ export interface VerifyPictures {
   readonly histories: readonly ShownHistory[];
 }
 
-export function verifyOutcome(report: VerifyReport, pictures: VerifyPictures): Outcome {
+export function verifyOutcome(
+  report: VerifyReport,
+  pictures: VerifyPictures,
+  options: PageOptions = {},
+): Outcome {
   return {
     exitCode: report.exitCode,
     report,
-    text: verifyPage(report),
+    text: verifyPage(report, options),
     cases: casesOf(report),
     page: pageOf(report, pictures),
   };

@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
 import type { Scheduled } from './schedule.ts';
-import type { Task } from './task.ts';
+import { directoryOf, type Task } from './task.ts';
 
 interface PlanOptions {
   readonly tier: 'fast' | 'long';
@@ -33,7 +33,23 @@ export function plan(project: Project, options: PlanOptions): Plan {
     ...(options.java ? specMutantTasks(mutants, options.tier === 'long') : []),
     ...(options.java ? [knownBadTask()] : []),
   ];
-  return { tasks, skipped: leftOut(project, { names, mutants, options }) };
+  return {
+    tasks: inConfigOrder(tasks, models),
+    skipped: leftOut(project, { names, mutants, options }),
+  };
+}
+
+/** Results arrive protocol by protocol, so the config decides what a user sees first. */
+function inConfigOrder(
+  tasks: readonly Scheduled<Task>[],
+  models: readonly Model[],
+): Scheduled<Task>[] {
+  const directories = [...new Set(models.map(({ room }) => room))];
+  return tasks.map((scheduled) => {
+    const directory = directoryOf(scheduled.task);
+    const rank = directory === undefined ? directories.length : directories.indexOf(directory);
+    return { ...scheduled, rank };
+  });
 }
 
 const isSpec = ({ kind }: Mutant): boolean => kind === 'spec';

@@ -1,10 +1,12 @@
 /**
- * Runs tasks side by side, the longest first, each after the one it waits for. What must
- * hold: every task runs once or the run was ended; one that fails does not hold up the rest.
+ * Runs tasks side by side, by rank and then longest first, each after the one it waits for.
+ * What must hold: every task runs once or the run was ended; one that fails does not hold up the rest.
  */
 export interface Scheduled<T> {
   readonly task: T;
   readonly id: string;
+  /** Lower ranks start first, whatever their cost. Default: 0. */
+  readonly rank?: number;
   /** Expected cost in any unit; it only orders the work. */
   readonly cost: number;
   /** The id of the task that must have ended first. */
@@ -17,7 +19,7 @@ export async function schedule<T>(
   run: (task: T) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  const waiting = [...tasks].sort((a, b) => b.cost - a.cost);
+  const waiting = [...tasks].sort((a, b) => (a.rank ?? 0) - (b.rank ?? 0) || b.cost - a.cost);
   const ended = new Set<string>();
   const known = new Set(tasks.map(({ id }) => id));
   const running = new Set<Promise<void>>();

@@ -14,6 +14,8 @@ const noBasisNext =
 
 export interface SummaryInput {
   readonly project: Project;
+  /** Keyed by spec directory. */
+  readonly titles: ReadonlyMap<string, string>;
   readonly answers: readonly TaskAnswer[];
   readonly skipped: VerifyReport['skipped'];
   readonly environment: VerifyReport['environment'];
@@ -54,6 +56,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     verdict: verdictOf(exit),
     exitCode: exitCodes[exit],
     models,
+    ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
     edges: sum(models, (one) => one.replayed),
     edgesTotal: sum(models, (one) => one.edges),
     behaviours: sum(models, (one) => one.behaviours),

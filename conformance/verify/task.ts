@@ -41,6 +41,12 @@ interface KnownBadTask {
 
 export type Task = ModelTask | SpecMutantsTask | CodeMutantsTask | KnownBadTask;
 
+/** The spec directory that a task checks. The known-bad cases belong to none. */
+export function directoryOf(task: Task): string | undefined {
+  if (task.kind === 'known-bad') return undefined;
+  return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
+}
+
 export interface TaskAnswer {
   readonly models: readonly ModelReport[];
   readonly mutants: readonly MutantReport[];

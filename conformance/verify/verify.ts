@@ -5,8 +5,8 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { findConfig, loadConfig } from '../config.ts';
+import { join, relative, resolve } from 'node:path';
+import { findConfig, loadConfig, type LoadedConfig } from '../config.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import { makeProgress } from '../report/progress.ts';
 import type { VerifyPictures } from '../report/verifyOutcome.ts';
@@ -28,7 +28,7 @@ import { summarize } from './summary.ts';
 import { surroundings } from '../model/surroundings.ts';
 import type { Task, TaskAnswer } from './task.ts';
 import type { RunContext } from '../model/runContext.ts';
-import { nothing } from './task.ts';
+import { directoryOf, nothing } from './task.ts';
 import { taskError } from '../model/taskError.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
@@ -62,15 +62,18 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const begun = performance.now();
   const transpiled = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
-  const project = await loadProject(await loadConfig(config, transpiled), transpiled);
+  const loaded = await loadConfig(config, transpiled);
+  const project = await loadProject(loaded, transpiled);
+  const titles = titlesOf(loaded);
   const java = await javaIfAny();
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   try {
     const context = makeContext(project, { options, jar, temporary, transpiled });
-    const answered = await runAll(project, context, options);
+    const answered = await runAll(project, titles, context, options);
     const report = summarize({
       project,
+      titles,
       answers: answered.answers,
       skipped: answered.skipped,
       environment: {
@@ -88,6 +91,14 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   } finally {
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
   }
+}
+
+function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
+  const titles = new Map<string, string>();
+  for (const { specs, title } of config.rooms) {
+    if (title !== undefined) titles.set(relative(root, resolve(root, specs)), title);
+  }
+  return titles;
 }
 
 /** In the project's order, whichever task ended first. */
@@ -152,6 +163,7 @@ interface Answered {
 
 async function runAll(
   project: Project,
+  titles: ReadonlyMap<string, string>,
   context: RunContext,
   options: VerifyOptions,
 ): Promise<Answered> {
@@ -160,7 +172,12 @@ async function runAll(
   const progress = makeProgress({ sink, environment, total: tasks.length });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
   const answers: TaskAnswer[] = [];
+  const unannounced = new Set(titles.keys());
   const runOne = async (task: Task): Promise<void> => {
+    const directory = directoryOf(task);
+    if (directory !== undefined && unannounced.delete(directory)) {
+      progress.note(`Checking ${directory}: ${titles.get(directory)}`);
+    }
     progress.started(task.name);
     const answer =
       unjudgedAnswer(task, answers) ??

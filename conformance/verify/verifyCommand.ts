@@ -5,6 +5,7 @@
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Outcome } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
+import type { Reporter } from '../report/reporters.ts';
 import { showError } from '../report/showError.ts';
 import { verifyOutcome } from '../report/verifyOutcome.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
@@ -17,6 +18,8 @@ export interface VerifyFlags {
   readonly cache: boolean;
   readonly record: boolean;
   readonly tier: 'fast' | 'long';
+  readonly verbose: boolean;
+  readonly reporter?: readonly Reporter[];
   readonly debug: boolean;
   readonly config?: string;
   readonly only?: string;
@@ -36,7 +39,8 @@ export async function verifyCommand(flags: VerifyFlags, context: VerifyContext):
   try {
     const { report, stacks, pictures } = await run(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
-    return verifyOutcome(report, pictures);
+    const htmlFile = flags.reporter?.find(({ kind }) => kind === 'html')?.file;
+    return verifyOutcome(report, pictures, { verbose: flags.verbose, htmlFile });
   } catch (error) {
     if (context.signal.aborted) throw error;
     return failedOutcome(taskError('verify', error), flags.debug, context.progress);

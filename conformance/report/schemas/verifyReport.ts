@@ -69,6 +69,8 @@ export const verifyReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
   exitCode: z.number().int(),
   models: z.array(modelReport),
+  /** The titles that the config gives to spec directories, keyed by a model's `room`. */
+  titles: z.record(z.string(), z.string()).optional(),
   /** Unique edges (source, action with arguments, target) that ran on the code, of `edgesTotal`. */
   edges: count,
   edgesTotal: count,

@@ -15,7 +15,13 @@ const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource:
 function summary(knownBad: TaskAnswer['knownBad']) {
   const answers = [{ ...nothing, models: [emptyReport(model)], knownBad }];
   const flags = { skipped: [], complete: true, interrupted: false, seconds: 1 };
-  const input = { project, answers, environment, ...flags } as unknown as SummaryInput;
+  const input = {
+    project,
+    titles: new Map(),
+    answers,
+    environment,
+    ...flags,
+  } as unknown as SummaryInput;
   const { exitCode, problems } = summarize(input);
   return [exitCode, problems.join()];
 }

@@ -46,6 +46,30 @@ describe('the tasks of verify', () => {
     ]);
   });
 
+  it('follow the order of the spec directories in the config', async () => {
+    const first = { ...small, room: 'first' };
+    const two = {
+      ...project,
+      models: [first, large],
+      mutants: [mutantOf('L1', 'spec', large), mutantOf('C1', 'code', first)],
+    };
+    const begun: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void begun.push(name));
+    await schedule(
+      plan(two, { tier: 'fast', java: true }).tasks,
+      1,
+      run,
+      new AbortController().signal,
+    );
+    expect(begun).toEqual([
+      'Small',
+      'code mutants of Small',
+      'spec mutants of Large',
+      'Large',
+      'known-bad cases',
+    ]);
+  });
+
   it('leave code mutants waiting for the graph of their model, however many slots are free', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });
     const events: string[] = [];

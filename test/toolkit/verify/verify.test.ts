@@ -88,7 +88,10 @@ it('spec mutants of two rooms are told apart where their modules have one name',
   const mutant = { id: 'M1', title: 'counts on', killedBy: 'Small', control: 'Small' };
   const edit = { find: 'n < 3', replace: 'n < 4', property: 'SmallInv' };
   const made = toy({
-    'bisim.config.ts': toyFiles['bisim.config.ts'].replace('}]', "}, { specs: 'more' }]"),
+    'bisim.config.ts': toyFiles['bisim.config.ts'].replace(
+      '}]',
+      "}, { specs: './more/', title: 'Counter' }]",
+    ),
     'more/MCRegister.tla':
       "---- MODULE MCRegister ----\nEXTENDS Naturals\nVARIABLE n\nStep == n < 3 /\\ n' = n + 1\n" +
       'Spec == n = 0 /\\ [][Step]_n\nSmallInv == n < 4\n====\n',
@@ -99,7 +102,9 @@ it('spec mutants of two rooms are told apart where their modules have one name',
     },
     'more/mutants.json': [{ ...mutant, file: 'more/MCRegister.tla', ...edit }],
   });
-  const { report } = await verify(made);
+  const { report, stderr } = await verify(made);
+  expect(report.titles).toEqual({ more: 'Counter' });
+  expect(stderr.match(/^Checking .*/gm)).toEqual(['Checking more: Counter']);
   const judged = report.mutants.list.map(({ id, reason, judgedBy = '' }) => [id, reason, judgedBy]);
   expect(report.problems).toEqual([]);
   expect(judged.at(-1)).toEqual([

@@ -1,0 +1,87 @@
+/** The closing screen of `bisim verify` for a project with several spec directories. */
+import { expect, it } from 'vitest';
+import { modelRow } from '../../../conformance/model/tables.ts';
+import { verifyPage } from '../../../conformance/report/page.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifyReport,
+} from '../../../conformance/report/schemas/verifyReport.ts';
+import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
+
+function model(name: string, room: string): ModelReport {
+  const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });
+  const empty = emptyReport({ name, room, row });
+  return { ...empty, verdict: 'ok', source: 'tlc', distinct: 600, edges: 10, replayed: 10 };
+}
+
+function report(
+  second: Partial<ModelReport> = {},
+  mutant: MutantReport['verdict'] = 'killed',
+): VerifyReport {
+  const list = [{ model: 'LockTwo', file: 'Lock.tla', verdict: mutant } as MutantReport];
+  return {
+    schema: 'bisim.verify.1',
+    verdict: 'ok',
+    exitCode: 0,
+    titles: { 'specs/lock': 'Locking' },
+    models: [
+      model('LockOne', 'specs/lock'),
+      { ...model('LockTwo', 'specs/lock'), ...second },
+      model('Queue', 'specs/queue'),
+    ],
+    edges: 30,
+    edgesTotal: 30,
+    behaviours: 0,
+    histories: 0,
+    mutants: { killed: 1, total: 1, list },
+    knownBad: { rejected: 1, total: 1 },
+    skipped: [],
+    problems: [],
+    cached: false,
+    environment: { java: '17', tlc: '2.18', node: '20' },
+    seed: 1,
+    seconds: 1,
+  };
+}
+
+function cells(page: string, first: string): string[] | undefined {
+  return page
+    .split('\n')
+    .map((line) => line.trim().split(/ {2,}/))
+    .find(([cell]) => cell === first);
+}
+
+it('sums the models of each directory in one row', () => {
+  const page = verifyPage(report());
+  expect(cells(page, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
+  expect(cells(page, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
+  expect(page).not.toContain('LockOne');
+});
+
+it('lists every model with --verbose', () => {
+  const page = verifyPage(report(), { verbose: true });
+  for (const { name } of report().models) expect(cells(page, name)?.at(-1)).toBe('ok');
+});
+
+it('lists only the finished models of an interrupted run', () => {
+  const page = verifyPage({ ...report(), verdict: 'interrupted' });
+  expect(cells(page, 'Locking')).toBeUndefined();
+  expect(page).toContain('LockOne');
+});
+
+it.each([
+  [{ verdict: 'violation', replayed: 3 }, 'killed', ['13 of 20', '1', 'violation']],
+  [{ verdict: 'unknown' }, 'killed', ['20', '1', 'unknown']],
+  [{ verdict: 'skipped' }, 'killed', ['20', '1', 'ok (1 skipped)']],
+  [{ source: 'recording' }, 'killed', ['20', '1', 'replayed, not checked']],
+  [{}, 'survived', ['20', '0 of 1', 'violation']],
+  [{}, 'error', ['20', '0 of 1', 'error']],
+] as const)('shows the worst verdict of model %j and mutant "%s"', (second, mutant, expected) => {
+  expect(cells(verifyPage(report(second, mutant)), 'Locking')?.slice(3)).toEqual(expected);
+});
+
+it('names the HTML report only if one was requested', () => {
+  expect(verifyPage(report(), { htmlFile: 'out.html' })).toContain('HTML report: out.html\n');
+  expect(verifyPage(report())).not.toContain('HTML');
+});
