@@ -37,11 +37,14 @@ const coverageMinutes = 1_000;
  * only for what is truly hot: with its own thresholds it takes the first ten CPU seconds for itself (measured). The light
  * one, too, compiles much that a small model runs a few times: it waits ten times as long as by itself.
  */
-const lightCompiler = ['-XX:TieredStopAtLevel=1'];
-const reluctantCompiler = [
+const lightThresholds = [
   '-XX:Tier3InvocationThreshold=2000',
   '-XX:Tier3MinInvocationThreshold=1000',
   '-XX:Tier3CompileThreshold=20000',
+];
+const lightCompiler = ['-XX:TieredStopAtLevel=1', ...lightThresholds];
+const reluctantCompiler = [
+  ...lightThresholds,
   '-XX:Tier3BackEdgeThreshold=600000',
   '-XX:Tier4InvocationThreshold=150000',
   '-XX:Tier4MinInvocationThreshold=20000',
@@ -63,6 +66,8 @@ export function jvmFlags(o: TlcOptions, stage: Stage): string[] {
     '-Xss8m',
     // A thread of TLC that dies of memory can leave the others waiting for ever (measured): end at once.
     '-XX:+ExitOnOutOfMemoryError',
+    // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short run's CPU time.
+    '-Djfr.unsupported.vm=true',
     `-Djava.io.tmpdir=${stage.tmp}`,
     ...textFlags,
   ];
