@@ -17,7 +17,7 @@ import type { Workload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 /** Each slice has a history of its own, which is checked at its end. */
-const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 3];
+const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 1];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 

@@ -7,6 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { program } from '../../src/services/region/formats.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
@@ -15,7 +16,7 @@ import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import { canMount, canTrace, damageLog, fill, mountSmall, onFsync } from './badDisk.ts';
 import { allStorage, allUp, membersAre, on } from './members.ts';
 import type { Members } from './members.ts';
-import { processRegion } from './processRegion.ts';
+import { pollMs, processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
@@ -227,7 +228,10 @@ describe('damage to what was acknowledged', () => {
         region.dev.resume(node);
         // It takes part in the group whose log is whole, and in the other one by no old name.
         let seen = await statusOf(node);
-        while (seen.groups.length === 0) seen = await statusOf(node);
+        while (seen.groups.length === 0) {
+          await setTimeout(pollMs);
+          seen = await statusOf(node);
+        }
         const nameOf = (number: number): string | undefined =>
           seen.groups.find((each) => each.group === number)?.replica;
         expect(nameOf(other)).toBe(before[other - 1]);

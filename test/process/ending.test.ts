@@ -4,10 +4,11 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import { processRegion } from './processRegion.ts';
+import { pollMs, processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
@@ -77,7 +78,8 @@ it('ends every process of a region by itself when the region is closed, and kill
   const roles = [...region.dev.region.nodes.map(({ id }) => id), 'control'];
   // A process that is not up yet knows of no way to end but to be killed.
   for (const { http } of region.dev.region.nodes) {
-    while ((await fetchPage(http, '/health').catch(() => undefined)) === undefined);
+    while ((await fetchPage(http, '/health').catch(() => undefined)) === undefined)
+      await setTimeout(pollMs);
   }
   const ends = roles.map((role) => once(region.dev.process(role)!, 'exit'));
 

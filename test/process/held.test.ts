@@ -4,9 +4,10 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { processRegion } from './processRegion.ts';
+import { pollMs, processRegion } from './processRegion.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 
@@ -34,7 +35,10 @@ it.skipIf(!hasJava)('has judged steps by SIGTERM, and refused none', async () =>
   };
   const region = await processRegion({ groups: 1, held: true, launch });
   onTestFinished(() => region.close());
-  for (let i = 0; told.length === 0; i += 1) await region.client.put(`k${i % 5}`, `${i}`);
+  for (let i = 0; told.length === 0; i += 1) {
+    await region.client.put(`k${i % 5}`, `${i}`);
+    await setTimeout(pollMs);
+  }
   await region.dev.halt('n1', 'SIGTERM');
   await silent;
   expect(told).toMatchObject([

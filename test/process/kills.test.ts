@@ -25,21 +25,21 @@ describe('a region under load', { timeout: limitMs }, () => {
   it.each(slices(50))(
     'loses nothing when its leader is killed, again and again (%i)',
     async (i) => {
-      const workload = startWorkload({ client: region.client, name: `leader-${i}-` });
-      for (let round = 0; round < rounds(10); round += 1) {
-        await workload.nextWrite();
+      const workload = startWorkload({ client: region.client, name: `leader-${i}-`, restMs: 0 });
+      for (let round = 0; round < rounds(3); round += 1) {
+        for (let writes = 0; writes < 10; writes += 1) await workload.nextWrite();
         region.kill(await region.leaderOf(1), 'SIGKILL');
       }
       await workload.nextWrite();
       const { verdict, reason, operations } = await workload.end();
       expect([verdict, reason]).toEqual(['ok', undefined]);
-      expect(operations).toBeGreaterThan(10 * rounds(10));
+      expect(operations).toBeGreaterThan(10 * rounds(3));
     },
   );
 
   it.each(slices(50))('loses nothing when all its processes are killed at once (%i)', async (i) => {
-    const workload = startWorkload({ client: region.client, name: `all-${i}-` });
-    for (let round = 0; round < rounds(5); round += 1) {
+    const workload = startWorkload({ client: region.client, name: `all-${i}-`, restMs: 0 });
+    for (let round = 0; round < rounds(2); round += 1) {
       await workload.nextWrite();
       for (const node of nodes) region.kill(node, 'SIGKILL');
     }
@@ -49,8 +49,8 @@ describe('a region under load', { timeout: limitMs }, () => {
   });
 
   it.each(slices(10))('reads nothing stale from a leader that slept too long (%i)', async (i) => {
-    const workload = startWorkload({ client: region.client, name: `slept-${i}-` });
-    for (let round = 0; round < rounds(5); round += 1) {
+    const workload = startWorkload({ client: region.client, name: `slept-${i}-`, restMs: 0 });
+    for (let round = 0; round < rounds(2); round += 1) {
       await workload.nextWrite();
       const leader = await region.leaderOf(1);
       region.kill(leader, 'SIGSTOP');

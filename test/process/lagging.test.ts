@@ -41,7 +41,7 @@ describe('a member that lacks much', () => {
     'comes back where it %s when it is cut off',
     { timeout: limitMs },
     async (what) => {
-      const workload = startWorkload({ client: region.client, name: what, clients: 2 });
+      const workload = startWorkload({ client: region.client, name: what, clients: 2, restMs: 0 });
       const filling = new Filling(region.client);
       const leader = await region.leaderOf(1);
       const cut = what === 'leads' ? leader : nodes.find((node) => node !== leader)!;

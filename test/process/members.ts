@@ -1,15 +1,16 @@
 /** Waits for the members of a group of a region, as its control plane shows them. */
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import type { RegionStatus } from '../../src/services/control/regionStatus.ts';
-import type { ProcessRegion } from './processRegion.ts';
+import { pollMs, type ProcessRegion } from './processRegion.ts';
 
 export type Members = RegionStatus['groups'][number]['members'];
 
 const withinMs = 60_000;
-const pollMs = 25;
 
 const shown = (members: Members): string =>
-  members.map(({ replica, role, phase }) => `${replica} ${role} ${phase}`).join(', ');
+  members
+    .map(({ replica, role, phase, lag }) => `${replica} ${role} ${phase} (lag ${lag})`)
+    .join(', ');
 
 export const on = (members: Members, node: string): Members[number] | undefined =>
   members.find((member) => member.node === node);

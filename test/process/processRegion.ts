@@ -5,6 +5,7 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import pino from 'pino';
 import { connect } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
@@ -66,6 +67,8 @@ export interface ProcessRegionOptions {
 }
 
 const leaderWithinMs = 30_000;
+/** Polling without a pause takes the CPU from the processes that the test waits for. */
+export const pollMs = 50;
 
 /** One that was not told yet which region this is cannot vote: with another one cut off nobody would lead. */
 async function allBegun({ region }: DevRegion): Promise<void> {
@@ -76,7 +79,7 @@ async function allBegun({ region }: DevRegion): Promise<void> {
         return (status as NodeStatus | undefined)?.terms?.history;
       }),
     );
-  while (!(await histories()).every(Boolean));
+  while (!(await histories()).every(Boolean)) await setTimeout(pollMs);
 }
 
 export async function processRegion(o: ProcessRegionOptions): Promise<ProcessRegion> {

@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { scrub } from '../../src/services/scrub/scrub.ts';
@@ -15,7 +16,7 @@ import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { regionFile } from '../../src/services/local/devLayout.ts';
 import { s3Server } from '../storage/archive/s3Server.ts';
 import { planted } from './planted.ts';
-import { processRegion } from './processRegion.ts';
+import { pollMs, processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
@@ -56,6 +57,7 @@ async function written(
       if (at >= 0) return { path, at };
     }
     await region.client.put('other', 'value');
+    await setTimeout(pollMs);
   }
   throw new Error(`${node} has nowhere written ${text}`);
 }
@@ -66,7 +68,7 @@ async function answers(region: ProcessRegion, node: string): Promise<void> {
   while (performance.now() < endAt) {
     const page = await fetchPage(http, '/health').catch(() => undefined);
     if (page !== undefined) return;
-    await region.client.get('other');
+    await setTimeout(pollMs);
   }
   throw new Error(`${node} does not answer`);
 }

@@ -43,7 +43,7 @@ async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: B
   onTestFinished(() => region.close());
   const table = await placedTable(region, 'music');
   onTestFinished(() => table.close());
-  const workload = startWorkload({ client: table.client, name: 'split', clients: 8 });
+  const workload = startWorkload({ client: table.client, name: 'split', clients: 8, restMs: 0 });
   const places = evenParts(splits + 1).slice(1);
   const times: [number, number][] = [];
   let isCalm = false;

@@ -5,12 +5,13 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import type { GroupStatus, NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import { Filling, valueBytes } from './filling.ts';
 import { allStorage, allUp, membersAre, on } from './members.ts';
-import { processRegion } from './processRegion.ts';
+import { pollMs, processRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
@@ -60,6 +61,7 @@ async function logsAreSmall(): Promise<void> {
     const from = replicas.map(({ base }) => base).join(', ');
     const found = `slots in memory ${held.join(', ')}, after ${from}; bytes on disk ${onDisk.join(', ')}`;
     if (performance.now() > endAt) throw new Error(`logs stay large: ${found}`);
+    await setTimeout(pollMs);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Clients that write, read and compare-and-set a few keys as fast as they can, and the history of
+ * Clients that write, read and compare-and-set a few keys, and the history of
  * what they saw. Values are never written twice, so that a lost write shows.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { checkLinearizable, historyLines, kv } from '../../conformance/history.t
 import type { HistoryResult, Operation } from '../../conformance/history.ts';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
+import { isLong } from '../tier.ts';
 
 export interface Workload {
   readonly history: readonly Operation[];
@@ -27,14 +28,14 @@ export interface WorkloadOptions {
   /** Before every key and value: what another workload left would be no value of this one. */
   readonly name: string;
   readonly clients?: number;
-  /** Between two operations of a client: a test that takes long needs no full load. */
+  /** A client's pause between operations. By default only the long tier saturates the machine. */
   readonly restMs?: number;
 }
 
 const keysOfOne = 6;
 
 export function startWorkload(o: WorkloadOptions): Workload {
-  const { client, name: prefix, clients = 8, restMs = 0 } = o;
+  const { client, name: prefix, clients = 8, restMs = isLong ? 0 : 25 } = o;
   const keys = Array.from({ length: keysOfOne }, (_, i) => `${prefix}-${i}`);
   const history: Operation[] = [];
   let ended = false;
