@@ -7,7 +7,9 @@ import { freePorts } from '../../src/services/local/freePorts.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { SplitRegion } from './splitRegion.ts';
+import { isLong } from '../tier.ts';
 
+const writesPerSplit = isLong ? 200 : 40;
 const limitMs = 240_000;
 let folder = '';
 let region: SplitRegion;
@@ -34,10 +36,10 @@ it(
     await region.send('CreateTable', { ...table, TableName: 'counts' });
     const counting = region.count('counts', 20);
     for (let i = 0; i < 3; i += 1) {
-      await region.untilCounted(counting, 200);
+      await region.untilCounted(counting, writesPerSplit);
       await region.split('counts');
     }
-    await region.untilCounted(counting, 200);
+    await region.untilCounted(counting, writesPerSplit);
     const { counts } = await counting.end();
     expect(await region.scan('counts')).toEqual(counts);
   },

@@ -9,7 +9,7 @@ import { ValueTable } from '../../conformance/value/table.ts';
 import { fuzzParser, targets } from './parserFuzz.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const runs = isLong ? 1_000_000 : 3_000;
+const runs = isLong ? 1_000_000 : 500;
 const seed = Number(process.env['BISIM_SEED'] ?? (isLong ? process.pid : 1));
 
 describe('a damaged input', () => {

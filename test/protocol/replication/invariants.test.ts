@@ -9,6 +9,7 @@ import { each } from '../../conformance/replication/world.ts';
 import type { World } from '../../conformance/replication/world.ts';
 import type { Bounds } from './schedules.ts';
 import { runSchedule } from './schedules.ts';
+import { isLong } from '../../tier.ts';
 
 const bounds: fc.Arbitrary<Bounds> = fc
   .record({
@@ -58,7 +59,7 @@ describe('random schedules', () => {
 
   it('keep every invariant over more than 50 slots', { timeout: 120_000 }, () => {
     let longest = 0;
-    for (let i = 0; i < 40 && (i < 4 || longest < 50); i += 1) {
+    for (let i = 0; i < 40 && (i < (isLong ? 4 : 1) || longest < 50); i += 1) {
       const outcome = runSchedule(long, seed + i, 36_000);
       expect(outcome.broken, `seed ${seed + i}`).toBeUndefined();
       longest = Math.max(longest, outcome.world.lin.length);

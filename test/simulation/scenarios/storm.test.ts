@@ -7,8 +7,8 @@ import { storm } from '../storm.ts';
 
 const first = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
-const seeds = Array.from({ length: isLong ? 10_000 : 77 }, (_, i) => first + i);
-const twice = isLong ? seeds.length : 10;
+const seeds = Array.from({ length: isLong ? 10_000 : 8 }, (_, i) => first + i);
+const twice = isLong ? seeds.length : 2;
 /** Of so many seeds one has each step of its replicas held to the specs, which takes twice the time. */
 const heldEach = 8;
 const isHeld = (seed: number): boolean => seed % heldEach === 0;

@@ -7,10 +7,11 @@ import { bankTable as TableName, booking, createBank, streamIn } from '../bankCa
 import { inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
 import { StreamReader } from '../streamReader.ts';
+import { isLong } from '../../tier.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-const killsEvery = process.env['BISIM_LONG'] === '1' ? 1 : 5;
+const [splits, killsEvery] = isLong ? [20, 1] : [6, 3];
 
 async function streamed({ endpoints }: Calm) {
   const ask = endpoints.insist.bind(endpoints);
@@ -27,7 +28,7 @@ async function streamed({ endpoints }: Calm) {
 }
 
 it(
-  'has no gap, nothing twice and all in order, over 20 splits and kills',
+  'has no gap, nothing twice and all in order, over splits and kills',
   { timeout: 1_800_000 },
   () =>
     inCalmRegion(async (calm) => {
@@ -45,7 +46,7 @@ it(
         repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
         repeat(() => reader.round(5), 0.3),
       ];
-      for (let i = 1; i <= 20; i += 1) {
+      for (let i = 1; i <= splits; i += 1) {
         while (!(await region.controls[0]!.split(TableName, placeAfter((i * 7) % 23, 23))))
           await seconds(1);
         const node = `n${1 + (i % 3)}`;
@@ -59,6 +60,7 @@ it(
         region.start(node);
         if (isKilled) endpoint.start();
       }
+      while (reader.records.length <= 200) await seconds(0.3);
       isOver = true;
       await Promise.all(clients);
       while (await reader.round(100));
@@ -67,7 +69,7 @@ it(
       expect(reader.records.length).toBeGreaterThan(200);
       expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
         'StreamDescription.Shards.length',
-        42,
+        2 + 2 * splits,
       );
     }),
 );

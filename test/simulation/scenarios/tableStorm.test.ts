@@ -10,9 +10,12 @@ import { TableName } from '../tableCalls.ts';
 import { done, partitionModel } from '../tableModel.ts';
 import type { Call } from '../tableModel.ts';
 import { TableWorkload } from '../tableWorkload.ts';
+import { isLong } from '../../tier.ts';
 
 const first = Number(process.env['BISIM_SEED'] ?? 1);
-const seeds = (length: number): number[] => Array.from({ length }, (_, i) => first + i);
+/** A seed costs about 10 CPU seconds. The short tier runs an even one, which also splits groups. */
+const seeds = (length: number): number[] =>
+  isLong ? Array.from({ length }, (_, i) => first + i) : [2 * first];
 
 /** Runs seeds, and the shortest of them a second time. */
 class Storms {
@@ -36,20 +39,23 @@ class Storms {
 }
 
 describe('a table in a simulated region', () => {
+  const [splitEvery, heldEvery] = isLong ? [4, 8] : [2, 2];
   const storms = new Storms((seed) => ({
     seed,
     clients: 2,
     tables: true,
-    splits: seed % 4 === 0,
-    held: seed % 8 === 0,
+    splits: seed % splitEvery === 0,
+    held: seed % heldEvery === 0,
   }));
 
-  it.each(seeds(12))(
+  it.each(seeds(1_000))(
     'is as its clients left it, and so are its indexes, with seed %i',
     async (seed) => {
       const { failure, held } = await storms.run(seed);
       expect(failure).toBeUndefined();
-      expect(held.map(({ judged }) => judged > 0)).toEqual(seed % 8 === 0 ? [true, true] : []);
+      expect(held.map(({ judged }) => judged > 0)).toEqual(
+        seed % heldEvery === 0 ? [true, true] : [],
+      );
     },
   );
 
@@ -77,7 +83,7 @@ describe('a bank in a simulated region', () => {
   const bank = { clients: 1, transactions: true };
   const storms = new Storms((seed) => ({ seed, ...bank, splits: seed % 2 === 0 }));
 
-  it.each(seeds(process.env['BISIM_LONG'] === '1' ? 10_000 : 8))(
+  it.each(seeds(10_000))(
     'keeps its money, its order and no lock, by steps of the spec alone, with seed %i',
     async (seed) => {
       const { failure, held } = await storms.run(seed);

@@ -26,14 +26,21 @@ const { loadProgram } = built('./loadProgram.js') as typeof Load;
 
 const isLong = process.env['BISIM_LONG'] === '1';
 
+/** The other models of a module differ only in their constants, and run in the long tier. */
+function smallestOfEachModule(all: readonly Model[]): Model[] {
+  const largestFirst = all
+    .filter(({ tier }) => tier === 'fast')
+    .sort((a, b) => Number(b.expect.distinct) - Number(a.expect.distinct));
+  return [...new Map(largestFirst.map((each) => [each.model.replace(/-.*/, ''), each])).values()];
+}
+
 const models = readdirSync(specs)
   .filter((room) => existsSync(join(specs, room, 'models.json')))
   .flatMap((room) => {
     const text = readFileSync(join(specs, room, 'models.json'), 'utf8');
     const { models: all } = JSON.parse(text) as { readonly models: readonly Model[] };
-    return all
-      .filter(({ mode, tier }) => mode === 'check' && (isLong || tier === 'fast'))
-      .map((each) => ({ ...each, room }));
+    const checked = all.filter(({ mode }) => mode === 'check');
+    return (isLong ? checked : smallestOfEachModule(checked)).map((each) => ({ ...each, room }));
   });
 
 describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 }, () => {
