@@ -70,8 +70,7 @@ function copyExample(name: string, target: string): void {
   const from = join(repository, 'test/toolkit/examples', name);
   for (const file of readdirSync(from)) {
     if (file.endsWith('.test.ts') || !/\.(ts|tla|cfg|json)$/.test(file)) continue;
-    const text = readFileSync(join(from, file), 'utf8');
-    writeFileSync(join(target, file), text.replaceAll(/(\.\.\/)+conformance\/index\.ts/g, 'bisim'));
+    cpSync(join(from, file), join(target, file));
   }
 }
 

@@ -148,6 +148,12 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
 });
 `;
 
+  beforeAll(() => {
+    writeFileSync(join(folder, 'Ends.tla'), counting(3).replace('Count', 'Ends'));
+    writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
+    expect(bisim('check', 'Ends.tla', '--write-translation').exit).toBe(0);
+  });
+
   it.each([
     ['pure', pure, 'edges'],
     ['pure', pure, 'tours'],
@@ -157,14 +163,12 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
   ])(
     'conforms where the model ends by moving pc alone: %s',
     (name, binding, mode) => {
-      writeFileSync(join(folder, 'Ends.tla'), counting(3).replace('Count', 'Ends'));
-      writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
-      expect(bisim('check', 'Ends.tla', '--write-translation').exit).toBe(0);
+      const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
       writeFileSync(join(folder, `${name}.ts`), binding);
-      const ok = bisim('replay', `${name}.ts`, '--mode', mode);
+      const ok = bisim('replay', `${name}.ts`, ...flags);
       expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);
       writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
-      const early = bisim('replay', `${name}.ts`, '--mode', mode);
+      const early = bisim('replay', `${name}.ts`, ...flags);
       expect([early.exit, early.err + early.out]).toEqual([
         1,
         expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { presentJar } from '../tlcPresent.ts';
 import { refuseOldBuild, toyFiles, ToyProject } from '../toyProject.ts';
 
 let toy: ToyProject;
@@ -15,7 +16,10 @@ afterAll(() => toy.remove());
 it('writes JSON, JUnit and a page of one run, with the graph and the failing steps', async () => {
   const files = ['html=out/report.html', 'junit=out/junit.xml'];
   const asked = files.flatMap((file) => ['--reporter', file]);
-  const { report, exitCode } = await toy.verify(asked, { GITHUB_ACTIONS: '' });
+  const { report, exitCode } = await toy.verify(asked, {
+    GITHUB_ACTIONS: '',
+    TLA2TOOLS_JAR: (await presentJar()).path,
+  });
   expect([exitCode, report.verdict]).toEqual([1, 'violation']);
   const read = (name: string): string => readFileSync(join(toy.root, 'out', name), 'utf8');
   const html = read('report.html');

@@ -97,13 +97,14 @@ const bad: [string, Record<string, string | object>, number, RegExp][] = [
 describe('bad input', () => {
   for (const [title, change, code, words] of bad) {
     it(`ends with ${code}: ${title}`, async () => {
-      const made = toy({ ...noMutants, ...change });
-      const { exitCode, stdout, stderr } = await made.run(['verify'], { TLA2TOOLS_JAR: jar });
+      // The same paths for all cases, so that unchanged files are transpiled once.
+      shared.write({ ...toyFiles, ...noMutants, ...change });
+      const { exitCode, stdout, stderr } = await shared.run(['verify'], { TLA2TOOLS_JAR: jar });
       expect(stdout + stderr).toMatch(words);
       expect(exitCode).toBe(code);
       expect(stdout + stderr).toMatch(/^\s*next: \S+/m);
       expect(stdout + stderr).not.toMatch(/^\s+at .*\(?.*:\d+:\d+\)?$/m);
-      expect(readdirSync(made.temporary)).toEqual([]);
+      expect(readdirSync(shared.temporary)).toEqual([]);
     });
   }
 

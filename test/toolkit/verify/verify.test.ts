@@ -16,22 +16,24 @@ beforeAll(async () => {
   jar = (await getJar()).path;
 });
 
-const toys: ToyProject[] = [];
-const toy = (change: Record<string, string | object> = {}, cache?: string): ToyProject => {
-  const made = new ToyProject(change, cache);
-  toys.push(made);
-  return made;
-};
-afterAll(() => toys.forEach((made) => made.remove()));
 const verify = (made: ToyProject, args: readonly string[] = []) =>
   made.verify(args, { TLA2TOOLS_JAR: jar });
+
+/** One project, rewritten for each case: what a case leaves unchanged is not checked or transpiled again. */
+const reused = new ToyProject();
+afterAll(() => reused.remove());
+
+function rewritten(change: Record<string, string | object> = {}): ToyProject {
+  reused.write({ ...toyFiles, ...change });
+  return reused;
+}
 
 const left = (made: ToyProject): string[] => filesBelow(made.temporary, () => true);
 
 describe('a project that conforms', () => {
   let made: ToyProject;
   beforeAll(() => {
-    made = toy();
+    made = rewritten();
   });
 
   it('passes: states, edges, histories, mutants, known-bad cases', async () => {
@@ -87,7 +89,7 @@ it('spec mutants of two rooms are told apart where their modules have one name',
   const own = { model: 'Small', module: 'MCRegister', cfg: 'Small.cfg', mode: 'check' };
   const mutant = { id: 'M1', title: 'counts on', killedBy: 'Small', control: 'Small' };
   const edit = { find: 'n < 3', replace: 'n < 4', property: 'SmallInv' };
-  const made = toy({
+  const made = rewritten({
     'bisim.config.ts': toyFiles['bisim.config.ts'].replace(
       '}]',
       "}, { specs: './more/', title: 'Counter' }]",
@@ -114,7 +116,7 @@ it('spec mutants of two rooms are told apart where their modules have one name',
 
 describe('changed code', () => {
   it('never passes from the cache', async () => {
-    const made = toy();
+    const made = rewritten();
     expect((await verify(made)).exitCode).toBe(0);
     made.write({
       'src/register.ts': toyFiles['src/register.ts'].replace("=== 'open'", "!== 'idle'"),
@@ -235,10 +237,9 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
 ];
 
 describe('a violation, exit code 1, is found where', () => {
-  const shared = toy();
   for (const [title, change, words] of failing) {
     it(title, async () => {
-      const { report, exitCode } = await verify(toy(change, shared.cache));
+      const { report, exitCode } = await verify(rewritten(change));
       expect([exitCode, report.verdict]).toEqual([1, 'violation']);
       expect(report.problems.join('\n')).toMatch(words);
     });

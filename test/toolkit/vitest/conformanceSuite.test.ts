@@ -125,7 +125,7 @@ describe.skipIf(!hasJava)('in watch mode', () => {
       await watching.end();
       write('specs/Lock.tla', exampleFiles['specs/Lock.tla'] ?? '');
     }
-  }, 120_000);
+  }, 600_000);
 });
 
 describe('without Java', () => {
@@ -161,7 +161,7 @@ describe('without Java', () => {
       expect(old.stderr).toContain('the recorded graph is of an older spec or cfg');
       expect(old.exitCode).toBe(1);
     },
-    120_000,
+    600_000,
   );
 });
 

@@ -1,5 +1,5 @@
 /** The lock's server and clients, running over TCP, as Lock.tla has them. */
-import { defineRunningBinding } from '../../../../conformance/index.ts';
+import { defineRunningBinding } from 'bisim';
 import { startLocks, type Locks } from './lockClient.ts';
 
 type C = { c: string };

@@ -1,5 +1,5 @@
 /** Termination detection: nodes that each know a part show the whole that Termination.tla has. */
-import { defineBinding } from '../../../../conformance/index.ts';
+import { defineBinding } from 'bisim';
 import * as code from './termination.ts';
 
 type Node = { n: number };

@@ -1,5 +1,5 @@
 /** Two-phase commit: which step of the code is which action of TwoPhase.tla. */
-import { defineBinding } from '../../../../conformance/index.ts';
+import { defineBinding } from 'bisim';
 import * as code from './twoPhase.ts';
 
 export const twoPhase = defineBinding<code.System>({
