@@ -14,7 +14,7 @@ const compiled = /^(src|conformance|test\/simulation)\//;
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
-  apply: () => process.env['npm_lifecycle_event'] === 'test',
+  apply: () => /^test(:|$)/.test(process.env['npm_lifecycle_event'] ?? ''),
   resolveId(id, importer) {
     if (importer === undefined || !id.startsWith('.') || !id.endsWith('.ts')) return undefined;
     const path = relative(root, resolve(dirname(importer), id));
@@ -22,16 +22,19 @@ const built: Plugin = {
   },
 };
 
+const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((name) => `test/${name}`)
+  .filter((path) => path.endsWith('.test.ts'));
+
+function mentions(path: string, pattern: RegExp): boolean {
+  return pattern.test(readFileSync(join(root, path), 'utf8'));
+}
+
 /**
  * Tests that stop or set the time. All periodic work of a process shares one timer: what another test has left
  * behind would have it set by their clock, and no later region in that process would choose a leader.
  */
-const ownTime = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-  .map((name) => `test/${name}`)
-  .filter((path) => path.endsWith('.test.ts'))
-  .filter((path) =>
-    /useFakeTimers|spyOn\(performance/.test(readFileSync(join(root, path), 'utf8')),
-  );
+const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(performance/));
 
 /** Tests that change what a process has one of, or run so long that a start of their own costs nothing. */
 const apart = [
@@ -40,6 +43,14 @@ const apart = [
   'test/toolkit/*.test.ts',
   ...ownTime,
 ];
+
+/** Simulations share a process, and so its loaded and optimized code. Real timers must stay out of that process. */
+const simulated = testFiles.filter(
+  (path) =>
+    path.startsWith('test/simulation/scenarios/') &&
+    !ownTime.includes(path) &&
+    !mentions(path, /startedEndpoint/),
+);
 
 /** Tests that load modules anew, or in place of others: vitest can do that with sources alone. */
 const anew = ['test/storage/log/plantedBugs.test.ts', 'test/services/local/freePorts.test.ts'];
@@ -54,25 +65,34 @@ const certificates = process.env['NODE_EXTRA_CA_CERTS'] ?? '';
  */
 const env = { NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates, BISIM_EXTRA_CA_CERTS: certificates };
 
+/** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
+const common = {
+  env,
+  server: { deps: { external: [join(root, 'dist')] } },
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
+};
+
 // The JSON report is what `.ci/run` counts; the reporters are named so that no
 // environment (a CI variable, say) changes what is printed or written.
 export default defineConfig({
   test: {
-    env,
-    server: { deps: { external: [join(root, 'dist')] } },
-    testTimeout: 180_000,
-    hookTimeout: 180_000,
-    maxWorkers: 2,
+    // One more than CI has cores: tests of real processes spend much of their time waiting.
+    maxWorkers: 3,
     reporters: ['default', 'json'],
     outputFile: { json: 'reports/vitest.json' },
     projects: [
-      { extends: true, plugins: [built], test: { name: 'apart', include: apart } },
-      { extends: true, test: { name: 'anew', include: anew } },
+      { plugins: [built], test: { ...common, name: 'apart', include: apart, exclude: simulated } },
       {
-        extends: true,
+        plugins: [built],
+        test: { ...common, name: 'simulated', include: simulated, isolate: false },
+      },
+      { test: { ...common, name: 'anew', include: anew } },
+      {
         plugins: [built],
         // Modules are loaded once for all: that is more than half of the time of these files.
         test: {
+          ...common,
           name: 'together',
           include: ['test/**/*.test.ts'],
           exclude: [...apart, ...anew],
