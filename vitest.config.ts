@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import type { Plugin } from 'vitest/config';
+import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { cacheFolder } from './conformance/sources/cacheFolder.ts';
 
 const root = import.meta.dirname;
@@ -73,32 +73,56 @@ const common = {
   hookTimeout: 180_000,
 };
 
+const projects: TestProjectConfiguration[] = [
+  { plugins: [built], test: { ...common, name: 'apart', include: apart, exclude: simulated } },
+  {
+    plugins: [built],
+    test: { ...common, name: 'simulated', include: simulated, isolate: false },
+  },
+  { test: { ...common, name: 'anew', include: anew } },
+  {
+    plugins: [built],
+    // Modules are loaded once for all: that is more than half of the time of these files.
+    test: {
+      ...common,
+      name: 'together',
+      include: ['test/**/*.test.ts'],
+      exclude: [...apart, ...anew],
+      isolate: false,
+    },
+  },
+];
+
+/** `npm run test:quick`: unit tests of both products and the DynamoDB API cases. It needs no Java. */
+const quick: TestProjectConfiguration = {
+  plugins: [built],
+  test: {
+    ...common,
+    name: 'quick',
+    include: [
+      'test/{item,protocol,world}/**/*.test.ts',
+      'test/storage/{formats,identity,placement,items/itemStore,log/recovery}.test.ts',
+      'test/services/{control,metadata,transactions}/*.test.ts',
+      'test/api/cases.test.ts',
+      'test/toolkit/value/*.test.ts',
+      'test/toolkit/graph/{dot,tour}.test.ts',
+      'test/toolkit/history/{history,files,transactions}.test.ts',
+      'test/toolkit/replay/{replay,running,pairs,shrink}.test.ts',
+      'test/toolkit/tlc/{frames,reading}.test.ts',
+    ],
+    exclude: [...ownTime, 'test/protocol/**/{*schedules,invariants}.test.ts'],
+    isolate: false,
+  },
+};
+
 // The JSON report is what `.ci/run` counts; the reporters are named so that no
 // environment (a CI variable, say) changes what is printed or written.
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   test: {
     // One more than CI has cores: tests of real processes spend much of their time waiting.
     maxWorkers: 3,
     reporters: ['default', 'json'],
     outputFile: { json: 'reports/vitest.json' },
-    projects: [
-      { plugins: [built], test: { ...common, name: 'apart', include: apart, exclude: simulated } },
-      {
-        plugins: [built],
-        test: { ...common, name: 'simulated', include: simulated, isolate: false },
-      },
-      { test: { ...common, name: 'anew', include: anew } },
-      {
-        plugins: [built],
-        // Modules are loaded once for all: that is more than half of the time of these files.
-        test: {
-          ...common,
-          name: 'together',
-          include: ['test/**/*.test.ts'],
-          exclude: [...apart, ...anew],
-          isolate: false,
-        },
-      },
-    ],
+    projects: mode === 'quick' ? [quick] : projects,
   },
-});
+}));
