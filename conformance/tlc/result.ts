@@ -19,6 +19,10 @@ export type TlcKind =
   | 'empty'
   /** TLC claims a violation that the behaviour it shows does not bear out. */
   | 'doubtful'
+  /** TLC and the engine give different results. */
+  | 'disagreement'
+  /** The spec uses an operator whose Java code is not loaded. */
+  | 'unsupported'
   | 'interrupted'
   | 'crash';
 

@@ -13,9 +13,12 @@ import type { SimulateMode } from './flags.ts';
 import { getJar, type Jar, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
+import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './reading.ts';
 import type { TlcProgress, TlcReading, TlcResult } from './result.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
+import { withStringOrder } from './stringOrder/internOrder.ts';
+import { specOrder } from './stringOrder/specOrder.ts';
 
 export type { SimulateMode } from './flags.ts';
 
@@ -70,6 +73,8 @@ export function afterEnd(
   if (end === 'aborted') {
     return { ...reading, verdict: 'unknown', kind: 'interrupted', message: 'TLC was interrupted.' };
   }
+  const placeholder = stoppedAtPlaceholder(reading);
+  if (placeholder !== undefined) return placeholder;
   if (reading.verdict === 'violation' || reading.verdict === 'ok') return reading;
   if (reading.kind === 'memory' || /OutOfMemoryError|Java heap space/.test(stderr)) {
     const message = `TLC ran out of its ${o.memoryMb} MB. Give it more, or make the model smaller.`;
@@ -107,7 +112,9 @@ export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   const stage = await makeStage(o);
   try {
     const root = o.root ?? basename(o.module, '.tla');
-    await writeFile(join(stage.specs, `${root}.cfg`), cfg);
+    // The words of a generated root module would change the order of strings, and with it CHOOSE.
+    const ordered = o.root === undefined ? cfg : withStringOrder(cfg, specOrder(o, cfg, jar));
+    await writeFile(join(stage.specs, `${root}.cfg`), ordered);
     // Java cannot archive a class path that includes a folder, as that of overrides does.
     const archive = o.allowOverrides
       ? noArchive

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { zipEntries } from '../sources/zipEntries.ts';
 import { EnvironmentError } from './environmentError.ts';
+import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
 
 export interface GeneratedModule {
@@ -58,6 +59,17 @@ function modulesInJar(path: string): [string, Buffer][] {
   }
 }
 
+async function addGuards(specs: string): Promise<void> {
+  const files = new Set(await readdir(specs));
+  for (const name of guardedModules.filter((each) => files.has(`${each}.tla`))) {
+    const path = join(specs, `${name}.tla`);
+    const text = guardPlaceholders(name, readFileSync(path, 'utf8'));
+    // The copy of a read-only file is read-only too.
+    await rm(path);
+    await writeFile(path, text);
+  }
+}
+
 async function addStandIns(specs: string, roots: readonly string[]): Promise<void> {
   const files = new Set(await readdir(specs));
   const jars = [...files].filter((name) => extname(name) === '.jar');
@@ -94,6 +106,7 @@ export async function makeStage(o: {
     for (const from of sources.reverse()) {
       await copySpecs(from, specs, types);
     }
+    await addGuards(specs);
     const { module = '', modules = [] } = o;
     for (const { name, text } of modules) {
       await writeFile(join(specs, `${name}.tla`), text);

@@ -1,0 +1,143 @@
+// TLC orders strings and model values by when it first interned their text, and CHOOSE returns the
+// first match in that order. This reproduces it: the cfg's values, SANY's predefined names, every
+// token in the order of parsing, then string literals in the order of semantic analysis.
+
+import { cfgTokens } from '../cfgTokens.ts';
+import { isModuleStart, moduleTokens } from './moduleTokens.ts';
+import { predefinedRolling, predefinedStable } from './predefined.ts';
+
+export interface InternInput {
+  readonly root: string;
+  readonly cfg: string;
+  /** True for TLC 1.8. */
+  readonly rolling: boolean;
+  readonly textOf: (module: string) => string | undefined;
+}
+
+interface Module {
+  readonly tokens: readonly string[];
+  readonly extended: readonly string[];
+  readonly instanced: readonly string[];
+}
+
+type Modules = ReadonlyMap<string, Module>;
+
+const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
+const isLiteral = (token: string): boolean => token.startsWith('"');
+const unquoted = (literal: string): string =>
+  literal.slice(1, -1).replace(/\\(.)/g, (_, char: string) => escapes[char] ?? char);
+
+function readModule(text: string): Module {
+  const tokens = moduleTokens(text);
+  const inner = new Set(tokens.filter((_, i) => isModuleStart(tokens[i - 1] ?? '')));
+  const extended: string[] = [];
+  for (const [i, token] of tokens.entries()) {
+    if (token !== 'EXTENDS') continue;
+    for (let at = i; at === i || tokens[at] === ','; at += 2) extended.push(tokens[at + 1] ?? '');
+  }
+  const instanced = tokens.filter((_, i) => tokens[i - 1] === 'INSTANCE');
+  const isFile = (name: string): boolean => /^\w+$/.test(name) && !inner.has(name);
+  return { tokens, extended: extended.filter(isFile), instanced: instanced.filter(isFile) };
+}
+
+function depthFirst(modules: Modules, root: string, order: 'pre' | 'post'): readonly Module[] {
+  const seen = new Set<string>();
+  const visit = (name: string): readonly Module[] => {
+    const module = modules.get(name);
+    if (module === undefined || seen.has(name)) return [];
+    seen.add(name);
+    const imported = [...module.extended, ...module.instanced].flatMap(visit);
+    return order === 'pre' ? [module, ...imported] : [...imported, module];
+  };
+  return visit(root);
+}
+
+/** SANY resolves one import at a time, and an INSTANCE only when no EXTENDS is left. */
+function inParseOrder({ root, textOf }: InternInput): Modules {
+  const modules = new Map<string, Module>();
+  for (let next: string | undefined = root; next !== undefined;) {
+    modules.set(next, readModule(textOf(next) ?? ''));
+    const parsed = depthFirst(modules, root, 'pre');
+    const extended = parsed.flatMap((each) => each.extended);
+    const instanced = parsed.flatMap((each) => each.instanced);
+    next = [...extended, ...instanced].find((name) => !modules.has(name));
+  }
+  return modules;
+}
+
+const opening = new Set(['(', '[', '{', '<<', '⟨']);
+const closing = new Set([')', ']', ']_', '}', '>>', '>>_', '⟩']);
+const binding = new Set(['\\A', '\\E', '\\forall', '\\exists', '∀', '∃', 'CHOOSE', 'LAMBDA']);
+
+/** Whether `x \in` or `<<x, y>> \in` starts here, as in a set filter. */
+function startsWithBinder(tokens: readonly string[], at: number): boolean {
+  const last = tokens[at] === '<<' ? tokens.indexOf('>>', at) : at;
+  return tokens[last + 1] === '\\in' || tokens[last + 1] === '∈';
+}
+
+interface Bracket {
+  /** How many literals precede it. */
+  readonly start: number;
+  readonly mayBeSetMap: boolean;
+  /** Quantifiers whose colon is still to come. */
+  binders: number;
+  deferred?: readonly string[];
+}
+
+/** In the order of the text, except that S is analyzed before e in `{e : x \in S}`. */
+function literalsOf({ tokens }: Module): readonly string[] {
+  const literals: string[] = [];
+  const open: Bracket[] = [];
+  for (const [i, token] of tokens.entries()) {
+    const bracket = open.at(-1);
+    if (isLiteral(token)) literals.push(unquoted(token));
+    else if (opening.has(token)) {
+      const mayBeSetMap = token === '{' && !startsWithBinder(tokens, i + 1);
+      open.push({ start: literals.length, mayBeSetMap, binders: 0 });
+    } else if (closing.has(token)) {
+      for (const literal of open.pop()?.deferred ?? []) literals.push(literal);
+    } else if (bracket?.mayBeSetMap && bracket.deferred === undefined) {
+      if (binding.has(token)) bracket.binders += 1;
+      else if (token === ':' && bracket.binders-- === 0)
+        bracket.deferred = literals.splice(bracket.start);
+    }
+  }
+  return literals;
+}
+
+/** Strings and model values. The names of constants and properties are not interned here. */
+function cfgValues(cfg: string): readonly string[] {
+  const tokens = cfgTokens(cfg, 'the cfg').map(({ text }) => text);
+  let depth = 0;
+  return tokens.flatMap((token, i) => {
+    if (token === '{' || token === '(') depth += 1;
+    if (token === '}' || token === ')') depth -= 1;
+    // The second form is `Name = [Module] value`.
+    const isAssigned = tokens[i - 1] === '=' || (tokens[i - 1] === ']' && tokens[i - 4] === '=');
+    if (depth === 0 && !isAssigned) return [];
+    if (isLiteral(token)) return [token.slice(1, -1)];
+    return /^\w+$/.test(token) && !/^(\d+|TRUE|FALSE)$/.test(token) ? [token] : [];
+  });
+}
+
+export function internOrder(input: InternInput): readonly string[] {
+  const modules = inParseOrder(input);
+  const words = new Set([
+    ...cfgValues(input.cfg),
+    ...(input.rolling ? predefinedRolling : predefinedStable),
+    ...[...modules.values()].flatMap(({ tokens }) => tokens.filter((each) => !isLiteral(each))),
+    'LAMBDA',
+    ...depthFirst(modules, input.root, 'post').flatMap(literalsOf),
+  ]);
+  return [...words];
+}
+
+/**
+ * A cfg under which TLC uses this order, whatever modules it reads afterwards. TLC interns the cfg
+ * first and ignores undeclared constants. A cfg has no escapes, so strings that need one are omitted.
+ */
+export function withStringOrder(cfg: string, order: readonly string[]): string {
+  const words = order.filter((word) => /^[ !#-[\]-~\xa0-\xff]*$/.test(word));
+  // On the first line, so that the line numbers in TLC's errors stay right.
+  return `CONSTANT BisimStringOrder = {${words.map((word) => `"${word}"`).join(', ')}} ${cfg}`;
+}

@@ -1,0 +1,68 @@
+// The string order of a spec on disk, computed from the modules that TLC would load for it.
+
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { zipEntries } from '../../sources/zipEntries.ts';
+import type { Jar } from '../jar.ts';
+import { guardPlaceholders } from '../placeholders.ts';
+import { proofStandIns } from '../proofLibrary/standIns.ts';
+import { specBytesMax, type GeneratedModule } from '../stage.ts';
+import { internOrder } from './internOrder.ts';
+
+interface SpecModules {
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+}
+
+export type ModuleTexts = (name: string) => string | undefined;
+
+/** By the hash of the jar, then by module name. */
+const bundled = new Map<string, ReadonlyMap<string, string>>();
+
+function bundledIn({ path, sha256 }: Jar): ReadonlyMap<string, string> {
+  const known = bundled.get(sha256);
+  if (known !== undefined) return known;
+  const entries = zipEntries(readFileSync(path), (name) =>
+    /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
+  );
+  const texts = new Map(
+    [...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]),
+  );
+  bundled.set(sha256, texts);
+  return texts;
+}
+
+function providedText(
+  { module, libraryPaths = [], modules }: SpecModules,
+  name: string,
+): string | undefined {
+  const generated = modules?.find((each) => each.name === name);
+  if (generated !== undefined) return generated.text;
+  for (const folder of [dirname(module), ...libraryPaths]) {
+    const path = join(folder, `${name}.tla`);
+    try {
+      const file = statSync(path, { throwIfNoEntry: false });
+      if (file?.isFile() && file.size <= specBytesMax)
+        return guardPlaceholders(name, readFileSync(path, 'utf8'));
+    } catch {
+      // A file that cannot be read is not staged either.
+    }
+  }
+  return undefined;
+}
+
+export function moduleTexts(o: SpecModules, jar: Jar): ModuleTexts {
+  const provided: ModuleTexts = (name) => providedText(o, name);
+  let standIns: ReadonlyMap<string, string> | undefined;
+  return (name) =>
+    provided(name) ??
+    bundledIn(jar).get(name) ??
+    (standIns ??= proofStandIns([basename(o.module, '.tla')], provided)).get(name);
+}
+
+/** The order that TLC uses when it checks `o.module` under this cfg. */
+export function specOrder(o: SpecModules, cfg: string, jar: Jar): readonly string[] {
+  const root = basename(o.module, '.tla');
+  return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(o, jar) });
+}
