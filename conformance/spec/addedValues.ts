@@ -3,7 +3,7 @@
  * give values such as `n1 = n1` that it alone uses, in `Server = {n1, n2}`, and the spec then knows no n1.
  */
 import { type Cfg, type CfgConstant, isOwnModelValue } from './cfg.ts';
-import { declarationsOf } from './declarations.ts';
+import { declarationsOf, type SpecDeclarations } from './declarations.ts';
 import { contentKey } from './contentKey.ts';
 import { loadSyntax } from './loadSpec.ts';
 import type { SpecSource } from './sany.ts';
@@ -42,9 +42,32 @@ async function declaredConstants(
   given: ReadonlySet<string>,
 ): Promise<ReadonlySet<string>> {
   try {
-    return new Set(declarationsOf(await loadSyntax(o, await contentKey(o))).constants);
+    const { constants, operators } = declarationsOf(await loadSyntax(o, await contentKey(o)));
+    // `None = None` may override a definition, whose name then denotes the model value.
+    return new Set([
+      ...constants,
+      ...operators.map(({ name }) => name).filter((name) => given.has(name)),
+    ]);
   } catch (error) {
     if (error instanceof SpecError) return given;
     throw error;
   }
+}
+
+/** The model values that a generated module must declare as constants before it can name them. */
+export function undeclaredValues(
+  { constants, variables, operators }: SpecDeclarations,
+  cfg: Cfg,
+  modelValues: Iterable<string>,
+): string[] {
+  const defined = new Set([...variables, ...operators.map(({ name }) => name)]);
+  const overridden = cfg.constants.filter(
+    (each) => isOwnModelValue(each) && defined.has(each.name),
+  );
+  const named = new Set([...constants, ...overridden.map(({ name }) => name)]);
+  const names = [...modelValues].filter((name) => !named.has(name));
+  const clash = names.find((name) => defined.has(name));
+  if (clash === undefined) return names;
+  const message = `the model value ${clash} has the name of an operator or variable of the spec`;
+  throw new SpecError('name-clash', message, 'Rename the model value in the cfg.');
 }

@@ -1,10 +1,11 @@
 // What a cfg says the behaviours are: the initial predicate, the next-state relation, and the fairness beside them.
 
 import type { Cfg } from './cfg.ts';
+import { bodyInRoot } from './instanceBody.ts';
 import { SpecError } from './specError.ts';
 import type { TextAt } from './sourceText.ts';
 import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
-import { child, type XmlElement } from './xml.ts';
+import { type XmlElement } from './xml.ts';
 
 export interface BehaviourSpec {
   /** As TLA+ text: an operator's name, or what stands in the specification itself. */
@@ -17,6 +18,8 @@ export interface BehaviourSpec {
   readonly subscript?: string;
   /** The other conjuncts of the specification, as TLA+ text. */
   readonly fairness: readonly string[];
+  /** The same conjuncts as expressions. */
+  readonly further: readonly XmlElement[];
 }
 
 /** The id of a next-state relation that is written into the specification. */
@@ -37,6 +40,7 @@ interface Parts {
   next: Definition | undefined;
   subscript: string | undefined;
   fairness: string[];
+  further: XmlElement[];
 }
 
 function conjuncts(syntax: SpecSyntax, expression: XmlElement): XmlElement[] {
@@ -46,10 +50,8 @@ function conjuncts(syntax: SpecSyntax, expression: XmlElement): XmlElement[] {
   }
   // `FairSpec == Spec /\ Fairness`: look into a temporal operator that holds a [][Next]_vars.
   const isTemporal = operator?.kind === 'operator' && operator.level === 3 && operator.arity === 0;
-  if (isTemporal && operator.body && holdsBox(syntax, operator.body)) {
-    return conjuncts(syntax, operator.body);
-  }
-  return [expression];
+  const body = isTemporal ? bodyInRoot(syntax, operator) : undefined;
+  return body && holdsBox(syntax, body) ? conjuncts(syntax, body) : [expression];
 }
 
 /** The `[Next]_vars` of a `[][Next]_vars`. */
@@ -65,14 +67,15 @@ function holdsBox(syntax: SpecSyntax, expression: XmlElement): boolean {
 
 function takeConjunct(syntax: SpecSyntax, text: TextAt, each: XmlElement, parts: Parts): boolean {
   const box = boxOf(syntax, each);
-  if (box) {
+  if (box && parts.next === undefined) {
     const [action, subscript] = syntax.operands(box);
-    parts.next ??= action && nextOf(syntax, text, action);
-    parts.subscript ??= subscript && text(spanOf(subscript));
+    parts.next = action && nextOf(syntax, text, action);
+    parts.subscript = subscript && text(spanOf(subscript));
     return parts.next !== undefined;
   }
   if (levelOf(each) >= 2) {
     parts.fairness.push(text(spanOf(each)));
+    parts.further.push(each);
     return true;
   }
   const operator = syntax.operator(each);
@@ -99,46 +102,6 @@ function nextOf(syntax: SpecSyntax, text: TextAt, action: XmlElement): Definitio
   };
 }
 
-/**
- * `Spec == Queue!Spec`, of a named INSTANCE: its parts can be called where they have names there. What has none is no
- * text of this module.
- */
-function ofInstance(syntax: SpecSyntax, spec: Definition): BehaviourSpec | undefined {
-  const whole = spec.body && syntax.operator(spec.body);
-  const body = whole?.body;
-  const inside = body?.name === 'SubstInNode' ? child(body, 'body')?.children[0] : body;
-  const lead = whole?.name.slice(0, whole.name.lastIndexOf('!') + 1) ?? '';
-  if (inside === undefined || lead === '' || whole?.arity !== 0) return undefined;
-  const named = (each: XmlElement | undefined): Definition | undefined => {
-    const operator = each && syntax.operator(each);
-    return operator?.arity === 0 ? syntax.named(`${lead}${operator.name}`) : undefined;
-  };
-  const fairText = (each: XmlElement): string | undefined => {
-    const fair = /^\$([WS]F)$/.exec(syntax.operator(each)?.name ?? '')?.[1];
-    if (fair === undefined) return named(each)?.name;
-    const [vars, action] = syntax.operands(each).map((operand) => named(operand)?.name);
-    return vars && action && `${fair}_(${vars})(${action})`;
-  };
-  const parts = conjuncts(syntax, inside);
-  const boxes = parts.flatMap((each) => boxOf(syntax, each) ?? []);
-  const [action, subscript] = boxes.length === 1 ? syntax.operands(boxes[0]!) : [];
-  const next = named(action);
-  const others = parts.filter((each) => boxOf(syntax, each) === undefined);
-  const initials = others.filter((each) => levelOf(each) < 2).map(named);
-  const fairness = others.filter((each) => levelOf(each) >= 2).map(fairText);
-  const by = named(subscript)?.name;
-  const isNamed = next !== undefined && initials.every((each) => each !== undefined);
-  const isFair = fairness.length === 0 || (by !== undefined && !fairness.includes(undefined));
-  if (!isNamed || !isFair || initials.length === 0) return undefined;
-  return {
-    init: initials.map(({ name }) => name).join(' /\\ '),
-    initials: initials.flatMap(({ body }) => body ?? []),
-    next,
-    fairness: fairness.flatMap((each) => each ?? []),
-    ...(by === undefined ? {} : { subscript: by }),
-  };
-}
-
 export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): BehaviourSpec {
   if (cfg.specification === undefined) {
     if (cfg.init === undefined || cfg.next === undefined) {
@@ -147,19 +110,26 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     }
     const { name: init, body } = operatorNamed(syntax, cfg.init, 'INIT');
     const initials = body ? [body] : [];
-    return { init, initials, next: operatorNamed(syntax, cfg.next, 'NEXT'), fairness: [] };
+    return {
+      init,
+      initials,
+      next: operatorNamed(syntax, cfg.next, 'NEXT'),
+      fairness: [],
+      further: [],
+    };
   }
   const spec = operatorNamed(syntax, cfg.specification, 'SPECIFICATION');
-  const instance = ofInstance(syntax, spec);
-  if (instance !== undefined) return instance;
+
   const parts: Parts = {
     init: [],
     initials: [],
     next: undefined,
     subscript: undefined,
     fairness: [],
+    further: [],
   };
-  const whole = spec.body ? conjuncts(syntax, spec.body) : [];
+  const body = bodyInRoot(syntax, standIn(syntax, spec, cfg));
+  const whole = body ? conjuncts(syntax, body) : [];
   for (const each of whole) {
     if (takeConjunct(syntax, text, each, parts)) continue;
     const message = `this conjunct of ${spec.name} is not understood`;
@@ -171,6 +141,23 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     const message = `${spec.name} has no ${init === '' ? 'initial predicate' : '[][Next]_vars'}`;
     throw new SpecError('config', message, oneForm, placeOf(spec.span));
   }
-  const { initials } = parts;
-  return { init, initials, next, fairness, ...(subscript === undefined ? {} : { subscript }) };
+  const { initials, further } = parts;
+  return {
+    init,
+    initials,
+    next,
+    fairness,
+    further,
+    ...(subscript === undefined ? {} : { subscript }),
+  };
+}
+
+/** The definition that the cfg substitutes with `<-`, or else the definition itself. */
+export function standIn(
+  syntax: SpecSyntax,
+  definition: Definition,
+  { constants }: Cfg,
+): Definition {
+  const by = constants.find(({ name, kind }) => kind === '<-' && name === definition.name);
+  return (by && syntax.named(by.value)) ?? definition;
 }

@@ -2,7 +2,7 @@
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.ts';
-import { behaviourSpec, type BehaviourSpec } from './behaviourSpec.ts';
+import { behaviourSpec, type BehaviourSpec, standIn } from './behaviourSpec.ts';
 import { type Cfg, isOwnModelValue } from './cfg.ts';
 import { valueNext } from '../sources/pluscal.ts';
 import { contentKey } from './contentKey.ts';
@@ -197,12 +197,6 @@ function definitionsBy(
     if (by?.arity === 0 && by.body) found[name] = text(spanOf(by.body));
   }
   return found;
-}
-
-/** What the cfg puts in the place of Next, where it does. */
-export function standIn(syntax: SpecSyntax, next: Definition, { constants }: Cfg): Definition {
-  const by = constants.find(({ name, kind }) => kind === '<-' && name === next.name);
-  return (by && syntax.named(by.value)) ?? next;
 }
 
 /** Refuses a cfg whose graph would not be the spec's. */

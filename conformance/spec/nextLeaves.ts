@@ -2,6 +2,7 @@
 // leaves are the relation; an operator that only groups named actions (`worker(self) == get(self) \/ put(self)`, as
 // PlusCal writes its processes) is looked into, any other is an action itself.
 
+import { bodyInRoot, callOf, isInstanced } from './instanceBody.ts';
 import { levelOf, type Definition, type SpecSyntax } from './syntax.ts';
 import type { XmlElement } from './xml.ts';
 
@@ -35,8 +36,16 @@ const isOr = (name: string | undefined): boolean => name === '$DisjList' || name
 const isAnd = (name: string | undefined): boolean => name === '$ConjList' || name === '\\land';
 
 export function nextLeaves(syntax: SpecSyntax, next: Definition, names: Names): readonly Leaf[] {
-  if (next.body === undefined) return [];
-  return new Walk(syntax, names).all(next.body, []);
+  const body = bodyInRoot(syntax, next);
+  if (body === undefined) return [];
+  const leaves = new Walk(syntax, names).all(body, []);
+  const isWhole =
+    body.name === 'SubstInNode' || (isInstanced(next) && staysWhole(next, leaves, names));
+  return isWhole ? [{ expression: callOf(next), operator: next, path: [] }] : leaves;
+}
+
+function staysWhole({ name }: Definition, parts: readonly Leaf[], { bound }: Names): boolean {
+  return bound.has(name.split('!').at(-1)!) && !parts.some((leaf) => bound.has(nameOf(leaf)));
 }
 
 class Walk {
@@ -85,15 +94,14 @@ class Walk {
     operator: Definition,
     path: readonly Passed[],
   ): readonly Leaf[] | undefined {
-    const { replaced, bound } = this.names;
-    const isKnown = operator.body !== undefined && !replaced.has(operator.name);
+    const body = bodyInRoot(this.syntax, operator);
+    const isKnown = body !== undefined && !this.names.replaced.has(operator.name);
     const isInside = path.some((each) => each.kind === 'call' && each.operator === operator);
     if (!isKnown || isInside || !this.canEnter(application, operator, path)) return undefined;
     const call = { kind: 'call', expression: application, operator } as const;
-    const inner = this.named(operator.body, [...path, call]);
+    const inner = this.named(body, [...path, call]);
     if (inner === undefined || inner.length === 0) return undefined;
-    const isBound = bound.has(operator.name) && !inner.some((leaf) => bound.has(nameOf(leaf)));
-    return isBound ? undefined : inner;
+    return staysWhole(operator, inner, this.names) ? undefined : inner;
   }
 
   /** Named actions alone, over sets that do not depend on the state: undefined for anything else. */

@@ -33,7 +33,10 @@ export async function readSources(o: {
       o.modules?.find((each) => each.name === name)?.text ?? (await firstOf(folders, name));
     if (text !== undefined) lines.set(name, text.split(/\r?\n/).map(expandTabs));
   }
-  return (span) => cut(lines.get(span.module) ?? [], span);
+  const textAt: TextAt = (span) =>
+    span.parts?.map((part) => (typeof part === 'string' ? part : textAt(part))).join('') ??
+    cut(lines.get(span.module) ?? [], span);
+  return textAt;
 }
 
 async function firstOf(folders: readonly string[], name: string): Promise<string | undefined> {

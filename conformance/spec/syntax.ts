@@ -9,6 +9,13 @@ export interface Span {
   readonly column: number;
   readonly endLine: number;
   readonly endColumn: number;
+  /** Where the root module must write the expression differently: the pieces of that text. */
+  readonly parts?: readonly (string | Span)[];
+}
+
+/** An expression that SANY did not export as it is: see instanceBody.ts. */
+export interface Rewritten extends XmlElement {
+  readonly span: Span;
 }
 
 /** 0 constant, 1 state, 2 action, 3 temporal. */
@@ -37,7 +44,8 @@ interface Binder {
 
 const noSpan: Span = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
-export function spanOf(element: XmlElement): Span {
+export function spanOf(element: XmlElement | Rewritten): Span {
+  if ('span' in element) return element.span;
   const location = child(element, 'location');
   const column = location && child(location, 'column');
   const line = location && child(location, 'line');

@@ -5,6 +5,7 @@ import type { EdgeLabel } from '../graph/graph.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { ValueTable } from '../value/table.ts';
 import { definitionsOf } from './actions.ts';
+import { undeclaredValues } from './addedValues.ts';
 import type { ArgumentRun } from './arguments.ts';
 import { formatCfg, type Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
@@ -51,22 +52,6 @@ function labelNames(spec: SpecBehaviour, instances: readonly ActionInstance[]): 
   }
 }
 
-/** Model values the cfg makes but the spec does not declare: written in a module, they must be constants. */
-function undeclared(spec: SpecBehaviour, run: ArgumentRun): string[] {
-  const constants = new Set(spec.declarations.constants);
-  const others = new Set([
-    ...spec.declarations.operators.map(({ name }) => name),
-    ...spec.declarations.variables,
-  ]);
-  const names = run.modelValues.filter((name) => !constants.has(name));
-  const clash = names.find((name) => others.has(name));
-  if (clash !== undefined) {
-    const message = `the model value ${clash} has the name of an operator or variable of the spec`;
-    throw new SpecError('name-clash', message, 'Rename the model value in the cfg.');
-  }
-  return names;
-}
-
 const does = ({ calls }: ActionInstance): string =>
   calls.length === 1 ? calls[0]! : `(${calls.join(' \\/ ')})`;
 
@@ -77,7 +62,7 @@ export function wrap(
   o: { simulation?: boolean } = {},
 ): Wrapper {
   const names = labelNames(spec, run.instances);
-  const values = undeclared(spec, run);
+  const values = undeclaredValues(spec.declarations, cfg, run.modelValues);
   const step = o.simulation ? stepVariable : undefined;
   if (step !== undefined && spec.declarations.variables.includes(step)) {
     const message = `the spec has a variable ${step}`;

@@ -4,9 +4,9 @@
  */
 import { basename } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
-import { behaviourSpec } from '../spec/behaviourSpec.ts';
+import { behaviourSpec, standIn } from '../spec/behaviourSpec.ts';
 import { parseCfg } from '../spec/cfg.ts';
-import { checkConstants, declarationsOf, standIn } from '../spec/declarations.ts';
+import { checkConstants, declarationsOf } from '../spec/declarations.ts';
 import type { SpecDeclarations } from '../spec/declarations.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';

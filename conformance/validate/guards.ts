@@ -5,6 +5,7 @@
  * and no conjunct is evaluated unless those before it are true.
  */
 import { contentKey } from '../spec/contentKey.ts';
+import { bodyInRoot } from '../spec/instanceBody.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readSources, type TextAt } from '../spec/sourceText.ts';
@@ -40,7 +41,11 @@ export class GuardReader {
 
   /** In the order of the definition; empty where it cannot be taken apart. */
   guardsOf(action: string): readonly Guard[] {
-    const body = this.#syntax.named(action)?.body;
+    const syntax = this.#syntax;
+    const imported = syntax.visible.filter(({ name }) => name.endsWith(`!${action}`));
+    const definition = syntax.named(action) ?? (imported.length === 1 ? imported[0] : undefined);
+    const body = definition && bodyInRoot(syntax, definition);
+    if (body?.name === 'SubstInNode') return [];
     return body === undefined ? [] : this.#beginnings(body).slice(0, guardsMax);
   }
 

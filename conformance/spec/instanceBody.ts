@@ -1,0 +1,195 @@
+// Rewrites the body of a definition that an INSTANCE imports in the terms of the root module:
+// substitutions are applied, and `Op` becomes `I!Op`. It can then be split into actions or conjuncts
+// and quoted in a generated module, like a definition that EXTENDS imports.
+
+import { spanOf, type Definition, type Rewritten, type Span, type SpecSyntax } from './syntax.ts';
+import { child, childText, type XmlElement } from './xml.ts';
+
+type Parts = NonNullable<Span['parts']>;
+
+/** The root module has no way to write the expression. */
+class NotExpressible extends Error {}
+
+const node = (name: string, children: readonly XmlElement[], text = ''): XmlElement => ({
+  name,
+  children,
+  text,
+});
+
+const rewritten = (element: XmlElement, span: Span, parts: Parts): Rewritten => ({
+  ...element,
+  span: { ...span, parts },
+});
+
+const joined = (items: readonly XmlElement[], separator: string): Parts =>
+  items.flatMap((each, i) => (i === 0 ? [spanOf(each)] : [separator, spanOf(each)]));
+
+/** A call of a definition that is visible in the root module. */
+export function callOf(
+  { id, name, level, span }: Definition,
+  args: readonly XmlElement[] = [],
+  at: Span = span,
+): XmlElement {
+  const operator = node('operator', [node('UserDefinedOpKindRef', [node('UID', [], id)])]);
+  const call = node('OpApplNode', [
+    node('level', [], `${level}`),
+    operator,
+    node('operands', args),
+  ]);
+  return rewritten(call, at, args.length === 0 ? [name] : [name, '(', ...joined(args, ', '), ')']);
+}
+
+/** The universal quantifier with another body. */
+export function withBody(quantifier: XmlElement, body: XmlElement, syntax: SpecSyntax): XmlElement {
+  const heads = (syntax.binders(quantifier) ?? []).flatMap(({ names, isTuple, domain }) => {
+    const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
+    return [`\\A ${bound} \\in (`, spanOf(domain), ') : '];
+  });
+  const children = quantifier.children.map((each) =>
+    each.name === 'operands' ? node('operands', [body]) : each,
+  );
+  return rewritten({ ...quantifier, children }, spanOf(body), [...heads, '(', spanOf(body), ')']);
+}
+
+/** The substitutions around a definition, outermost first, then its own body. */
+function layersOf({ instance, body }: Definition): readonly XmlElement[] {
+  const layers: XmlElement[] = [];
+  for (let layer = instance ?? body; layer !== undefined;) {
+    layers.push(layer);
+    layer = layer.name === 'SubstInNode' ? child(layer, 'body')?.children[0] : undefined;
+  }
+  return layers;
+}
+
+const keyOf = (layers: readonly XmlElement[]): string => JSON.stringify(layers.map(spanOf));
+
+const compare = (a: Span, b: Span): number => a.line - b.line || a.column - b.column;
+
+/** The text of `whole` with its rewritten descendants in place. */
+function spliced(whole: Span, changed: readonly Span[]): Parts {
+  const parts: Span[] = [];
+  let rest = whole;
+  for (const each of changed.toSorted(compare)) {
+    parts.push({ ...rest, endLine: each.line, endColumn: each.column - 1 }, each);
+    rest = { ...rest, line: each.endLine, column: each.endColumn + 1 };
+  }
+  return [...parts, rest];
+}
+
+const changedIn = ({ children }: XmlElement): readonly Span[] =>
+  children.flatMap((each) => ('span' in each ? [spanOf(each)] : changedIn(each)));
+
+const containers = new Set(['operands', 'boundSymbols', 'bound', 'unbound']);
+const junctions: Readonly<Record<string, string>> = { $ConjList: ') /\\ (', $DisjList: ') \\/ (' };
+
+class Rewriter {
+  /** The visible operators, by where their substitutions and their body are written. */
+  readonly #visible = new Map<string, Definition>();
+
+  constructor(private readonly syntax: SpecSyntax) {
+    for (const each of syntax.visible) {
+      const key = keyOf(layersOf(each));
+      if (each.kind === 'operator' && !(this.#visible.has(key) && each.name.includes('!')))
+        this.#visible.set(key, each);
+    }
+  }
+
+  rewrite(element: XmlElement, around: readonly XmlElement[]): XmlElement {
+    const { name } = element;
+    if (name === 'OpApplNode') return this.#application(element, around);
+    if (containers.has(name)) return this.#children(element, around);
+    const bound =
+      name === 'FormalParamNodeRef' ? this.syntax.definition(childText(element, 'UID')) : undefined;
+    // TLA+ has no shadowing.
+    if (bound !== undefined && this.syntax.named(bound.name)) throw new NotExpressible();
+    if (['LetInNode', 'OpArgNode', 'SubstInNode', 'LabelNode'].includes(name))
+      throw new NotExpressible();
+    return element;
+  }
+
+  #children(element: XmlElement, around: readonly XmlElement[]): XmlElement {
+    return { ...element, children: element.children.map((each) => this.rewrite(each, around)) };
+  }
+
+  #application(element: XmlElement, around: readonly XmlElement[]): XmlElement {
+    const { syntax } = this;
+    const operator = syntax.operator(element);
+    const span = spanOf(element);
+    const copy = this.#children(element, around);
+    if (operator === undefined) throw new NotExpressible();
+    if (operator.kind === 'constant' || operator.kind === 'variable') {
+      const by = this.#substituted(operator, around);
+      if (by !== undefined) {
+        const isName = syntax.operator(by)?.arity === 0;
+        return rewritten(by, span, isName ? [spanOf(by)] : ['(', spanOf(by), ')']);
+      }
+      // An implicit substitution has the location of its whole INSTANCE.
+      if (operator.arity === 0) return rewritten(copy, span, [operator.name]);
+    }
+    if (operator.kind === 'operator') return this.#call(operator, copy, around);
+    // The ENABLED of a substituted action is not the substituted ENABLED.
+    if (operator.name === 'ENABLED') throw new NotExpressible();
+    const junction = junctions[operator.name];
+    // Infix, because rewriting shifts the columns that bulleted lists depend on.
+    if (junction !== undefined)
+      return rewritten(copy, span, ['((', ...joined(syntax.operands(copy), junction), '))']);
+    return this.#inPlace(copy);
+  }
+
+  #inPlace(copy: XmlElement): XmlElement {
+    const span = spanOf(copy);
+    const changed = changedIn(copy);
+    return changed.length === 0 ? copy : rewritten(copy, span, spliced(span, changed));
+  }
+
+  #substituted({ id }: Definition, around: readonly XmlElement[]): XmlElement | undefined {
+    const innermost = around.at(-1);
+    const substitutions = (innermost && child(innermost, 'substs')?.children) ?? [];
+    const by = substitutions.find(({ children }) => childText(children[0]!, 'UID') === id)
+      ?.children[1];
+    return by && this.rewrite(by, around.slice(0, -1));
+  }
+
+  #call(operator: Definition, copy: XmlElement, around: readonly XmlElement[]): XmlElement {
+    const layers = layersOf(operator);
+    // SANY puts no substitution around an operator of a module without parameters.
+    const target =
+      this.#visible.get(keyOf([...around, ...layers])) ?? this.#visible.get(keyOf(layers));
+    if (target === undefined || target.arity !== operator.arity) throw new NotExpressible();
+    const call = callOf(target, this.syntax.operands(copy), spanOf(copy));
+    // The level of a call depends on its arguments too.
+    const children = call.children.map((each) =>
+      each.name === 'level' ? (child(copy, 'level') ?? each) : each,
+    );
+    const isWrittenAlike = target.name === operator.name && operator.arity > 0;
+    return {
+      ...(isWrittenAlike ? this.#inPlace(copy) : call),
+      children: [...children, node('location', child(copy, 'location')?.children ?? [])],
+    };
+  }
+}
+
+const rewriters = new WeakMap<SpecSyntax, Rewriter>();
+const bodies = new WeakMap<Definition, XmlElement>();
+
+export const isInstanced = (definition: Definition): boolean => layersOf(definition).length > 1;
+
+/** The body as the root module would write it. Where it cannot, the body as SANY exports it. */
+export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlElement | undefined {
+  if (!isInstanced(definition)) return definition.body;
+  const known = bodies.get(definition);
+  if (known !== undefined) return known;
+  const rewriter = rewriters.get(syntax) ?? new Rewriter(syntax);
+  rewriters.set(syntax, rewriter);
+  const layers = layersOf(definition);
+  let body: XmlElement;
+  try {
+    body = rewriter.rewrite(layers.at(-1)!, layers.slice(0, -1));
+  } catch (error) {
+    if (!(error instanceof NotExpressible)) throw error;
+    // Under a name, even an INSTANCE that substitutes nothing hides its operators.
+    body = definition.name.includes('!') ? layers[0]! : definition.body!;
+  }
+  bodies.set(definition, body);
+  return body;
+}

@@ -1,0 +1,149 @@
+// What a finite run must satisfy besides Init and Next: the further safety conjuncts of the
+// specification, and the cfg's invariants and action properties.
+
+import { behaviourSpec, standIn } from './behaviourSpec.ts';
+import type { Cfg } from './cfg.ts';
+import { bodyInRoot, callOf, withBody } from './instanceBody.ts';
+import { SpecError } from './specError.ts';
+import { levelOf, spanOf, type Span, type SpecSyntax } from './syntax.ts';
+import { child, type XmlElement } from './xml.ts';
+
+export interface Requirement {
+  /** The cfg's name for the formula that it is part of. */
+  readonly name: string;
+  readonly source: 'specification' | 'invariant' | 'property';
+  /** Whether it applies to the first state, to every state or to every step. */
+  readonly kind: 'initial' | 'state' | 'step';
+  readonly expression: XmlElement;
+}
+
+/** A conjunct that may restrict finite runs, in a form that cannot be evaluated step by step. */
+export interface Unsupported extends Pick<Requirement, 'name' | 'source'> {
+  readonly span: Span;
+  /** False for a general temporal property, such as `[](P => []Q)`: a run is accepted without it. */
+  readonly isEssential: boolean;
+}
+
+export interface Requirements {
+  readonly required: readonly Requirement[];
+  readonly unsupported: readonly Unsupported[];
+}
+
+type Origin = Pick<Requirement, 'name' | 'source'>;
+
+const liveness = new Set(['$WF', '$SF', '<>', '~>']);
+const conjunctions = new Set(['\\land', '$ConjList']);
+const isTemporal = (expression: XmlElement): boolean => levelOf(expression) === 3;
+
+class Reader implements Requirements {
+  readonly required: Requirement[] = [];
+  readonly unsupported: Unsupported[] = [];
+
+  constructor(
+    private readonly syntax: SpecSyntax,
+    private readonly cfg: Cfg,
+  ) {}
+
+  add(origin: Origin, expression: XmlElement): void {
+    const { syntax } = this;
+    if (!isTemporal(expression)) {
+      this.required.push({ ...origin, kind: 'initial', expression });
+      return;
+    }
+    if (this.#isLiveness(expression, new Set())) return;
+    const [operand] = syntax.operands(expression);
+    if (syntax.operator(expression)?.name === '[]' && operand && !isTemporal(operand)) {
+      const isStep = syntax.operator(operand)?.name === '$SquareAct' || levelOf(operand) === 2;
+      this.required.push({ ...origin, kind: isStep ? 'step' : 'state', expression: operand });
+      return;
+    }
+    if (syntax.operator(expression)?.name === '$BoundedForall' && operand) {
+      const before = this.required.length;
+      this.add(origin, operand);
+      for (const each of this.required.splice(before))
+        this.required.push({ ...each, expression: withBody(expression, each.expression, syntax) });
+      return;
+    }
+    const parts = this.#conjuncts(expression);
+    const isEssential =
+      origin.source === 'specification' || this.#hasActionBox(expression, new Set());
+    if (parts === undefined)
+      this.unsupported.push({ ...origin, span: spanOf(expression), isEssential });
+    else for (const part of parts) this.add(origin, part);
+  }
+
+  #hasActionBox(expression: XmlElement, entered: Set<string>): boolean {
+    const operator = this.syntax.operator(expression);
+    if (operator?.name === '$SquareAct') return true;
+    if (!isTemporal(expression)) return false;
+    const inner = [
+      ...this.syntax.operands(expression),
+      ...(child(expression, 'body')?.children ?? []),
+    ];
+    if (operator?.body !== undefined && !entered.has(operator.id)) {
+      entered.add(operator.id);
+      inner.push(operator.body);
+    }
+    return inner.some((each) => this.#hasActionBox(each, entered));
+  }
+
+  #conjuncts(expression: XmlElement): readonly XmlElement[] | undefined {
+    const { syntax, cfg } = this;
+    const operator = syntax.operator(expression);
+    if (conjunctions.has(operator?.name ?? '')) return syntax.operands(expression);
+    if (operator?.kind !== 'operator' || operator.arity > 0) return undefined;
+    const body = bodyInRoot(syntax, standIn(syntax, operator, cfg));
+    return body && [body];
+  }
+
+  /** True only where the form of the formula shows that no finite run violates it. */
+  #isLiveness(expression: XmlElement, entered: ReadonlySet<string>): boolean {
+    const { syntax, cfg } = this;
+    const holds = (each: XmlElement | undefined): boolean =>
+      each !== undefined && this.#isLiveness(each, entered);
+    const operator = syntax.operator(expression);
+    // LET, INSTANCE and labels.
+    if (operator === undefined) return holds(child(expression, 'body')?.children[0]);
+    const { id, kind, name } = operator;
+    if (kind === 'operator') {
+      const { body } = standIn(syntax, operator, cfg);
+      return (
+        body !== undefined && !entered.has(id) && this.#isLiveness(body, new Set([...entered, id]))
+      );
+    }
+    const operands = syntax.operands(expression);
+    if (name === '\\lor' || name === '$DisjList') return operands.some(holds);
+    if (name === '=>' || name === '$IfThenElse') return operands.slice(1).every(holds);
+    if (conjunctions.has(name) || ['[]', '$BoundedForall', '$BoundedExists'].includes(name))
+      return operands.every(holds);
+    return liveness.has(name) || name === 'TRUE';
+  }
+}
+
+export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
+  const reader = new Reader(syntax, cfg);
+  const { specification = '' } = cfg;
+  for (const conjunct of behaviourSpec(syntax, () => '', cfg).further)
+    reader.add({ name: specification, source: 'specification' }, conjunct);
+  const called = (name: string): XmlElement => callOf(standIn(syntax, syntax.named(name)!, cfg));
+  for (const name of cfg.invariants)
+    reader.required.push({ name, source: 'invariant', kind: 'state', expression: called(name) });
+  for (const name of cfg.properties) reader.add({ name, source: 'property' }, called(name));
+  return reader;
+}
+
+/** Where the specification has a safety conjunct besides Init and [][Next]_vars. */
+export function furtherRestriction(syntax: SpecSyntax, cfg: Cfg): Span | undefined {
+  try {
+    const { required, unsupported } = requirementsOf(syntax, {
+      ...cfg,
+      invariants: [],
+      properties: [],
+    });
+    return required[0] ? spanOf(required[0].expression) : unsupported[0]?.span;
+  } catch (error) {
+    // The engine reads some forms that no generated module can quote.
+    if (error instanceof SpecError) return undefined;
+    throw error;
+  }
+}
