@@ -144,7 +144,7 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
     names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
   const reading = new Reading();
   for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
-  const { initial, next } = dynamics(named, bodyOf, cfg);
+  const { initial, next, beyond } = dynamics(named, bodyOf, cfg);
   const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
   return {
     initial,
@@ -154,9 +154,12 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
     beginnings: reading.beginnings,
     view: claims(cfg.view ? [cfg.view] : [])[0],
     symmetry,
-    beyond: [cfg.postcondition, typedModelValue(cfg), oddSymmetry(symmetry, declared)].filter(
-      (each) => each !== undefined,
-    ),
+    beyond: [
+      ...beyond,
+      cfg.postcondition,
+      typedModelValue(cfg),
+      oddSymmetry(symmetry, declared),
+    ].filter((each) => each !== undefined),
     steps: reading.steps,
     constraints: claims(cfg.constraints),
     stepConstraints: claims(cfg.actionConstraints),
@@ -167,15 +170,16 @@ function dynamics(
   named: (name: string) => Operator,
   bodyOf: BodyOf,
   cfg: Cfg,
-): Pick<Behaviour, 'initial' | 'next'> {
+): Pick<Behaviour, 'initial' | 'next' | 'beyond'> {
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined) throw new Refused('a cfg without SPECIFICATION, INIT and NEXT');
       return { term: bodyOf(named(name)), instances: [] };
     });
-    return { initial: [initial!], next };
+    return { initial: [initial!], next, beyond: [] };
   }
   const initial: Part[] = [];
+  const beyond: string[] = [];
   let next: Part | undefined;
   const parts = conjuncts({ term: bodyOf(named(cfg.specification)), instances: [] }, bodyOf);
   for (const part of parts) {
@@ -184,12 +188,16 @@ function dynamics(
       if (!isTemporal(part.term)) initial.push(part);
       continue;
     }
-    if (!isStep(inner) || next !== undefined)
-      throw new Refused('such a specification', part.term.span);
+    // As in TLC, further temporal conjuncts do not restrict the search: see spec/requirements.ts.
+    if (!isStep(inner)) continue;
+    if (next !== undefined) {
+      beyond.push('a specification with a second [][A]_v');
+      continue;
+    }
     next = { ...inner, term: (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]! };
   }
   // Its steps stand where they were not found.
   const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
   if (unread !== undefined) throw new Refused('such a specification', unread.term.span);
-  return { initial, next };
+  return { initial, next, beyond };
 }

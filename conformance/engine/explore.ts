@@ -42,6 +42,8 @@ export interface ExploreOptions {
   readonly checkDeadlock: boolean;
   /** Looks for something else as near as what is wrong. */
   readonly isWholeLevel?: boolean;
+  /** Called now and then with the number of distinct states found. */
+  readonly onProgress?: (distinct: number) => void;
 }
 
 /** So many steps are taken between looks at the clock. */
@@ -82,9 +84,9 @@ class Search {
   }
 
   /** Stops now and then, for whoever wants to look at the clock. */
-  *run({ checkDeadlock }: ExploreOptions): Generator<void, Explored> {
+  *run(o: ExploreOptions): Generator<void, Explored> {
     try {
-      yield* this.#all(checkDeadlock);
+      yield* this.#all(o);
       return { verdict: 'ok', ...this.#counts(), trace: [] };
     } catch (error) {
       if (!(error instanceof Found)) throw withPlace(error, this.#program, this.#now);
@@ -110,7 +112,7 @@ class Search {
     return states;
   }
 
-  *#all(checkDeadlock: boolean): Generator<void> {
+  *#all({ checkDeadlock, onProgress }: ExploreOptions): Generator<void> {
     const program = this.#program;
     for (const { name, holds } of program.assumptions)
       if (!holds()) throw new Found('violated', name || 'ASSUME', -1, undefined);
@@ -124,7 +126,10 @@ class Search {
         this.#depth++;
         level = this.#states.size;
       }
-      if (state % statesATurn === 0) yield;
+      if (state % statesATurn === 0) {
+        onProgress?.(this.#states.size);
+        yield;
+      }
       this.#states.read(state, now);
       this.#from = state;
       this.#asked = 0;

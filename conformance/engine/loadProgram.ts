@@ -7,11 +7,12 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../sources/cache.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { contentKey, hasContent } from '../spec/contentKey.ts';
+import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import type { NamedLeaf } from './actionSteps.ts';
 import { startProgram, type Program } from './program.ts';
 import type { ReadProgram } from './readProgram.ts';
-import { MetOrder } from './value/tlcOrder.ts';
+import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 import { fromBytes, toBytes } from './written.ts';
 
 export interface ModelSource extends SpecSource {
@@ -20,13 +21,17 @@ export interface ModelSource extends SpecSource {
   readonly isOracle?: boolean;
   /** Whoever names them has read the spec: such a program is not kept. */
   readonly leaves?: readonly NamedLeaf[];
+  /** With `leaves`: evaluated as the program's `steps`, in place of the properties of the cfg. */
+  readonly requirements?: readonly Requirement[];
+  /** With `leaves`: replaces the order of strings that follows from the spec and `cfgText`. */
+  readonly stringOrder?: readonly string[];
 }
 
 interface Kept {
   readonly written: Uint8Array;
   /** Deflated: hardly ever asked for. */
   readonly noting: Uint8Array;
-  readonly places: ReadonlyMap<string, number>;
+  readonly rules: OrderRules;
   readonly compiled: Uint8Array;
 }
 
@@ -51,20 +56,20 @@ export async function loadProgram(o: ModelSource): Promise<Program> {
 async function keep(
   cache: Cache,
   key: string,
-  { program, written, noting, places }: ReadProgram,
+  { program, written, noting, rules }: ReadProgram,
 ): Promise<void> {
   await setImmediate();
   const kept: Kept = {
     written: toBytes(written),
     noting: deflateRawSync(toBytes(noting()), { level: 1 }),
-    places,
+    rules,
     compiled: program.compiled(),
   };
   await cache.put(key, serialize(kept));
 }
 
-function restored({ written, noting, places, compiled }: Kept): Program {
-  const order = new MetOrder(places);
+function restored({ written, noting, rules, compiled }: Kept): Program {
+  const order = new MetOrder(rules);
   const again = (): Program =>
     startProgram(fromBytes(inflateRawSync(noting)), { order, noting: again });
   return startProgram(fromBytes(written), {

@@ -4,6 +4,7 @@ import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
 import * as arithmetic from './value/arithmetic.ts';
+import * as bags from './value/bags.ts';
 import * as functions from './value/functions.ts';
 import * as given from './value/given.ts';
 import { Moved } from './value/moved.ts';
@@ -43,6 +44,8 @@ export interface Program {
   act(action: number, now: readonly Value[], given: readonly Value[], found: () => void): void;
   /** The action that leads from one state to the other, or undefined; `only` this one, if given. */
   judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
+  /** Sets the two states on which claims are evaluated, outside a search. */
+  setStep(now: readonly Value[], next: readonly Value[]): void;
   /** The actions that `judge` knows. */
   readonly judged: ReadonlySet<string>;
   /** What speaks against each action. */
@@ -65,7 +68,16 @@ export interface Program {
   compiled(): Buffer;
 }
 
-const runtime = { ...arithmetic, ...functions, ...sets, ...values, ...given, Moved, Recent };
+const runtime = {
+  ...arithmetic,
+  ...bags,
+  ...functions,
+  ...sets,
+  ...values,
+  ...given,
+  Moved,
+  Recent,
+};
 
 /** What the text of a program may call. */
 export const runtimeNames: readonly string[] = Object.keys(runtime);
@@ -162,6 +174,7 @@ export function startProgram(written: Written, o: StartOptions): Program {
       made['set']!(now);
       made[`action${action}`]!(...given);
     },
+    setStep: (now, after) => void made['setStep']!(now, after),
     ...judges(made, written),
     invariants: tests('invariants'),
     beginnings: tests('beginnings'),

@@ -55,9 +55,9 @@ export type Term = Placed &
     | { readonly kind: 'let'; readonly operators: readonly Operator[]; readonly body: Term }
     /** The value that EXCEPT replaces. */
     | { readonly kind: 'at' }
-    /** An operator given as an argument. */
+    /** An operator passed as an argument: always a LAMBDA. */
     | { readonly kind: 'operator'; readonly operator: Operator }
-    | { readonly kind: 'declared'; readonly id: string; readonly name: string }
+
     /** Under an INSTANCE its declarations are these. */
     | { readonly kind: 'instance'; readonly given: ReadonlyMap<string, Term>; readonly body: Term }
   );
@@ -67,6 +67,7 @@ export type Instead = ReadonlyMap<string, Definition>;
 
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
+  #lambdas = 0;
 
   constructor(
     readonly syntax: SpecSyntax,
@@ -161,12 +162,35 @@ export class TermReader {
     return found;
   }
 
+  /**
+   * Reads the argument `Op` as `LAMBDA a, b : Op(a, b)`. Standard operators, cfg overrides and
+   * substitutions then apply as in any other call.
+   */
   #argument(element: XmlElement, span: Span): Term {
     const found = this.#defined(child(element, 'argument')?.children[0], span);
-    const { id, name, kind } = found;
-    if (kind === 'operator') return { kind: 'operator', operator: this.operator(found), span };
-    if (kind === 'builtin') throw new Refused(`${name} as an argument`, span);
-    return { kind: 'declared', id, name, span };
+    const { name, arity } = found;
+    if (name === 'LAMBDA') return { kind: 'operator', operator: this.operator(found), span };
+    const id = `lambda ${++this.#lambdas}`;
+    const params = Array.from({ length: arity }, (_, i) => ({ id: `${id} ${i}`, name, arity: 0 }));
+    const args = params.map((param): Term => ({
+      kind: 'parameter',
+      id: param.id,
+      name,
+      args: [],
+      span,
+    }));
+    const body = this.#applied(found, args, span);
+    const operator = { id, name: 'LAMBDA', module: span.module, params, span, body };
+    return { kind: 'operator', operator, span };
+  }
+
+  #applied(definition: Definition, args: readonly Term[], span: Span): Term {
+    const { id, name, kind } = definition;
+    if (kind === 'operator')
+      return { kind: 'call', operator: this.operator(definition), args, span };
+    if (kind === 'builtin') return { kind, name, args, span };
+    if (kind === 'other') throw new Refused(name, span);
+    return { kind, id, name, args, span };
   }
 
   #let(element: XmlElement, span: Span): Term {
@@ -189,16 +213,10 @@ export class TermReader {
   #application(element: XmlElement, span: Span): Term {
     const definition = this.#defined(child(element, 'operator')?.children[0], span);
     const args = this.syntax.operands(element).map((each) => this.term(each));
-    const { id, name, kind } = definition;
-    if (kind === 'operator')
-      return { kind: 'call', operator: this.operator(definition), args, span };
-    if (kind === 'parameter' || kind === 'constant' || kind === 'variable')
-      return { kind, id, name, args, span };
-    if (kind !== 'builtin') throw new Refused(name, span);
     const symbols = child(element, 'boundSymbols');
-    if (symbols === undefined) return { kind: 'builtin', name, args, span };
+    if (symbols === undefined) return this.#applied(definition, args, span);
     const binders = symbols.children.map((each) => this.#binder(each));
-    return { kind: 'binding', name, binders, args, span };
+    return { kind: 'binding', name: definition.name, binders, args, span };
   }
 
   #binder(element: XmlElement): Binder {

@@ -1,8 +1,9 @@
 // A spec under a cfg as the text of a JavaScript module.
 
+import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
 import { actionSteps, type ActionSteps, type NamedLeaf } from './actionSteps.ts';
 import { readBehaviour, typedModelValue, type Claim, type Part } from './behaviour.ts';
-import { Compiler } from './compile/compiler.ts';
+import { Compiler, type Declared } from './compile/compiler.ts';
 import { Judge } from './compile/judge.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { enabled, Steps } from './compile/steps.ts';
@@ -174,6 +175,39 @@ export function writeConstants(
   return { text: writer.text(runtime, exported), literals: c.literals, objects: c.objects };
 }
 
+function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
+  const c = new Compiler(declared);
+  c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
+  c.enabled = (action, scope) => enabled(c, action, scope);
+  return c;
+}
+
+/** A function `holds` of a `Lasso`: the conjunction of the cfg's properties. */
+export function writeProperties(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  runtime: readonly string[],
+): Pick<Written, 'text' | 'literals' | 'objects' | 'variables'> {
+  const reader = new TermReader(syntax);
+  const { names, declared } = declaredIn(reader, syntax, cfg);
+  const c = compilerFor(syntax, declared);
+  c.hasLasso = true;
+  const args = cfg.properties.map((name): Term => {
+    const operator = reader.named(name);
+    if (operator === undefined) throw new Refused(`${name}, which the cfg names`);
+    return { kind: 'call', operator, args: [], span: operator.span };
+  });
+  c.code.outside('var lasso;');
+  c.code.functionNamed('holds', ['behaviour'], () => {
+    c.code.add('lasso = behaviour;');
+    c.code.add(
+      `return ${c.truth({ kind: 'builtin', name: '$ConjList', args, span: nowhere }, outermost)};`,
+    );
+  });
+  const text = new Writer(c, names.length).text(runtime, ['holds']);
+  return { text, literals: c.literals, objects: c.objects, variables: names };
+}
+
 /** Claims of one state are asked of the next one, since that is what a search has just found. */
 const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
 
@@ -185,6 +219,7 @@ export interface WriteOptions {
   readonly isNoting: boolean;
   /** Actions whose steps will be asked for one by one. */
   readonly leaves: readonly NamedLeaf[];
+  readonly requirements: readonly Requirement[] | undefined;
   /** The ASSUMEs that TLC would ask. */
   readonly assumed: readonly Definition[];
 }
@@ -202,7 +237,7 @@ function readsOf({ analysis }: Compiler, { term, instances }: Claim): number {
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { runtime, isOracle, instead, isNoting, leaves, assumed }: WriteOptions,
+  { runtime, isOracle, instead, isNoting, leaves, requirements, assumed }: WriteOptions,
 ): Written {
   const reader = new TermReader(syntax, instead);
   const { names, declared } = declaredIn(reader, syntax, cfg);
@@ -210,10 +245,8 @@ export function writeProgram(
   // An oracle has no TLC to turn to, and takes such a value for what TLA+ says it is.
   const typed = typedModelValue(cfg);
   if (typed !== undefined && leaves.length > 0) throw new Refused(`${typed}, which the cfg names`);
-  const c = new Compiler(declared);
+  const c = compilerFor(syntax, declared);
   c.isInTlcOrder = behaviour.view !== undefined || behaviour.symmetry !== undefined;
-  c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
-  c.enabled = (action, scope) => enabled(c, action, scope);
   if (isNoting) c.places = [];
   const writer = new Writer(c, names.length);
   writer.search('init', behaviour.initial, true);
@@ -228,7 +261,13 @@ export function writeProgram(
       ? []
       : partsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
   );
-  const { invariants, beginnings, steps, constraints, stepConstraints } = behaviour;
+  const { invariants, beginnings, constraints, stepConstraints } = behaviour;
+  const steps =
+    requirements?.map(({ name, expression }) => ({
+      name,
+      term: reader.term(expression),
+      instances: [],
+    })) ?? behaviour.steps;
   const actions = writer.actions(actionSteps(reader, leaves));
   writer.value('view', behaviour.view);
   writer.value('symmetry', behaviour.symmetry);
@@ -260,7 +299,13 @@ export function writeProgram(
     claims,
     allowing,
     refusing,
-    behaviour: { beyond, temporal, next: next?.term.span, ...has },
+    behaviour: {
+      beyond,
+      temporal,
+      restriction: isOracle ? furtherRestriction(syntax, cfg) : undefined,
+      next: next?.term.span,
+      ...has,
+    },
     places: c.places ?? [],
   };
 }

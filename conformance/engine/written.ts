@@ -33,6 +33,8 @@ export interface Asked {
   readonly beyond: readonly string[];
   /** Properties that speak of whole behaviours. */
   readonly temporal: readonly string[];
+  /** A further conjunct of the specification that may forbid steps which Next allows. */
+  readonly restriction: Span | undefined;
   /** Where the next-state relation stands. */
   readonly next: Span | undefined;
   /** States count once by a value, or by what is left when some constants are taken for each other. */

@@ -2,6 +2,7 @@
 // evaluated whenever it is. What must hold: each answer errs to the side on which nothing is evaluated too early.
 
 import type { Operator, Term } from '../term.ts';
+import { isComparison, isStandard } from './standard.ts';
 
 export interface Needs {
   /** Ids of parameters that are bound outside. */
@@ -51,6 +52,8 @@ const arithmetic = new Set(['Naturals', 'Integers']);
 /** They ask for the next value of their last operand. */
 const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 
+/** They evaluate their operands in other states. */
+const temporal = new Set(['[]', '<>', '~>']);
 /** They evaluate their first operand, and perhaps no other. */
 const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>']);
 const truths = new Set([
@@ -136,10 +139,7 @@ export class Analysis {
       case 'number':
       case 'string':
         return none;
-      case 'declared': {
-        const by = this.standIn(term.id);
-        return by ? this.needsOfOperator(by) : none;
-      }
+
       case 'at':
         return { ...none, free: new Set(['@']) };
       case 'operator':
@@ -185,6 +185,7 @@ export class Analysis {
     const needs = all(this.#each(args));
     // Its next state is another one than that around it.
     if (name === 'ENABLED') return { ...needs, primed: needs.free };
+    if (temporal.has(name)) return { ...needs, readsState: true, primes: true, primed: needs.free };
     if (!priming.has(name)) return needs;
     const primed = new Set([...needs.primed, ...this.needs(args.at(-1)!).free]);
     return { ...needs, readsState: true, primes: true, primed };
@@ -200,7 +201,8 @@ export class Analysis {
       terms.some((each) => each !== undefined && this.surely(each, id));
     switch (term.kind) {
       case 'parameter':
-        return term.id === id || any(term.args);
+        // The operator that it stands for may ignore its arguments.
+        return term.id === id;
       case 'call':
         if (term.operator.id === id) return true;
         return term.args.some((each, i) => this.isStrict(term.operator, i) && any([each]));
@@ -216,7 +218,9 @@ export class Analysis {
     }
     const { name, args } = term;
     const [first, second, third] = args;
-    if (name === 'ENABLED') return false;
+    if (name === 'ENABLED' || temporal.has(name)) return false;
+    // The new value of an EXCEPT is not evaluated outside the domain.
+    if (name === '$Except') return any([first]);
     if (name === '$IfThenElse') return any([first]) || (any([second]) && any([third]));
     if (name === '$Case') return any([first?.kind === 'builtin' ? first.args[0] : undefined]);
     return lazyAfterFirst.has(name) ? any([first]) : any(args);
@@ -225,7 +229,7 @@ export class Analysis {
   /** The operator has no value where its argument has none. */
   isStrict(operator: Operator, index: number): boolean {
     const param = operator.params[index];
-    if (param === undefined || param.arity > 0) return false;
+    if (param === undefined || param.arity > 0 || this.standIn(operator.id)) return false;
     if (arithmetic.has(operator.module)) return true;
     const known = this.#surely.get(param.id);
     if (known !== undefined) return known;
@@ -270,6 +274,7 @@ export class Analysis {
     }
     if (term.kind === 'let' || term.kind === 'instance') return this.isTruth(term.body);
     if (term.kind !== 'call' || this.standIn(term.operator.id)) return false;
+    if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
     const { id } = term.operator;
     const known = this.#isTruth.get(id);
     if (known !== undefined) return known;

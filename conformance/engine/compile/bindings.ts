@@ -147,14 +147,27 @@ const quantifier =
   (isExists: boolean): Write =>
   (c, { binders, args }, scope) => {
     const { code } = c;
-    const [found, end] = [code.fresh('q'), code.fresh('L')];
+    const [found, end, isRetry] = [code.fresh('q'), code.fresh('L'), code.fresh('b')];
     code.add(`let ${found} = ${!isExists};`);
-    code.block(`${end}:`, () =>
-      each(c, binders, scope, (inside) => {
-        const truth = c.truth(args[0]!, inside);
-        code.add(`if (${isExists ? '' : '!'}(${truth})) { ${found} = ${isExists}; break ${end}; }`);
-      }),
-    );
+    code.block(`${end}: for (let ${isRetry} = false; ; ${isRetry} = true)`, () => {
+      const itemsOf: ItemsOf = (_c, _set, js) => `quantified(${js}, tlcOrder, ${isRetry})`;
+      const loops = loopsOf(c, binders, scope, itemsOf).toReversed();
+      code.block('try', () => {
+        inLoops(c, loops, scope, (inside) => {
+          const truth = c.truth(args[0]!, inside);
+          code.add(
+            `if (${isExists ? '' : '!'}(${truth})) { ${found} = ${isExists}; break ${end}; }`,
+          );
+        });
+        code.add('break;');
+      });
+      const isUnsorted = loops.map(({ set }) => `isSortDeferred(${set})`).join(' || ');
+      code.block('catch (error)', () =>
+        code.add(
+          `if (${isRetry} || !(error instanceof NoValue) || !(${isUnsorted})) throw error;\nfailed = -1;`,
+        ),
+      );
+    });
     return found;
   };
 

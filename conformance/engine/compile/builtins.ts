@@ -5,7 +5,7 @@ import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
-import type { Scope } from './scope.ts';
+import { type Scope, withinEnabled } from './scope.ts';
 
 type Write = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;
 
@@ -164,6 +164,12 @@ function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undef
   return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }
 
+/** The operand of a temporal operator as a function. No value of the current state is reused in it. */
+function inEachState(c: Compiler, operand: Term, scope: Scope): string {
+  if (!c.hasLasso) throw new Refused('a temporal formula', operand.span);
+  return c.later(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
+}
+
 export const builtins: Readonly<Record<string, Write>> = {
   TRUE: () => 'true',
   FALSE: () => 'false',
@@ -197,6 +203,10 @@ export const builtins: Readonly<Record<string, Write>> = {
   SUBSET: by('powerSet'),
   UNION: by('unionOf'),
   DOMAIN: by('domainSet'),
+  '[]': (c, [a], scope) => `lasso.always(${inEachState(c, a!, scope)})`,
+  '<>': (c, [a], scope) => `lasso.eventually(${inEachState(c, a!, scope)})`,
+  '~>': (c, [a, b], scope) =>
+    `lasso.always(() => !(${inEachState(c, a!, scope)})() || lasso.eventually(${inEachState(c, b!, scope)}))`,
   UNCHANGED: unchanged,
   ENABLED: (c, [action], scope) => c.enabled(action!, scope),
   "'": (c, [a], scope) => {

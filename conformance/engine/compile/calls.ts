@@ -46,8 +46,15 @@ export class Calls {
     const isWhole =
       analysis.needsOfOperator(operator).free.size === 0 && scope.given?.isLocal !== true;
     const isOfNext = this.primesState(operator, args, scope);
+    // Under an INSTANCE with parameters it needs names from around it, and cannot be inlined.
+    if (
+      !isWhole &&
+      analysis.isRecursive(operator) &&
+      operator.params.every(({ arity }) => arity === 0)
+    )
+      return this.#named(this.#local(operator, scope), args, scope);
     if (!isWhole || isOfNext || operator.params.some(({ arity }) => arity > 0))
-      return this.#inline(operator, args, scope, bare(scope));
+      return this.inline(operator, args, scope, bare(scope));
     const given = operator.params.map((_, i) => this.#argument(operator, i, args[i]!, scope));
     const name = this.#functionOf(operator, given, scope);
     return `${name}(${given.map(({ js }) => js).join(', ')})`;
@@ -75,7 +82,7 @@ export class Calls {
       const inside = { ...named.scope, isNext: scope.isNext };
       return operator.params.length === 0
         ? this.#c.value(operator.body, inside)
-        : this.#inline(operator, args, scope, inside);
+        : this.inline(operator, args, scope, inside);
     }
     if (named.isStale === true || (named.isNext !== scope.isNext && !named.isRigid)) {
       if (named.of === undefined || named.kind === 'function')
@@ -104,17 +111,8 @@ export class Calls {
     return js;
   }
 
-  /** An operator that was given as an argument of a constant operator. */
-  applied(by: Term, args: readonly Term[], scope: Scope): string {
-    if (by.kind === 'operator') return this.call(by.operator, args, scope);
-    if (by.kind !== 'declared') throw new Refused('such an argument', by.span);
-    const operator = this.#c.declared.operators.get(by.id);
-    if (operator !== undefined) return this.call(operator, args, scope);
-    throw new Refused(`${by.name} as an argument`, by.span);
-  }
-
-  /** Its body, where it is called. */
-  #inline(operator: Operator, args: readonly Term[], scope: Scope, inside: Scope): string {
+  /** Writes its body at the call: the arguments are read in `scope`, the body in `inside`. */
+  inline(operator: Operator, args: readonly Term[], scope: Scope, inside: Scope): string {
     if (++this.#inlined > inlineMax)
       throw new Refused(`${operator.name}, which calls itself with operators`, operator.span);
     try {
@@ -140,17 +138,8 @@ export class Calls {
   }
 
   #operatorGiven(arg: Term, scope: Scope): Named {
-    if (arg.kind === 'operator') {
-      const known = scope.names.get(arg.operator.id);
-      const operator = this.#c.declared.operators.get(arg.operator.id) ?? arg.operator;
-      return known?.kind === 'operator' ? known : { kind: 'operator', operator, scope };
-    }
-    if (arg.kind !== 'declared') throw new Refused('such an argument', arg.span);
-    const named = scope.names.get(arg.id);
-    if (named !== undefined) return named;
-    const operator = this.#c.declared.operators.get(arg.id);
-    if (operator !== undefined) return { kind: 'operator', operator, scope: bare(scope) };
-    throw new Refused(`${arg.name} as an argument`, arg.span);
+    if (arg.kind !== 'operator') throw new Refused('such an argument', arg.span);
+    return { kind: 'operator', operator: arg.operator, scope };
   }
 
   #argument(operator: Operator, index: number, arg: Term, scope: Scope, isOpen = false) {

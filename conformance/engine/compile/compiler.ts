@@ -13,6 +13,7 @@ import { Calls } from './calls.ts';
 import { Code } from './code.ts';
 import { levelOf, type Level } from './level.ts';
 import { outermost, type Given, type Scope } from './scope.ts';
+import { refusePlaceholder } from './standard.ts';
 
 export interface Declared {
   /** By id, where they stand in a state. */
@@ -94,7 +95,9 @@ export class Compiler {
   }
 
   level(term: Term, scope: Scope): Level {
-    return levelOf(this.analysis, this.analysis.needs(term), scope);
+    const level = levelOf(this.analysis, this.analysis.needs(term), scope);
+    // An INSTANCE may substitute a state expression for a constant.
+    return scope.given?.isConstant === false ? { ...level, readsState: true } : level;
   }
 
   #isConstant(term: Term, { given }: Scope): boolean {
@@ -135,6 +138,11 @@ export class Compiler {
     return body.kind === 'string' || body.kind === 'number' ? body : undefined;
   }
 
+  /** The cfg gives it a value or another definition. */
+  isOverridden({ id }: Operator): boolean {
+    return this.declared.values.has(id) || this.declared.operators.has(id);
+  }
+
   idOf(term: Term): number {
     const id = this.#termIds.get(term) ?? ++this.#terms;
     this.#termIds.set(term, id);
@@ -143,6 +151,9 @@ export class Compiler {
 
   /** Set where one state stands for others: TLC keeps the first that it finds, so the order of a search counts. */
   isInTlcOrder = false;
+
+  /** Set where the program has a whole behaviour to evaluate temporal formulas on. */
+  hasLasso = false;
 
   /** Set where a program is to tell how far it came: the places of its terms, by number. */
   places: Span[] | undefined;
@@ -169,6 +180,7 @@ export class Compiler {
         if (scope.at === undefined) throw new Refused('@ outside of EXCEPT', term.span);
         return scope.at;
       case 'call':
+        if (!this.isOverridden(term.operator)) refusePlaceholder(term.operator, term.span);
         return this.calls.call(term.operator, term.args, scope);
       case 'let':
         return this.value(term.body, this.calls.defined(term, scope));
@@ -234,13 +246,16 @@ export class Compiler {
     scope: Scope,
   ): string {
     const by = scope.given?.terms.get(term.id);
-    if (by?.kind === 'operator' || by?.kind === 'declared')
-      return this.calls.applied(by, term.args, { ...scope, given: scope.given!.scope.given });
-    if (by !== undefined) return this.value(by, { ...scope.given!.scope, isNext: scope.isNext });
+    if (by !== undefined) {
+      const outside = { ...scope.given!.scope, isNext: scope.isNext };
+      return by.kind === 'operator'
+        ? this.calls.inline(by.operator, term.args, scope, outside)
+        : this.value(by, outside);
+    }
     const operator = this.declared.operators.get(term.id);
     if (operator !== undefined) return this.calls.call(operator, term.args, scope);
     const value = this.declared.values.get(term.id);
-    if (value !== undefined && term.args.length === 0) return this.literal(value);
+    if (value !== undefined) return this.literal(value);
     throw new Refused(`the constant ${term.name}, to which the cfg gives no value`, term.span);
   }
 

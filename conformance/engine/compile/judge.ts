@@ -212,7 +212,7 @@ export class Judge {
       return this.#walk(term.operator.body, inside, leaf);
     }
     const all = term.kind === 'call' ? term.args : [];
-    const given = all.filter(({ kind }) => kind !== 'operator' && kind !== 'declared');
+    const given = all.filter(({ kind }) => kind !== 'operator');
     leaf(term, scope, () => given.map((arg) => this.#c.value(arg, scope)));
   }
 }

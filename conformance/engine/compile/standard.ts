@@ -1,9 +1,11 @@
 // The operators of TLA+'s standard modules, whose definitions there say nothing that could be evaluated.
 
+import type { Span } from '../../spec/syntax.ts';
+import { isPlaceholder } from '../../tlc/placeholders.ts';
 import { Refused } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
-import type { Scope } from './scope.ts';
+import { type Scope, withNames, type Named } from './scope.ts';
 
 const arithmetic: Readonly<Record<string, string>> = {
   '+': 'plus',
@@ -33,6 +35,15 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     SubSeq: 'subSequence',
     Seq: 'sequencesOver',
   },
+  // The other operators of Bags mean what their definitions say.
+  Bags: {
+    IsABag: 'isBag',
+    BagIn: 'bagHas',
+    CopiesIn: 'copiesIn',
+    BagCardinality: 'bagSize',
+    '\\oplus': 'bagSum',
+    '\\sqsubseteq': 'isSubBag',
+  },
   FiniteSets: { Cardinality: 'cardinality', IsFiniteSet: 'isFinite' },
   TLC: {
     ':>': 'onePair',
@@ -48,24 +59,42 @@ const values: Readonly<Record<string, string>> = {
   'Integers.Int': 'integers',
 };
 
-/** Their steps and answers depend on more than the state. */
-const refused = new Set([
-  'Print',
-  'PrintT',
-  'TLCGet',
-  'TLCSet',
-  'JavaTime',
-  'RandomElement',
-  'Any',
-  'SortSeq',
+/** Modules that TLC implements in Java or not at all: no definition in them may be evaluated. */
+const placeholderModules = new Set([
+  'Naturals',
+  'Integers',
+  'Reals',
+  'FiniteSets',
+  'TLC',
+  'TLCExt',
+  'Randomization',
 ]);
+
+type Write = (c: Compiler, args: readonly Term[], scope: Scope) => string;
+
+/** Operators of module TLC that are no plain functions of values. The engine prints nothing. */
+const special: Readonly<Record<string, Write>> = {
+  Assert: asserted,
+  Print: (c, [out, value], scope) => `(${c.value(out!, scope)}, ${c.value(value!, scope)})`,
+  PrintT: (c, [out], scope) => `(${c.value(out!, scope)}, true)`,
+  SortSeq: sortedSequence,
+};
 
 const ownName = (name: string): string => name.slice(name.lastIndexOf('!') + 1);
 
 export const isStandard = (name: string, module: string): boolean =>
   `${module}.${ownName(name)}` in values ||
   functions[module]?.[ownName(name)] !== undefined ||
-  module === 'TLC';
+  (module === 'TLC' && ownName(name) in special);
+
+export const isComparison = ({ name }: Operator): boolean =>
+  ['<', '>', '\\leq', '\\geq'].includes(ownName(name));
+
+export function refusePlaceholder({ name, module }: Operator, at: Span): void {
+  const isJava = placeholderModules.has(module) || isPlaceholder(module, ownName(name));
+  if (isJava && !isStandard(name, module))
+    throw new Refused(`${ownName(name)} of module ${module}`, at);
+}
 
 /** Nat, Int, Seq(S). */
 export const isEndlessSet = ({ name, module }: Operator): boolean =>
@@ -74,20 +103,31 @@ export const isEndlessSet = ({ name, module }: Operator): boolean =>
 /** Undefined: it is defined like any other. */
 export function standardOperator(
   c: Compiler,
-  { name, module }: Operator,
+  operator: Operator,
   args: readonly Term[],
   scope: Scope,
 ): string | undefined {
+  const { name, module, span } = operator;
+  refusePlaceholder(operator, span);
   const own = ownName(name);
   const value = values[`${module}.${own}`];
   if (value !== undefined) return value;
   const called = functions[module]?.[own];
   if (called !== undefined)
     return `${called}(${args.map((each) => c.value(each, scope)).join(', ')})`;
-  if (module !== 'TLC') return undefined;
-  if (own === 'Assert') return asserted(c, args, scope);
-  if (refused.has(own)) throw new Refused(`${own} of module TLC`);
-  return undefined;
+  return module === 'TLC' ? special[own]?.(c, args, scope) : undefined;
+}
+
+function sortedSequence(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {
+  if (less?.kind !== 'operator') throw new Refused('such an argument of SortSeq', less?.span);
+  const { params, body } = less.operator;
+  const js = params.map(() => c.code.fresh('x'));
+  const names = params.map(({ id }, i): [string, Named] => [
+    id,
+    { kind: 'value', js: js[i]!, isNext: scope.isNext, isRigid: true },
+  ]);
+  const { lines, result } = c.code.apart(() => c.truth(body, withNames(scope, names)));
+  return `insertionSorted(${c.value(sequence!, scope)}, (${js.join(', ')}) => {\n${lines}\nreturn ${result};\n})`;
 }
 
 function asserted(c: Compiler, [condition, message]: readonly Term[], scope: Scope): string {

@@ -8,21 +8,42 @@ import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
 import { levelOf, speaksOfNext } from './level.ts';
-import { bare, withinEnabled, withNames, type Named, type Scope } from './scope.ts';
+import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
+import { refusePlaceholder } from './standard.ts';
 
 type Then = () => void;
 
 /** Within an operator that the search goes into. */
 const inside = (scope: Scope): Scope => ({ ...bare(scope), isSearching: true });
 
+/** The variable of the root module that a substituted expression is, if it is one. */
+function rootVariable(term: Term, given: Given | undefined): string | undefined {
+  if (term.kind !== 'variable') return undefined;
+  const by = given?.terms.get(term.id);
+  return by === undefined ? term.id : rootVariable(by, given!.scope.given);
+}
+
+/** ENABLED ranges over the variables of its own module, so it commutes only with a renaming. */
+function isRenaming(c: Compiler, { terms, scope }: Given): boolean {
+  const targets = [...terms]
+    .filter(([id]) => c.isVariable(id))
+    .map(([, by]) => rootVariable(by, scope.given));
+  return !targets.includes(undefined) && new Set(targets).size === targets.length;
+}
+
 /** Whether there is a step at all, from the state that the scope speaks of. */
 export function enabled(c: Compiler, action: Term, scope: Scope): string {
+  if (scope.given !== undefined && !isRenaming(c, scope.given))
+    throw new Refused(
+      'ENABLED under an INSTANCE that does more than rename variables',
+      action.span,
+    );
   const { code } = c;
   const [is, before] = [code.fresh('q'), code.fresh('h')];
   code.add(`let ${is} = false;`);
   code.add(`const ${before} = leave(${scope.isNext});`);
-  code.block('', () => new Steps(c, `${is} = true;`).all(action, withinEnabled(scope)));
-  code.add(`comeBack(${before});`);
+  code.block('try', () => new Steps(c, `${is} = true;`).all(action, withinEnabled(scope)));
+  code.add(`finally { comeBack(${before}); }`);
   return is;
 }
 
@@ -71,6 +92,7 @@ export class Steps {
     }
     if (term.kind !== 'call' || term.args.length > 0 || scope.names.has(term.operator.id))
       return undefined;
+    if (this.#c.declared.values.has(term.operator.id)) return undefined;
     const { body } = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
     return this.#wanted(body, scope);
   }
@@ -87,6 +109,7 @@ export class Steps {
     if (places !== undefined) code.add(`near = ${places.push(term.span) - 1};`);
     if (term.kind === 'call') return this.#call(term, scope, then);
     if (term.kind === 'parameter') return this.#given(term, scope, then);
+    if (term.kind === 'constant') return this.#constant(term, scope, then);
     if (term.kind === 'let') return this.#take(term.body, this.#c.calls.defined(term, scope), then);
     if (term.kind === 'instance') return this.#take(term.body, this.#c.given(term, scope), then);
     if (term.kind === 'binding' && term.name === '$BoundedExists')
@@ -101,6 +124,22 @@ export class Steps {
       return this.#forall(term, scope, then);
     if (term.kind !== 'builtin') return this.#test(term, scope, then);
     return this.#builtin(term, scope, then);
+  }
+
+  /** An INSTANCE or the cfg may substitute an action for a constant operator. */
+  #constant(term: Extract<Term, { id: string }>, scope: Scope, then: Then): void {
+    const { code, calls, declared } = this.#c;
+    const { id, args, span } = term;
+    const by = scope.given?.terms.get(id);
+    if (by?.kind === 'operator') {
+      const outside = { ...scope.given!.scope, isNext: scope.isNext, isSearching: true };
+      return code.block('', () =>
+        this.#take(by.operator.body, calls.entered(by.operator, args, scope, outside), then),
+      );
+    }
+    const operator = by === undefined ? declared.operators.get(id) : undefined;
+    if (operator === undefined) return this.#test(term, scope, then);
+    return this.#call({ kind: 'call', operator, args, span }, scope, then);
   }
 
   /** An action, or an operator that makes one, may be an argument. */
@@ -294,6 +333,7 @@ export class Steps {
       return this.#parts(term.args, scope, then);
     }
     const isName = term.kind === 'call' && term.args.length === 0;
+    if (isName && this.#c.declared.values.has(term.operator.id)) return then();
     if (isName && !scope.names.has(term.operator.id)) {
       const { body } = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
       return this.#unchanged(body, inside(scope), then);
@@ -318,6 +358,7 @@ export class Steps {
     if (named !== undefined && named.kind !== 'operator') return this.#test(term, scope, then);
     const isStandard = calls.isStandard(operator) || declared.values.has(operator.id);
     if (isStandard || analysis.isRecursive(operator)) return this.#test(term, scope, then);
+    refusePlaceholder(operator, term.span);
     const within =
       named === undefined
         ? inside(scope)

@@ -1,6 +1,7 @@
 // What TLA+ does with functions, sequences and records.
 
 import { NoValue, Refused } from '../refused.ts';
+import { spend } from './budget.ts';
 import { mix } from './hash.ts';
 import { keysMax, knownPlace, notePlace } from './keyPlaces.ts';
 import { begin } from './kinds.ts';
@@ -213,4 +214,16 @@ export function fromPairs(pairs: readonly (readonly [Value, Value])[]): Fcn {
   const values: Value[] = new Array<Value>(domain.size);
   for (const [key, value] of pairs) values[domain.at(key)] = value;
   return new Fcn(domain, values);
+}
+
+/** SortSeq by TLC's algorithm, which decides the result where `isLess` is no strict total order. */
+export function insertionSorted(value: Value, isLess: (a: Value, b: Value) => boolean): Fcn {
+  const sorted: Value[] = [];
+  for (const each of asSequence(value).values) {
+    let at = sorted.length;
+    spend(at);
+    while (at > 0 && isLess(each, sorted[at - 1]!)) at--;
+    sorted.splice(at, 0, each);
+  }
+  return tuple(sorted);
 }

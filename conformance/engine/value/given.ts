@@ -74,8 +74,15 @@ export function parts(value: Value, count: number): readonly Value[] {
 
 export function choose(from: Value, holds: (each: Value) => boolean, order: TlcOrder): Value {
   const set = asSet(from).made();
+  const { guesses } = order;
   const items = set.items.length < 2 ? set.items : set.ordered(order);
-  for (let i = 0; i < items.length; i++) if (holds(items[i]!)) return items[i]!;
+  const isGuessed = order.guesses > guesses;
+  for (let i = 0; i < items.length; i++) {
+    if (!holds(items[i]!)) continue;
+    if (isGuessed && items.slice(i + 1).some((each) => holds(each)))
+      throw new Refused('the order in which CHOOSE tries strings that no module names');
+    return items[i]!;
+  }
   throw new NoValue(`a CHOOSE of which no element of ${show(set)} is one`);
 }
 
@@ -100,8 +107,6 @@ export function shown(value: Value): Value {
   return string(show(value));
 }
 
-export const isFinite = (value: Value): boolean => asSet(value).isFinite();
-
 /** All functions from the set to itself that reach each element. */
 export function permutations(value: Value): SetLike {
   const items = elements(value);
@@ -116,4 +121,4 @@ export function permutations(value: Value): SetLike {
   return setOf(made);
 }
 
-export { Atom, Fcn, Rule, SetValue, spend };
+export { Atom, Fcn, NoValue, Rule, SetValue, spend };

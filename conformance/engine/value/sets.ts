@@ -22,6 +22,7 @@ import {
   type Domain,
   type TlcOrder,
   type Value,
+  Composite,
 } from './value.ts';
 
 export function asSet(value: Value): SetLike {
@@ -253,7 +254,40 @@ const isListed = (set: SetLike): boolean =>
 export function sortedElements(set: Value, order: TlcOrder): readonly Value[] {
   if (set instanceof Union && !isListed(set))
     throw new Refused('the order of such a union, under a VIEW or a SYMMETRY');
-  return asSet(set).made().ordered(order);
+  const { guesses } = order;
+  const items = asSet(set).made().ordered(order);
+  if (order.guesses > guesses) throw new Refused('the order of strings that no module names');
+  return items;
+}
+
+/** Sorting a larger set of records costs much more than a quantifier over it. */
+const sortedAtOnceMax = 8;
+
+/**
+ * The elements in TLC's order, on which it depends whether a quantifier meets an error before its
+ * answer. A large set of composite values is sorted only on a retry after such an error.
+ */
+export function quantified(set: Value, order: TlcOrder, isRetry: boolean): readonly Value[] {
+  const made = asSet(set).made();
+  const { items } = made;
+  if (items.length < 2 || (!isRetry && isSortDeferred(items))) return items;
+  return made.ordered(order);
+}
+
+export const isSortDeferred = (items: readonly Value[]): boolean =>
+  items.length > sortedAtOnceMax && items[0] instanceof Composite;
+
+function isInfinite(set: SetLike): boolean {
+  if (set instanceof PowerSet) return isInfinite(set.of);
+  if (set instanceof Union) return isInfinite(set.one) || isInfinite(set.other);
+  return set === naturals || set === integers || set === allStrings;
+}
+
+export function isFinite(value: Value): boolean {
+  const set = asSet(value);
+  if (set.isFinite()) return true;
+  if (isInfinite(set)) return false;
+  throw new Refused('IsFiniteSet of a set that is built from an infinite one');
 }
 
 function together(a: SetValue, b: SetValue): SetValue {
@@ -329,7 +363,8 @@ export const restricted = (set: Value, test: (value: Value) => boolean): SetLike
 export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
   const of = asSet(a);
   const by = asSet(b);
-  if (!(of instanceof SetValue) && !of.isFinite()) return restrictedBy(of, by, isWanted);
+  if (!(of instanceof SetValue) && !of.isFinite())
+    return isWanted && by.isFinite() ? filtered(by, of, true) : restrictedBy(of, by, isWanted);
   const whole = of.made();
   const { items } = whole;
   let kept: Value[] | undefined;

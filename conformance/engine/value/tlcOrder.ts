@@ -1,79 +1,71 @@
-// The order in which TLC goes through the elements of a set.
+// The order in which TLC enumerates the elements of a set.
 
-import { Refused } from '../refused.ts';
-import { asFunction } from './functions.ts';
 import {
   Atom,
   FcnLike,
   isModel,
+  order,
   SetLike,
-  show,
-  type Domain,
+  type Fcn,
   type TlcOrder,
   type Value,
 } from './value.ts';
 
-export class MetOrder implements TlcOrder {
-  readonly #places: ReadonlyMap<string, number>;
-  /** By domain, the places of its keys in this order. */
-  readonly #keys = new WeakMap<Domain, readonly number[]>();
+export interface OrderRules {
+  /** Strings and the names of model values, least first. */
+  readonly words: readonly string[];
+  /** TLC 1.8 compares whole domains before any value; 1.7 alternates between keys and values. */
+  readonly isDomainFirst: boolean;
+}
 
-  constructor(places: ReadonlyMap<string, number>) {
-    this.#places = places;
+export class MetOrder implements TlcOrder {
+  guesses = 0;
+  readonly #places: ReadonlyMap<string, number>;
+  readonly #isDomainFirst: boolean;
+
+  constructor({ words, isDomainFirst }: OrderRules) {
+    this.#places = new Map(words.map((word, i) => [word, i]));
+    this.#isDomainFirst = isDomainFirst;
   }
 
   compare(a: Value, b: Value): number {
     if (a === b) return 0;
+    if (typeof a !== 'object' && typeof a === typeof b) return Number(a) - Number(b);
     if (isModel(a) !== isModel(b)) return isModel(a) ? -1 : 1;
-    if (typeof a !== 'object' || typeof b !== 'object') return Number(a) - Number(b);
-    if (a instanceof Atom && b instanceof Atom) return this.#place(a) - this.#place(b);
-    if (a instanceof FcnLike && b instanceof FcnLike) return this.#functions(a, b);
-    if (a instanceof SetLike && b instanceof SetLike) return this.#sets(a, b);
-    throw new Refused(`the order of ${show(a)} and ${show(b)}`);
+    if (a instanceof Atom && b instanceof Atom) return this.#atoms(a, b);
+    if (a instanceof FcnLike && b instanceof FcnLike) return this.#functions(a.made(), b.made());
+    if (a instanceof SetLike && b instanceof SetLike)
+      return this.#lists(a.made().ordered(this), b.made().ordered(this));
+    return this.#guess(a, b);
   }
 
-  #place(atom: Atom): number {
-    const place = this.#places.get(atom.text);
-    if (place !== undefined) return place;
-    throw new Refused(`the order of ${show(atom)}, which no module names`);
+  /** Computed strings follow all others, in the order in which TLC happens to compute them. */
+  #atoms(a: Atom, b: Atom): number {
+    const last = this.#places.size;
+    const by = (this.#places.get(a.text) ?? last) - (this.#places.get(b.text) ?? last);
+    return by || this.#guess(a, b);
   }
 
-  #sets(a: SetLike, b: SetLike): number {
-    const [ours, theirs] = [a.made().ordered(this), b.made().ordered(this)];
-    return ours.length - theirs.length || this.#first(ours, theirs);
+  #guess(a: Value, b: Value): number {
+    this.guesses++;
+    return order(a, b);
   }
 
-  #first(ours: readonly Value[], theirs: readonly Value[]): number {
-    for (let i = 0; i < ours.length; i++) {
-      const by = this.compare(ours[i]!, theirs[i]!);
-      if (by !== 0) return by;
-    }
-    return 0;
+  #lists(ours: readonly Value[], theirs: readonly Value[]): number {
+    let by = ours.length - theirs.length;
+    for (let i = 0; by === 0 && i < ours.length; i++) by = this.compare(ours[i]!, theirs[i]!);
+    return by;
   }
 
-  #keysOf(domain: Domain): readonly number[] {
-    let keys = this.#keys.get(domain);
-    if (keys === undefined) {
-      keys = domain.keys.map((_, i) => i);
-      if (!domain.isSequence)
-        keys = keys.toSorted((a, b) => this.compare(domain.keys[a]!, domain.keys[b]!));
-      this.#keys.set(domain, keys);
-    }
-    return keys;
-  }
-
-  /** Argument and value in turns. */
-  #functions(a: FcnLike, b: FcnLike): number {
-    const [one, other] = [asFunction(a), asFunction(b)];
-    const [ours, theirs] = [this.#keysOf(one.domain), this.#keysOf(other.domain)];
-    if (ours.length !== theirs.length) return ours.length - theirs.length;
-    for (let i = 0; i < ours.length; i++) {
-      const [x, y] = [ours[i]!, theirs[i]!];
-      const by =
-        this.compare(one.domain.keys[x]!, other.domain.keys[y]!) ||
-        this.compare(one.values[x]!, other.values[y]!);
-      if (by !== 0) return by;
-    }
-    return 0;
+  #functions(a: Fcn, b: Fcn): number {
+    if (a.values.length !== b.values.length || (a.domain.isSequence && b.domain.isSequence))
+      return this.#lists(a.values, b.values);
+    const ours = a.domain.set.ordered(this);
+    const theirs = b.domain.set.ordered(this);
+    let by = this.#isDomainFirst ? this.#lists(ours, theirs) : 0;
+    for (let i = 0; by === 0 && i < ours.length; i++)
+      by =
+        this.compare(ours[i]!, theirs[i]!) || this.compare(a.apply(ours[i]!), b.apply(theirs[i]!));
+    return by;
   }
 }

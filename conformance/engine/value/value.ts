@@ -69,7 +69,9 @@ export class SetValue extends SetLike {
   /** Sorted by `before`, without repeats. */
   declare readonly items: readonly Value[];
   declare private asDomain: Domain | undefined;
-  declare private inOrder: { readonly by: TlcOrder; readonly items: readonly Value[] } | undefined;
+  declare private inOrder:
+    | { readonly by: TlcOrder; readonly items: readonly Value[]; readonly isGuessed: boolean }
+    | undefined;
 
   constructor(items: readonly Value[]) {
     super();
@@ -139,13 +141,19 @@ export class SetValue extends SetLike {
 
   /** As TLC goes through them. */
   ordered(by: TlcOrder): readonly Value[] {
-    if (this.inOrder?.by !== by) this.inOrder = { by, items: sorted(this.items.slice(), by) };
+    if (this.inOrder?.by !== by) {
+      const { guesses } = by;
+      const items = sorted(this.items.slice(), by);
+      this.inOrder = { by, items, isGuessed: by.guesses > guesses };
+    } else if (this.inOrder.isGuessed) by.guesses++;
     return this.inOrder.items;
   }
 }
 
 /** Kept apart, since it depends on the spec. */
 export interface TlcOrder {
+  /** Grows with every comparison that TLC may decide differently. */
+  guesses: number;
   compare(a: Value, b: Value): number;
 }
 

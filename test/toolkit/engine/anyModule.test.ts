@@ -1,0 +1,79 @@
+// Differential test: on generated modules, the engine's search and its oracle have exactly TLC's steps.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { fromTla } from '../../../conformance/engine/fromTla.ts';
+import type { Program } from '../../../conformance/engine/program.ts';
+import { readProgram } from '../../../conformance/engine/readProgram.ts';
+import { textOf } from '../../../conformance/engine/tlaValues.ts';
+import { emptyTuple, type Value } from '../../../conformance/engine/value/value.ts';
+import { readDot } from '../../../conformance/graph/dot/readDot.ts';
+import { readExport } from '../../../conformance/spec/loadSpec.ts';
+import { exportXml } from '../../../conformance/spec/sany.ts';
+import { runTlc } from '../../../conformance/tlc/run.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { anyModule, modelOf } from './anyModule.ts';
+
+const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
+const perRun = 50;
+const runs = process.env['BISIM_LONG'] === '1' ? 100 : 1;
+const variables = ['x', 'y', 'which', 'out'];
+
+type State = readonly Value[];
+
+const shown = (state: State) => state.map(textOf).join(', ');
+const sorted = (states: readonly State[]) => [...new Set(states.map(shown))].sort();
+
+/** Every state that has successors is initial. */
+async function stepsByTlc(module: string, cfg: string) {
+  let graph: Awaited<ReturnType<typeof readDot>> | undefined;
+  const dump = async (stream: AsyncIterable<Uint8Array>) => {
+    graph = await readDot(stream, { variables, label: (action) => ({ action, args: [] }) });
+  };
+  const tlc = await runTlc({ module, cfg, dump, timeoutMs: 150_000, memoryMb: 1_024, tiny: true });
+  expect(tlc.verdict, `${module}: ${tlc.message} ${JSON.stringify(tlc.location)}`).toBe('ok');
+  const { values, states, initial, edgeOffset, edgeTarget } = graph!;
+  const stateOf = (node: number) =>
+    variables.map((_, i) => fromTla(values.value(states[node * variables.length + i]!)));
+  return Array.from(initial, (node) => ({
+    now: stateOf(node),
+    next: Array.from(edgeTarget.slice(edgeOffset[node], edgeOffset[node + 1]), stateOf),
+  }));
+}
+
+function compare(program: Program, now: State, next: readonly State[], where: string) {
+  const found: State[] = [];
+  expect(() => program.step(now, () => found.push([...program.next])), where).not.toThrow();
+  expect(sorted(found), where).toEqual(sorted(next));
+  const moves = [0, 1].flatMap((x) => [0, 1].map((y) => [x, y, now[2]!, emptyTuple]));
+  const allowed = [...moves, ...next].filter((each) => program.judge(now, each) !== undefined);
+  expect(sorted(allowed), `the oracle of ${where}`).toEqual(sorted(next));
+}
+
+describe.skipIf(!hasJava)('the engine', () => {
+  const seeds = Array.from({ length: runs }, (_, i) => firstSeed + i);
+  it.each(seeds)(`has the steps of TLC in ${perRun} modules, with BISIM_SEED=%i`, async (seed) => {
+    const { modules, cfg } = modelOf(fc.sample(anyModule, { seed, numRuns: perRun }));
+    const folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
+    for (const [name, text] of Object.entries(modules))
+      await writeFile(join(folder, `${name}.tla`), `---- MODULE ${name} ----\n${text}\n====\n`);
+    await writeFile(join(folder, 'Root.cfg'), cfg);
+    const module = join(folder, 'Root.tla');
+    const steps = await stepsByTlc(module, cfg);
+    expect(steps).toHaveLength(4 * perRun);
+    const syntax = readExport(await exportXml({ module }));
+    const { program } = await readProgram({ module, cfgText: cfg, isOracle: true }, syntax);
+    expect(program.variables).toEqual(variables);
+    for (const { now, next } of steps)
+      compare(
+        program,
+        now,
+        next,
+        `${join(folder, `Main${textOf(now[2]!)}.tla`)} from ${shown(now)}`,
+      );
+    // After a failure the modules remain, for inspection.
+    await rm(folder, { recursive: true });
+  });
+});

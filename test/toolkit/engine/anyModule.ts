@@ -1,0 +1,278 @@
+// Random TLA+ modules, each with a library that it both extends and instantiates. Expressions are well
+// typed and total, so that one run of TLC can check many modules. `§` stands for the module's number.
+import fc from 'fast-check';
+
+type Type = string;
+
+interface Scope {
+  /** Templates by type, in addition to the standard ones. */
+  readonly forms: readonly (readonly [Type, string])[];
+  readonly depth: number;
+}
+
+const atoms = ['int', 'bool', 'str', 'model'];
+const types = [
+  ...atoms,
+  'rec',
+  'fcn',
+  'pair',
+  'set int',
+  'set str',
+  'set model',
+  'seq int',
+  'seq str',
+];
+
+/** Strings that are also tokens of TLA+, of a standard module or of the cfg. */
+const awkward = 'A|E|in|1|+|ENABLED|UNION|TRUE|(|a|n|seq|Next|INIT|Nodes|m2||x y|<<'.split('|');
+
+const leaves: Record<Type, readonly string[]> = {
+  int: ['0', '1', '2', '3', '-1'],
+  bool: ['TRUE', 'FALSE'],
+  str: [
+    ...awkward.map((text) => `"${text}"`),
+    ...[...'pqrstuvw'.repeat(3)].map((letter) => `"${letter}§"`),
+  ],
+  model: ['None', 'CHOOSE $ \\in Nodes : TRUE', 'Leader'],
+  rec: ['[p§ |-> «int», q§ |-> «int»]', '[r§ |-> «int», q§ |-> «int»]', '[s§ |-> «int»]'],
+  fcn: ['«int» :> «int» @@ 7 :> «int»', '«int» :> «int» @@ 8 :> «int»'],
+  pair: ['<<«str», «int»>>'],
+  bag: ['SetToBag(«set int»)', '«int» :> 0 @@ «int» :> 2'],
+  set: ['{«E»}', '{«E», «E»}', '{«E», «E», «E»}'],
+  seq: ['<<«E»>>', '<<«E», «E», «E»>>'],
+  'int op': ['+', '-', 'Larger'],
+  order: ['<', '>', '<=', '>=', '=', '#'],
+  'set op': ['\\cup', '\\cap', '\\'],
+  'bool op': ['=>', '<=>', '='],
+  unary: ['Double'],
+};
+
+/**
+ * `«t»` is an expression of type t, and `«t/u»` one in which the fresh name `$` has type u. T is the
+ * type wanted, E that of its elements, and U any type.
+ */
+const forms: Record<Type, readonly string[]> = {
+  any: [
+    'IF «bool» THEN «T» ELSE «T»',
+    'CASE «bool» -> «T» [] «bool» -> «T» [] OTHER -> «T»',
+    'LET $ == «U» IN «T/U»',
+    'LET F$($) == «T/U» IN Apply(F$, «U»)',
+    'Apply(LAMBDA $ : «T/U», «U»)',
+    'Twice(LAMBDA $ : «T/T», «T»)',
+    'Apply(LAMBDA $ : «T», 1 \\div 0)',
+    'CHOOSE $ \\in {«T», «T», «T»} : TRUE',
+    'Pick({«T», «T», «T»}, LAMBDA $ : «bool/T»)',
+    'Apply(Head, <<«T»>>)',
+    'LET RECURSIVE R$(_) R$($) == IF $ = 0 \\/ «bool/int» THEN «T/int» ELSE R$($ - 1) IN Apply(R$, 2)',
+    'LET f$[$ \\in 0..2] == IF $ = 0 \\/ «bool/int» THEN «T/int» ELSE f$[$ - 1] IN f$[2]',
+    '[<<«T», «T»>> EXCEPT ![2] = Apply(LAMBDA $ : «T/T», @)][2]',
+  ],
+  int: [
+    '«int» + «int»',
+    'Apply2( * , «int» % 5, «int» % 5)',
+    'Apply2(%, «int», 3)',
+    'Apply2(«int op», «int», «int»)',
+    'Twice(«unary», «int»)',
+    'Fold(«int op», «int», «set int»)',
+    'Apply(Cardinality, «set U»)',
+    'Apply(Len, «seq U»)',
+    'CopiesIn(«int», «bag»)',
+    'BagCardinality(SetToBag(«set int») (+) SetToBag(«set int»))',
+    'Len(Apply(ToString, «int»))',
+  ],
+  bool: [
+    'Apply2(«order», «int», «int»)',
+    'Apply2(«bool op», «bool», «bool»)',
+    '«U» = «U»',
+    '«bool» /\\ ~«bool»',
+    'Apply2(\\in, «U», «set U»)',
+    '\\A $ \\in «set U» : «bool/U»',
+    '\\E $ \\in «set U» : «bool/U»',
+    // Compared, because as a conjunct of an action it would try every element.
+    '(\\E $ \\in 1..9 : <<«bool», TRUE>>[$]) = «bool»',
+    'BagIn(«int», «bag»)',
+    '«bag» \\sqsubseteq «bag»',
+    'IsABag(«bag»)',
+    'IsFiniteSet(Nat \\cap «set int»)',
+  ],
+  set: [
+    'Apply2(«set op», «T», «T»)',
+    '{$ \\in «T» : «bool/E»}',
+    '{«E/U» : $ \\in «set U»}',
+    'UNION {«T», «T»}',
+    'Pick(SUBSET {«E», «E», «E»}, LAMBDA $ : «E» \\in $)',
+  ],
+  seq: [
+    'Order(«set E»)',
+    'Apply2(Append, «T», «E»)',
+    'Apply2(\\o, «T», «T»)',
+    'SelectSeq(«T», LAMBDA $ : «bool/E»)',
+  ],
+  'set int': ['Apply2(.., «int» % 3, «int» % 5)', 'DOMAIN «fcn»', 'BagToSet(«bag» (-) «bag»)'],
+  'set str': ['DOMAIN «rec»', 'Names'],
+  'set model': ['Nodes'],
+  'seq int': ['SortSeq(«T», <)', 'SortSeq(«T», >=)', 'SortSeq(«T», LAMBDA $, w$ : $ % 2 < w$ % 2)'],
+  rec: ['Pick([q§ : {«int», 1}, p§ : {«int», 2}], LAMBDA $ : $.p§ # $.q§)'],
+  fcn: ['Pick([{5, 9} -> {«int», «int»}], LAMBDA $ : $[5] # $[9])'],
+  pair: ['Pick({«str», «str»} \\X {«int», «int»}, LAMBDA $ : «bool/pair»)'],
+};
+
+const isOperator = (type: Type) => /op$|^order$|^unary$/.test(type);
+
+class Writer {
+  #names = 0;
+
+  constructor(private readonly numbers: Iterator<number, never>) {}
+
+  pick<T>(from: readonly T[]): T {
+    return from[this.numbers.next().value % from.length]!;
+  }
+
+  expression(type: Type, scope: Scope): string {
+    const [family = ''] = type.split(' ');
+    const own = scope.forms.filter(([of]) => of === type).map(([, form]) => form);
+    const names = own.filter((form) => !form.includes('«'));
+    const literals = leaves[type] ?? leaves[family]!;
+    if (isOperator(type)) return this.pick([...literals, ...own]);
+    const specific = [...new Set([...(forms[type] ?? []), ...(forms[family] ?? [])])];
+    const groups = scope.depth <= 0 ? [literals, names] : [own, specific, forms['any']!];
+    const form = this.pick(this.pick(groups.filter(({ length }) => length > 0)));
+    return `(${this.filled(form, { ...scope, depth: scope.depth - 1 }, type)})`;
+  }
+
+  filled(form: string, scope: Scope, type: Type = 'int'): string {
+    const name = `v${++this.#names}`;
+    const variables: Record<string, Type> = { T: type, E: type.slice(4), U: this.pick(types) };
+    return form.replaceAll('$', name).replace(/«(.+?)»/g, (_, hole: string) => {
+      const [wanted, bound] = hole.replace(/[TEU]/g, (each) => variables[each]!).split('/');
+      const inner = bound === undefined ? scope.forms : [...scope.forms, [bound, name] as const];
+      return this.expression(wanted!, { ...scope, forms: inner });
+    });
+  }
+}
+
+export interface DrawnModule {
+  readonly library: string;
+  readonly main: string;
+  readonly constants: string;
+}
+
+function drawModule(w: Writer): DrawnModule {
+  const known: (readonly [Type, string])[] = [];
+  const line = (form: string, depth: number, ...more: (readonly [Type, string])[]) =>
+    w.filled(form, { forms: [...known, ...more], depth });
+  const argument = ['int', 'arg'] as const;
+  const constant = [
+    line('Given§(arg) == «int»', 1, argument),
+    line('Other§(arg) == «int»', 1, argument),
+    line('Third§(arg) == «int»', 1, argument),
+  ];
+  known.push(['int', 'x'], ['int', 'y'], ['int', 'K§'], ['int', 'Op§(«int»)'], ['unary', 'Op§']);
+  const library = [
+    'EXTENDS State',
+    'LOCAL INSTANCE Tools',
+    'CONSTANTS K§, Op§(_)',
+    line('Value§(arg) == «int» + Op§(x)', 1, argument),
+    line('Higher§(G(_)) == G(«int»)', 1, ['unary', 'G'], ['int', 'G(«int»)']),
+    line(
+      `Move§(arg) == «bool» /\\ x' = «int» % 2 /\\ ${w.pick(['UNCHANGED y', "y' \\in {x', 1}", "y' = Apply(Op§, x)' % 2"])}`,
+      1,
+      argument,
+    ),
+    'Ready§ == ENABLED Move§(1)',
+  ];
+  // None mentions K: TLC would substitute it twice (see secondOpinion.test.ts).
+  const operators = ['Other§', 'Op§', 'Double', 'LAMBDA z : z + 1'];
+  const instances = [
+    `I§ == INSTANCE Lib§ WITH x <- y, y <- x, K§ <- ${w.pick(['2', 'K§ + 1'])}, Op§ <- ${w.pick(operators)}`,
+    `J§(z0) == INSTANCE Lib§ WITH x <- ${w.pick(['x + z0', 'y', '1'])}, K§ <- 3, Op§ <- ${w.pick(operators)}`,
+  ];
+  // TLC has no closures: an operator passed into an instance must not mention x, y, K or Op.
+  for (const prefix of ['', 'I§!', 'J§(1)!', 'J§(K§)!'])
+    known.push(
+      ['int', `${prefix}Value§(«int»)`],
+      [
+        'int',
+        `${prefix}Higher§(${prefix ? w.pick(['Double', 'Third§', 'LAMBDA $ : $ - 1']) : '«unary»'})`,
+      ],
+    );
+  known.push(['unary', 'Value§'], ['unary', 'I§!Value§'], ['unary', 'Third§'], ['bool', 'Ready§']);
+  const recursive = line(
+    'RECURSIVE Rec§(_)\nRec§(arg) == IF arg <= 0 THEN «int» ELSE Apply2(«int op», Rec§(arg - 1), «int»)',
+    1,
+    argument,
+  );
+  known.push(['int', 'Rec§(«int» % 3)']);
+  const moves = [
+    'Move§(«int»)',
+    'I§!Move§(«int»)',
+    '\\E $ \\in «set int» : Move§($)',
+    'Apply(Move§, «int»)',
+    'IF «bool» THEN Move§(0) ELSE I§!Move§(1)',
+    'Assign(y, «int» % 2) /\\ Assign(x, y)',
+  ];
+  const main = [
+    'EXTENDS Lib§, Output, Tools',
+    ...constant,
+    ...instances,
+    recursive,
+    line(`Step§ == (${w.pick(moves)}) \\/ (${w.pick(moves)})`, 1),
+    line('Shown§ == <<«U», «int»>>', 2),
+    line('Sorted§ == Order({«U», «U», «U», «U»})', 0),
+    "Next§ == Step§ /\\ out' = <<>>",
+    "Show§ == UNCHANGED <<x, y>> /\\ out' = <<Shown§, Sorted§>>",
+  ];
+  const override = w.pick(['', 'Third§ = 2', 'Third§ <- Other§']);
+  return {
+    library: library.join('\n'),
+    main: main.join('\n'),
+    constants: `K§ = ${w.pick([0, 1, 2])} Op§ <- Given§ ${override}`,
+  };
+}
+
+export const anyModule: fc.Arbitrary<DrawnModule> = fc
+  .noBias(fc.infiniteStream(fc.nat()))
+  .map((numbers) => drawModule(new Writer(numbers)));
+
+const shared = {
+  State: 'CONSTANTS Nodes, Names, Leader, None\nVARIABLES x, y',
+  Output: 'VARIABLES which, out',
+  Tools: String.raw`EXTENDS Integers, Sequences, FiniteSets, Bags, TLC
+Apply(F(_), e) == F(e)
+Apply2(F(_, _), e, f) == F(e, f)
+Twice(F(_), e) == Apply(F, F(e))
+Double(e) == e + e
+Larger(e, f) == IF e > f THEN e ELSE f
+Assign(target, e) == target' = e
+Pick(S, P(_)) == IF \E e \in S : P(e) THEN CHOOSE e \in S : P(e) ELSE CHOOSE e \in S : TRUE
+RECURSIVE Order(_)
+Order(S) == IF S = {} THEN <<>> ELSE LET e == CHOOSE e \in S : TRUE IN <<e>> \o Order(S \ {e})
+Fold(F(_, _), base, S) ==
+  LET over[T \in SUBSET S] == IF T = {} THEN base ELSE LET e == CHOOSE e \in T : TRUE IN F(e, over[T \ {e}])
+  IN over[S]`,
+};
+
+/** One model, `Root`, in which the variable `which` selects a module. */
+export function modelOf(drawn: readonly DrawnModule[]) {
+  const numbered = (text: string, i: number) => text.replaceAll('§', `${i}`);
+  const each = (text: string) => drawn.map((_, i) => numbered(text, i));
+  const modules: Record<string, string> = {
+    ...shared,
+    Root: [
+      `EXTENDS ${each('Main§').join(', ')}`,
+      `Init == which \\in 0..${drawn.length - 1} /\\ x \\in 0..1 /\\ y \\in 0..1 /\\ out = <<>>`,
+      ...each('Turn§ == which = § /\\ Len(out) = 0 /\\ UNCHANGED which /\\ (Next§ \\/ Show§)'),
+      `Next == ${each('\n  \\/ Turn§').join('')}`,
+    ].join('\n'),
+  };
+  for (const [i, { library, main }] of drawn.entries()) {
+    modules[`Lib${i}`] = numbered(library, i);
+    modules[`Main${i}`] = numbered(main, i);
+  }
+  const cfg = [
+    'INIT Init NEXT Next CHECK_DEADLOCK FALSE',
+    'CONSTANTS Nodes = {m3, m1, m2} Names = {"z", "n", "k"} Leader = m2 None = None',
+    ...drawn.map(({ constants }, i) => numbered(constants, i)),
+  ].join('\n');
+  return { modules, cfg };
+}
