@@ -5,7 +5,15 @@
 import type { Binding } from './binding.ts';
 
 type Rules =
-  'name' | 'spec' | 'model' | 'libraries' | 'hidden' | 'silent' | 'silentMax' | 'composed';
+  | 'name'
+  | 'spec'
+  | 'model'
+  | 'libraries'
+  | 'hidden'
+  | 'silent'
+  | 'silentMax'
+  | 'skipProperties'
+  | 'composed';
 
 /** A spec with trace validation settings but no code, for programs in any language. */
 export interface RecordedSpec extends Pick<Binding<never>, Rules | 'optional' | 'lower'> {

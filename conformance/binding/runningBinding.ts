@@ -53,6 +53,8 @@ export interface RunningBinding<S> {
   readonly silent?: readonly string[];
   /** Maximum number of consecutive `silent` actions. Default: 2. */
   readonly silentMax?: number;
+  /** Invariants and properties of the cfg that trace validation does not check; true for all. */
+  readonly skipProperties?: boolean | readonly string[];
   /** Trace validation: maps a recorded event name to the sequence of spec actions it stands for. */
   readonly composed?: Readonly<Record<string, readonly string[]>>;
   /**

@@ -49,6 +49,19 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
         variadic: true,
         optional: true,
       },
+      properties: {
+        kind: 'boolean',
+        brief: 'Check the cfg’s invariants and action properties on each run (default: on)',
+        optional: true,
+      },
+      skipProperty: {
+        kind: 'parsed',
+        parse: plainText,
+        brief:
+          'Name of an invariant or property not to check, such as one that only bounds the model. Repeatable',
+        variadic: true,
+        optional: true,
+      },
       merge: {
         kind: 'boolean',
         brief: 'Treat all files as one run, regardless of their run fields',

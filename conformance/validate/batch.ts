@@ -29,7 +29,16 @@ export async function runGenerated(
   });
 }
 
+export interface Violated {
+  /** How many events were complete in the offending state. */
+  readonly at: number;
+  /** An index into the model's requirements. */
+  readonly requirement: number;
+}
+
 export interface Reached {
+  /** By trace: the latest violation of a requirement, on any behaviour that was tried. */
+  readonly violated: ReadonlyMap<number, Violated>;
   /** By trace: how many events were matched; -1: no initial state fits. */
   readonly matched: readonly number[];
   /** By trace: what TLC said where it failed on it. */
@@ -50,6 +59,7 @@ export async function reachAll(
 ): Promise<Reached> {
   const matched = new Array<number>(count).fill(-1);
   const failures = new Map<number, string>();
+  const violated = new Map<number, Violated>();
   const facts = { seconds: 0, jar: '', version: '' };
   let cut: Reached['cut'];
   const open: (readonly number[])[] = [Array.from({ length: count }, (_, i) => i)];
@@ -59,6 +69,7 @@ export async function reachAll(
     facts.seconds += tlc.seconds;
     Object.assign(facts, { jar: tlc.jar, version: tlc.version });
     takeReached(tlc.prints, numbers, matched);
+    takeViolated(tlc.prints, numbers, violated);
     if (tlc.verdict === 'ok') continue;
     if (tlc.verdict === 'unknown') {
       cut = { kind: tlc.kind ?? 'unknown', message: tlc.message ?? 'TLC was ended.' };
@@ -67,7 +78,7 @@ export async function reachAll(
     if (tlc.kind !== 'evaluation' && tlc.kind !== 'assert') throw refused(tlc);
     open.push(...without(tlc, numbers, failures));
   }
-  return { matched, failures, ...facts, ...(cut === undefined ? {} : { cut }) };
+  return { matched, failures, violated, ...facts, ...(cut === undefined ? {} : { cut }) };
 }
 
 function takeReached(
@@ -79,6 +90,20 @@ function takeReached(
     const [, trace, at] = reachLine.exec(line) ?? [];
     const number = numbers[Number(trace) - 1];
     if (number !== undefined) matched[number] = Math.max(matched[number]!, Number(at));
+  }
+}
+
+function takeViolated(
+  prints: readonly string[],
+  numbers: readonly number[],
+  violated: Map<number, Violated>,
+): void {
+  for (const line of prints) {
+    const [, trace, at, requirement] =
+      /^<<"@bisim violated", (\d+), (\d+), (\d+)>>$/.exec(line) ?? [];
+    const number = numbers[Number(trace) - 1];
+    if (number !== undefined && Number(at) > (violated.get(number)?.at ?? -1))
+      violated.set(number, { at: Number(at), requirement: Number(requirement) });
   }
 }
 

@@ -1,6 +1,6 @@
 // Traces as TLC judges them: many in one JVM, with spoilt copies of some beside them.
 
-import { reachAll, runGenerated, type Reached, type TlcLimits } from './batch.ts';
+import { reachAll, runGenerated, type Reached, type TlcLimits, type Violated } from './batch.ts';
 import type { LoadedModel } from './loadModel.ts';
 import { noneName } from './tools.ts';
 import { traceModule, type ModuleTrace } from './traceModule.ts';
@@ -78,7 +78,7 @@ export async function runBatch(
       traceModule(
         plan,
         numbers.map((i) => all[i]!),
-        { ...model, constants: batch[0]!.constants },
+        { ...model, run: batch[0]! },
       ),
     ),
   );
@@ -88,6 +88,7 @@ export async function runBatch(
 export interface Place {
   readonly matched: number;
   readonly failure: string | undefined;
+  readonly violated: Violated | undefined;
   readonly cut: Reached['cut'];
 }
 
@@ -96,7 +97,12 @@ export function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place |
     const i = batch.indexOf(trace);
     if (i < 0) continue;
     const { matched, failures, cut } = reached;
-    return { matched: matched[i]!, failure: failures.get(i), cut };
+    return {
+      matched: matched[i]!,
+      failure: failures.get(i),
+      violated: reached.violated.get(i),
+      cut,
+    };
   }
   return undefined;
 }

@@ -6,6 +6,7 @@ import type { CodeView } from '../binding/binding.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { Oracle, type Refusal } from '../engine/oracle.ts';
 import { falseAssumption } from '../engine/assumed.ts';
+import { Refused } from '../engine/refused.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
 import type { Program } from '../engine/program.ts';
 import { inTurns } from '../engine/turns.ts';
@@ -103,6 +104,9 @@ export async function createOracle<S>(
   const { module, libraryPaths, cfg } = files;
   const cfgText = await readFile(cfg, 'utf8');
   const program = await loadProgram({ module, libraryPaths, cfgText, isOracle: true });
+  const { restriction } = program.behaviour;
+  if (restriction !== undefined)
+    throw new Refused('a safety conjunct besides [][Next]_vars in an oracle', restriction);
   await refuseConstants(program, files);
   const oracle = new Oracle(program);
   const views = new StepViews(program.variables, files.name);

@@ -68,7 +68,7 @@ async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
   const alone = { start: [], events: [event] };
   const tlc = await runGenerated(
     limits,
-    traceModule(plan, [alone], { ...model, constants: trace.constants, addition }),
+    traceModule(plan, [alone], { ...model, run: trace, addition }),
   );
   const values = new ValueTable();
   const rows = answersAs(values, answersIn(tlc), plan).states.map(({ row }) => row);
@@ -116,7 +116,7 @@ async function asked(
   const alone = { start: trace.start, events: trace.events.slice(0, matched + 1) };
   const tlc = await runGenerated(
     limits,
-    traceModule(plan, [alone], { ...model, constants: trace.constants, addition }),
+    traceModule(plan, [alone], { ...model, run: trace, addition }),
   );
   return tlc.kind === 'parse' || tlc.kind === 'config' ? undefined : answersIn(tlc);
 }

@@ -5,6 +5,7 @@
  * nothing of it changes where the trace gets to; it comes before the steps, one of which may make TLC
  * fail, and what is least likely to fail itself is printed first.
  */
+import { called } from '../spec/actions.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import type { Guard } from './guards.ts';
 import { boundCall, type Addition } from './traceModule.ts';
@@ -29,10 +30,13 @@ interface DiagnosisQuestion {
   readonly guards: ReadonlyMap<number, readonly Guard[]>;
 }
 
+/** Separates an answer from what the spec itself prints. */
+const answerEnd = '"@bisim."';
+
 const print = (head: string, value?: string): string =>
-  value === undefined
-    ? `BisimPrint("@bisim ${head}")`
-    : `BisimPrint("@bisim ${head}") /\\ BisimPrint(${value})`;
+  [`"@bisim ${head}"`, ...(value === undefined ? [] : [value]), answerEnd]
+    .map((each) => `BisimPrint(${each})`)
+    .join(' /\\ ');
 
 export function diagnosisOf(question: DiagnosisQuestion): Addition {
   const { plan, event, matched, guards, shownMax = statesMax } = question;
@@ -103,7 +107,7 @@ function guardLines(
   const holds = all.map(({ name }) => {
     const bodies = spec.disjuncts
       .filter((each) => each.action === declared.name)
-      .map((each) => `(${boundCall({ ...each, action: `BisimGuard${part}_${name}` })})`);
+      .map((each) => `(${boundCall({ ...each, operator: `BisimGuard${part}_${name}` })})`);
     return `BisimHolds${part}_${name}(bisimG) == ${bodies.join(' \\/ ')}`;
   });
   const chain = all.map(
@@ -131,17 +135,18 @@ function enabledLines({ spec }: TracePlan): string[] {
   const { disjuncts } = spec;
   const number = (name: string): number => spec.actions.findIndex((each) => each.name === name);
   const tuple = (args: readonly string[]): string => `<<${args.join(', ')}>>`;
-  const call = (action: string, args: readonly string[]): string =>
-    args.length === 0 ? action : `${action}(${args.join(', ')})`;
-  const lists = disjuncts.map(({ action, binders, args }, i) => {
+
+  const lists = disjuncts.map((disjunct, i) => {
+    const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\A ${text} :\n`).join('');
     const said = `BisimCount(${counters.enabled}, ${enabledMax - 1}) /\\ ${print(`enabled ${number(action)}`, tuple(args))}`;
-    return `BisimList${i} ==\n ${quantifiers} (IF ENABLED (${call(action, args)}) THEN ${said} ELSE TRUE)`;
+    return `BisimList${i} ==\n ${quantifiers} (IF ENABLED (${called(disjunct, args)}) THEN ${said} ELSE TRUE)`;
   });
-  const fits = disjuncts.map(({ action, binders, args }, i) => {
+  const fits = disjuncts.map((disjunct, i) => {
+    const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\E ${text} :\n`).join('');
     const said = `BisimCount(${counters.fits}, ${fitsMax - 1}) /\\ ${print(`fits ${number(action)}`, tuple(args))}`;
-    return `BisimFit${i} ==\n ${quantifiers} (${call(action, args)}) /\\ BisimFits(BisimEvent) /\\ ${said} /\\ FALSE`;
+    return `BisimFit${i} ==\n ${quantifiers} (${called(disjunct, args)}) /\\ BisimFits(BisimEvent) /\\ ${said} /\\ FALSE`;
   });
   const once = `BisimCount(${counters.enabled}, 0)`;
   return [
@@ -161,14 +166,12 @@ export interface Answer {
 
 export function answersIn({ prints }: Pick<TlcResult, 'prints'>): Answer[] {
   const answers: { head: string[]; value: string }[] = [];
+  let open: (typeof answers)[number] | undefined;
   for (const line of prints) {
     const head = /^"@bisim ([a-z0-9 ]+)"$/.exec(line)?.[1];
-    if (head !== undefined) answers.push({ head: head.split(' '), value: '' });
-    else if (/^<<"@bisim", \d+, \d+>>$/.test(line)) continue;
-    else {
-      const last = answers.at(-1);
-      if (last) last.value = `${last.value} ${line}`.trim();
-    }
+    if (line === answerEnd) open = undefined;
+    else if (open !== undefined) open.value = `${open.value} ${line}`.trim();
+    else if (head !== undefined) answers.push((open = { head: head.split(' '), value: '' }));
   }
   return answers;
 }

@@ -91,10 +91,10 @@ async function strangeAfter(
     (events) => events.find(({ planned }) => !taken.has(planned)) ?? [],
   );
   const traces = next.map(({ planned }) => ({ start: trace.start, events: [...order, planned] }));
-  const { constants } = trace;
+
   const { failures } = await reachAll(traces.length, (numbers) => {
     const asked = numbers.map((i) => traces[i]!);
-    return runGenerated(limits, traceModule(plan, asked, { ...model, constants }));
+    return runGenerated(limits, traceModule(plan, asked, { ...model, run: trace }));
   });
   const [first] = failures.keys();
   return first === undefined ? undefined : next[first];

@@ -1,5 +1,5 @@
-// Recorded runs that the engine accepts, with no JVM. What must hold: it rejects none, since TLC is the authority; where
-// it does not know a part of the spec, finds no value, or takes too much, the run is left to TLC.
+// Validates recorded runs with the engine, without a JVM. A run that the engine does not accept goes to TLC,
+// which explains a rejection but cannot overrule it: if TLC accepts that run, the result is inconclusive.
 
 import { loadProgram } from '../engine/loadProgram.ts';
 import type { Program } from '../engine/program.ts';
@@ -40,7 +40,14 @@ interface JudgedInNode {
 const nothing: BatchRun = {
   batch: [],
   spoilt: [],
-  reached: { matched: [], failures: new Map(), seconds: 0, jar: '', version: '' },
+  reached: {
+    matched: [],
+    failures: new Map(),
+    violated: new Map(),
+    seconds: 0,
+    jar: '',
+    version: '',
+  },
 };
 
 /** With less it is not tried. */
@@ -54,6 +61,8 @@ const isUndecided = (error: unknown): boolean =>
 export class InNode {
   readonly #o: InNodeOptions;
   #until = 0;
+  /** The traces for which a complete search found no behaviour. */
+  readonly rejected = new Set<PlannedTrace>();
   /** By the constants of a run; undefined: the engine does not know the spec. */
   readonly #steps = new Map<string, Promise<RecordedSteps | undefined>>();
 
@@ -95,10 +104,15 @@ export class InNode {
       const found = await this.#search(trace, { steps, recordings: [numbered] });
       if (found !== undefined) return found;
       const recordings = recordingsOf(trace);
-      if (recordings === undefined) return undefined;
-      const known = recordings.map((each) => each.map(({ planned }) => planned.event));
-      const causes = causesOf(known.map((events) => ({ events })));
-      return this.#search(trace, { steps, recordings, causes });
+      const known = recordings?.map((each) => ({
+        events: each.map(({ planned }) => planned.event),
+      }));
+      const other =
+        recordings &&
+        known &&
+        (await this.#search(trace, { steps, recordings, causes: causesOf(known) }));
+      if (other === undefined) this.rejected.add(trace);
+      return other;
     });
   }
 
@@ -158,7 +172,7 @@ export class InNode {
       const program = await programFor({ plan, model, limits }, constants);
       // The constants of a run may be none that the spec is meant for: TLC says so.
       const wrong = await inTurns(falseAssumption(program), this.#limits);
-      return wrong === undefined ? new RecordedSteps(program, plan) : undefined;
+      return wrong === undefined ? new RecordedSteps(program, plan, model.required) : undefined;
     } catch (error) {
       if (isUndecided(error)) return undefined;
       throw error;
@@ -167,7 +181,7 @@ export class InNode {
 }
 
 async function programFor(
-  { plan: { spec }, model, limits }: Omit<InNodeOptions, 'stepsMax'>,
+  { plan: { spec, strings }, model, limits }: Omit<InNodeOptions, 'stepsMax'>,
   constants: PlannedTrace['trace']['constants'],
 ): Promise<Program> {
   const table = new ValueTable();
@@ -176,7 +190,7 @@ async function programFor(
     kind: '=' as const,
     value: table.format(table.intern(value)),
   }));
-  // Of a recorded run only its steps are asked for.
+  // Constraints bound the model, not a run. The properties are among the requirements.
   const cfg: Cfg = {
     ...model.cfg,
     constants: [...model.cfg.constants.filter(({ name }) => !constants.has(name)), ...ofRun],
@@ -191,5 +205,11 @@ async function programFor(
     const names = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
     return { leaf, given: spec.disjuncts[i]!.params.map((param) => names.indexOf(param)) };
   });
-  return loadProgram({ ...limits, cfgText: formatCfg(cfg), leaves });
+  return loadProgram({
+    ...limits,
+    cfgText: formatCfg(cfg),
+    leaves,
+    requirements: model.required,
+    stringOrder: strings.orderWith(constants),
+  });
 }

@@ -6,12 +6,18 @@ import { cacheKey, type Cache } from '../sources/cache.ts';
 import { isStillAsync } from '../sources/contentHash.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { modelValuesOf } from '../spec/instances.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { contentKey } from '../spec/contentKey.ts';
-import type { JarOptions } from '../tlc/jar.ts';
+import { loadSyntax } from '../spec/loadSpec.ts';
+import { requirementsOf, type Requirement, type Unsupported } from '../spec/requirements.ts';
+import { readSources } from '../spec/sourceText.ts';
+import { spanOf } from '../spec/syntax.ts';
+import { type JarOptions, getJar } from '../tlc/jar.ts';
 import { cfgText } from '../tlc/cfgText.ts';
+import { specOrder } from '../tlc/stringOrder/specOrder.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 
@@ -24,6 +30,13 @@ interface ModelFilesGiven {
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
   readonly cache?: Cache;
+  /** Invariants and properties of the cfg that runs need not satisfy; true for all of them. */
+  readonly skipProperties?: boolean | readonly string[] | undefined;
+}
+
+export interface CheckedFormula extends Requirement {
+  /** As a generated module writes it. */
+  readonly text: string;
 }
 
 export interface LoadedModel {
@@ -34,10 +47,14 @@ export interface LoadedModel {
   /** By what names Next was taken apart. */
   readonly bound: readonly string[] | undefined;
   readonly key: string;
+  readonly required: readonly CheckedFormula[];
+  readonly unsupported: readonly Unsupported[];
+  /** The order of strings under which the model is checked. */
+  readonly stringOrder: readonly string[];
 }
 
 const keyOf = async (o: ModelFilesGiven, cfg: Cfg): Promise<string> =>
-  cacheKey([await contentKey(o), 'validate-1', JSON.stringify([cfg, o.bound])]);
+  cacheKey([await contentKey(o), 'validate-1', JSON.stringify([cfg, o.bound, o.skipProperties])]);
 
 /** May a verdict on this model be kept? Not of a spec that picks at random, nor of one edited meanwhile. */
 export async function isLasting(o: ModelFilesGiven, { key }: LoadedModel): Promise<boolean> {
@@ -58,7 +75,36 @@ export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
   const spec = kept ?? (await readBehaviour({ ...o, cfg }));
   if (o.cache && kept === undefined && (await isStillAsync(key, () => keyOf(o, cfg))))
     await o.cache.putJson(key, spec);
-  return { spec, cfg, modelValues: modelValuesIn(cfg), bound: o.bound, key };
+  const syntax = await loadSyntax(o, await contentKey(o));
+  const text = await readSources({ ...o, names: syntax.modules });
+  const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, o));
+  return {
+    spec,
+    cfg,
+    modelValues: modelValuesIn(cfg),
+    bound: o.bound,
+    key,
+    required: required.map((each) => ({ ...each, text: text(spanOf(each.expression)) })),
+    unsupported,
+    stringOrder: specOrder(o, cfgText(o.cfg), await getJar(o.jar)),
+  };
+}
+
+function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelFilesGiven): Cfg {
+  if (typeof skipProperties === 'boolean')
+    return skipProperties ? { ...cfg, invariants: [], properties: [] } : cfg;
+  const all = [...cfg.invariants, ...cfg.properties];
+  const unknown = skipProperties.find((name) => !all.includes(name));
+  if (unknown !== undefined) {
+    const message = `cannot skip ${unknown}: the cfg has no such invariant or property`;
+    throw new UsageError('no-property', message, `It has: ${all.join(', ') || 'none'}.`);
+  }
+  const isKept = (name: string): boolean => !skipProperties.includes(name);
+  return {
+    ...cfg,
+    invariants: cfg.invariants.filter(isKept),
+    properties: cfg.properties.filter(isKept),
+  };
 }
 
 /** Bare names in the values of constants, as TLC itself reads them. */

@@ -146,13 +146,17 @@ export class OrderSearch {
     const after = steps.after(event, part, state);
     if (part + 1 < steps.partsOf(event)) {
       const first = base >= 0 ? base : this.#numberOf(state);
-      return after.map((next) => ({ ...place, state: next, part: part + 1, lane, base: first }));
+      return after
+        .filter((next) => steps.isSafe(state, next))
+        .map((next) => ({ ...place, state: next, part: part + 1, lane, base: first }));
     }
     const old: Value[] = [];
     if (base >= 0) this.#bases.read(base, old);
     const at = place.at.with(lane, place.at[lane]! + 1);
     return after
-      .filter((next) => steps.fits(event, base >= 0 ? old : state, next))
+      .filter(
+        (next) => steps.fits(event, base >= 0 ? old : state, next) && steps.isSafe(state, next),
+      )
       .map((next) => ({ state: next, part: 0, lane: 0, base: -1, silent: 0, at }));
   }
 

@@ -7,6 +7,7 @@ import { asFunction, changed, concat, subSequence } from '../engine/value/functi
 import { filtered, isIn, union } from '../engine/value/sets.ts';
 import { emptySet, equal, model, setOf, type Value } from '../engine/value/value.ts';
 import type { PartChange } from '../recording/change.ts';
+import type { Requirement } from '../spec/requirements.ts';
 import { noneName } from './tools.ts';
 import { anyAction, stutter, type PlannedEvent, type TracePlan } from './tracePlan.ts';
 
@@ -37,11 +38,13 @@ const none = model(noneName);
 export class RecordedSteps {
   readonly #program: Program;
   readonly #plan: TracePlan;
+  readonly #required: readonly Requirement[];
   readonly #calls = new Map<number, readonly Call[]>();
   readonly #columns = new WeakMap<PlannedEvent, readonly Column[]>();
   readonly #silent: readonly Call[];
 
-  constructor(program: Program, plan: TracePlan) {
+  constructor(program: Program, plan: TracePlan, required: readonly Requirement[]) {
+    this.#required = required;
     this.#program = program;
     this.#plan = plan;
     const { actions } = plan.spec;
@@ -62,7 +65,21 @@ export class RecordedSteps {
     this.#program.init(() => {
       if (given.every(([i, value]) => equal(next[i]!, value))) found.push([...next]);
     });
-    return found;
+    return found.filter(
+      (state) => this.#holds('initial', state, state) && this.#holds('state', state, state),
+    );
+  }
+
+  /** Whether the step and the state that it leads to satisfy every requirement. */
+  isSafe(now: State, next: State): boolean {
+    return this.#holds('step', now, next) && this.#holds('state', next, next);
+  }
+
+  #holds(kind: Requirement['kind'], now: State, next: State): boolean {
+    if (this.#required.length === 0) return true;
+    const program = this.#program;
+    program.setStep(now, next);
+    return this.#required.every((each, i) => each.kind !== kind || program.steps[i]!.holds());
   }
 
   /** How many steps of the spec it is. */
@@ -76,7 +93,9 @@ export class RecordedSteps {
   }
 
   silentlyAfter(now: State): readonly State[] {
-    return this.#silent.flatMap((call) => this.#taken(call, now));
+    return this.#silent
+      .flatMap((call) => this.#taken(call, now))
+      .filter((next) => this.isSafe(now, next));
   }
 
   /** Was what the event says changed, from before its first step to after its last? */

@@ -31,7 +31,19 @@ export interface EventPlace {
   readonly args: Readonly<Record<string, string>>;
 }
 
+/** A formula that every behaviour matching the recording violates by this event. */
+export interface ViolatedProperty {
+  /** As the cfg names it. */
+  readonly name: string;
+  readonly source: 'specification' | 'invariant' | 'property';
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+}
+
 export interface Rejection {
+  /** Present where Init and Next allow the run, but this formula does not. */
+  readonly property?: ViolatedProperty;
   /** The event that is no step of the spec; absent where no initial state fits. */
   readonly event?: EventPlace;
   /** The event before it; absent where it is the first. */

@@ -21,7 +21,18 @@ function eventText({ actions, args }: EventPlace): string {
 const at = ({ file, line }: EventPlace): string => `${file}:${line}`;
 
 /** One line: the place and what is wrong there. */
-export function rejectionLine({ event, falseGuard, differences, tlc }: Rejection): string {
+export function rejectionLine({
+  event,
+  falseGuard,
+  differences,
+  tlc,
+  property,
+}: Rejection): string {
+  if (property !== undefined) {
+    const { source, name, file, line } = property;
+    const what = event === undefined ? 'the initial state' : `${at(event)}: ${eventText(event)}`;
+    return `${what} violates ${source} ${name} (${file}:${line})`;
+  }
   if (event === undefined) {
     const names = differences.map(({ variable }) => variable).join(', ');
     const other = names === '' ? '' : `: ${names} should be otherwise`;
@@ -62,6 +73,18 @@ export function rejectionLines(rejection: Rejection): string[] {
     rejection.event === undefined
       ? 'the nearest initial state of the spec:'
       : `the spec's state there${one}:`;
+  const { property } = rejection;
+  if (property !== undefined) {
+    const values = Object.entries(state ?? {}).map(
+      ([name, value]) => `  ${name} = ${short(value)}`,
+    );
+    const skip = `if ${property.name} only bounds the model, leave it out with --skip-property ${property.name}`;
+    return [
+      rejectionLine(rejection),
+      ...(values.length === 0 ? [] : ['the state before this event:', ...values]),
+      ...(property.source === 'specification' ? [] : [skip]),
+    ];
+  }
   return [
     rejectionLine(rejection),
     ...(rejection.event === undefined ? [] : [reached]),

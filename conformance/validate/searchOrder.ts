@@ -71,9 +71,9 @@ export async function searchOrder(
     events: each.map(({ planned }) => planned),
     needs: needs[i]!,
   }));
-  const { constants } = trace;
+
   const anyOrder = { ...featuresOf(await getJar(limits.jar)), stepsMax };
-  const made = traceModule(plan, traces, { ...model, constants, anyOrder });
+  const made = traceModule(plan, traces, { ...model, run: trace, anyOrder });
   const tlc = await runGenerated(limits, made, { tiny: rules.isShort });
   if (tlc.property === openName) return { kind: 'fits', order: orderIn(tlc, recordings) };
   if (tlc.verdict !== 'ok') {

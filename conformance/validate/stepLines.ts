@@ -10,6 +10,8 @@ import type { TracePlan } from './tracePlan.ts';
 
 /** False once every event of every recording was taken: the order of them is TLC's counterexample. */
 export const openName = 'BisimOpen';
+/** The state constraint: checks the invariants, then reports how far the trace has come. */
+export const reachedName = 'BisimReached';
 /** What a counterexample shows in place of the variables. */
 export const shownName = 'BisimShown';
 
@@ -29,7 +31,7 @@ export function ownVariables(plan: TracePlan): string[] {
 interface Course {
   readonly head: readonly string[];
   readonly moved: readonly string[];
-  readonly told: readonly string[];
+  readonly progress: readonly string[];
   /** What `bisimTrace` is while an event is taken in part. */
   readonly begun: string;
   readonly step: readonly string[];
@@ -41,7 +43,7 @@ const oneOrder: Course = {
     'BisimMore == BisimLess(bisimAt, BisimLengths[bisimTrace])',
   ],
   moved: ["  /\\ bisimAt' = BisimPlus(bisimAt, 1)", "  /\\ bisimTrace' = bisimTrace"],
-  told: ["  /\\ BisimReach(bisimTrace, bisimAt')"],
+  progress: ['  /\\ BisimReach(bisimTrace, bisimAt)'],
   begun: 'bisimTrace',
   step: ['BisimStep == BisimMore /\\ BisimTaken(bisimTrace, BisimEvent)'],
 };
@@ -50,16 +52,17 @@ const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
   head: [
     `ASSUME BisimClear({${stepsRegister}, ${furthestRegister}})`,
     'BisimMore == bisimAt # BisimLengths',
-    `${openName} == BisimMore`,
+    // TLC checks invariants on states that the constraint drops, too.
+    `${openName} == BisimMore \\/ ~BisimStateOk`,
     `${shownName} == [bisimAt |-> bisimAt]`,
     'BisimNextOf(bisimS) == BisimTraces[bisimS][BisimPlus(bisimAt[bisimS], 1)]',
     'BisimReady(bisimE) == \\A bisimC \\in bisimE[4] :',
     '  \\E bisimN \\in bisimC : ~BisimLess(bisimAt[bisimN[1]], bisimN[2])',
   ],
   moved: ["  /\\ bisimAt' = [bisimAt EXCEPT ![bisimS] = BisimPlus(@, 1)]", "  /\\ bisimTrace' = 1"],
-  told: [
-    "  /\\ BisimReach(bisimS, bisimAt'[bisimS])",
-    `  /\\ BisimFurther(${furthestRegister}, bisimAt')`,
+  progress: [
+    '  /\\ \\A bisimS \\in DOMAIN bisimAt : BisimReach(bisimS, bisimAt[bisimS])',
+    `  /\\ BisimFurther(${furthestRegister}, bisimAt)`,
   ],
   begun: 'bisimS',
   step: [
@@ -88,7 +91,10 @@ export function stepLines(plan: TracePlan, stepsMax?: number): string[] {
     ...course.moved,
     ...(plan.composes ? ["  /\\ bisimPart' = 0 /\\ bisimBase' = <<>>"] : []),
     ...(plan.rules.silent.length > 0 ? ["  /\\ bisimSilent' = 0"] : []),
-    ...course.told,
+    '  /\\ BisimStepOk',
+    `${reachedName} ==`,
+    '  /\\ BisimStateOk',
+    ...course.progress,
     ...(plan.composes ? earlierParts(plan, course) : []),
     `BisimTaken(bisimS, bisimE) == ${taken}`,
     ...course.step,
@@ -107,6 +113,7 @@ function earlierParts({ spec, rules }: TracePlan, { begun }: Course): string[] {
     `  /\\ bisimBase' = IF bisimBase = <<>> THEN ${variables} ELSE bisimBase`,
     `  /\\ bisimTrace' = ${begun} /\\ bisimAt' = bisimAt`,
     ...(rules.silent.length > 0 ? ["  /\\ bisimSilent' = bisimSilent"] : []),
+    '  /\\ BisimStepOk',
   ];
 }
 
@@ -128,5 +135,6 @@ function silentLines(plan: TracePlan): string[] {
     `  /\\ (${steps.join(' ')})`,
     "  /\\ bisimSilent' = BisimPlus(bisimSilent, 1)",
     `  /\\ UNCHANGED <<${others.join(', ')}>>`,
+    '  /\\ BisimStepOk',
   ];
 }

@@ -20,8 +20,20 @@ const reserved = new Set(
 const isFieldName = (name: string): boolean =>
   identifier.test(name) && !reserved.has(name) && !/^(WF_|SF_)/.test(name);
 
+/** How a generated module names strings and model values, where that differs from the spec's way. */
+export interface Spelling {
+  /** True: TLC must not see this string before it has evaluated the constants of the spec. */
+  isDeferred(text: string): boolean;
+  modelValue(name: string): string;
+}
+
+const plain: Spelling = { isDeferred: () => false, modelValue: (name) => name };
+
+/** A constant for a model value. Its own name may mean something else in the spec. */
+export const modelValueName = (name: string): string => `BisimValue_${name}`;
+
 /** Needs the operators of `BisimTools`. */
-export function tlaText(value: TlaValue): string {
+export function tlaText(value: TlaValue, spelling: Spelling = plain): string {
   switch (typeof value) {
     case 'boolean':
       return value ? 'TRUE' : 'FALSE';
@@ -29,30 +41,38 @@ export function tlaText(value: TlaValue): string {
     case 'bigint':
       return value < 0 ? `BisimMinus(${-value})` : String(value);
     case 'string':
-      return stringText(value);
+      return spelling.isDeferred(value)
+        ? `BisimTail("@${stringText(value).slice(1)})`
+        : stringText(value);
     default:
-      return compositeText(value);
+      return compositeText(value, spelling);
   }
 }
 
-const listText = (values: Iterable<TlaValue>): string => [...values].map(tlaText).join(', ');
+const listText = (values: Iterable<TlaValue>, spelling: Spelling): string =>
+  Array.from(values, (each) => tlaText(each, spelling)).join(', ');
 
-function compositeText(value: TlaValue & object): string {
-  if (isModelValue(value)) return value.name;
-  if (Array.isArray(value)) return `<<${listText(value as readonly TlaValue[])}>>`;
-  if (value instanceof Set) return `{${listText(value as ReadonlySet<TlaValue>)}}`;
-  if (value instanceof Map) return functionText([...(value as ReadonlyMap<TlaValue, TlaValue>)]);
+function compositeText(value: TlaValue & object, spelling: Spelling): string {
+  if (isModelValue(value)) return spelling.modelValue(value.name);
+  if (Array.isArray(value)) return `<<${listText(value as readonly TlaValue[], spelling)}>>`;
+  if (value instanceof Set) return `{${listText(value as ReadonlySet<TlaValue>, spelling)}}`;
+  if (value instanceof Map)
+    return functionText([...(value as ReadonlyMap<TlaValue, TlaValue>)], spelling);
   const fields = Object.entries(value as Readonly<Record<string, TlaValue>>);
   if (fields.length === 0) return '<<>>';
-  if (!fields.every(([name]) => isFieldName(name))) return functionText(fields);
-  return `[${fields.map(([name, each]) => `${name} |-> ${tlaText(each)}`).join(', ')}]`;
+  if (fields.some(([name]) => !isFieldName(name) || spelling.isDeferred(name)))
+    return functionText(fields, spelling);
+  return `[${fields.map(([name, each]) => `${name} |-> ${tlaText(each, spelling)}`).join(', ')}]`;
 }
 
-function functionText(pairs: readonly (readonly [TlaValue, TlaValue])[]): string {
+function functionText(
+  pairs: readonly (readonly [TlaValue, TlaValue])[],
+  spelling: Spelling,
+): string {
   if (pairs.length === 0) return '<<>>';
   const keys = pairs.map(([key]) => key);
   const values = pairs.map(([, each]) => each);
-  return `BisimFunction(<<${listText(keys)}>>, <<${listText(values)}>>)`;
+  return `BisimFunction(<<${listText(keys, spelling)}>>, <<${listText(values, spelling)}>>)`;
 }
 
 /** Characters that SANY takes in a string, as they are or escaped. */

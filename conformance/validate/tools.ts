@@ -18,7 +18,9 @@ BisimPlus(m, n) == m + n
 BisimLess(m, n) == m < n
 BisimJoin(s, t) == s \\o t
 BisimSize(s) == Len(s)
+BisimTail(s) == Tail(s)
 BisimPrint(v) == PrintT(v)
+BisimViolated(t, n, k) == PrintT(<<"@bisim violated", t, n, k>>) /\\ FALSE
 BisimFunction(keys, values) ==
   [k \\in {keys[i] : i \\in DOMAIN keys} |-> values[CHOOSE i \\in DOMAIN keys : keys[i] = k]]
 BisimPick(given, S) ==

@@ -11,6 +11,8 @@ import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
 import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
+import { withStringOrder } from '../tlc/stringOrder/internOrder.ts';
+import type { CheckedFormula } from './loadModel.ts';
 import {
   openName,
   ownNames,
@@ -18,9 +20,17 @@ import {
   shownName,
   silentNames,
   stepLines,
+  reachedName,
 } from './stepLines.ts';
+import { modelValueName } from './tlaText.ts';
 import { noneName, toolsName } from './tools.ts';
-import { anyAction, stutter, type PlannedEvent, type TracePlan } from './tracePlan.ts';
+import {
+  anyAction,
+  stutter,
+  type PlannedEvent,
+  type TracePlan,
+  type PlannedTrace,
+} from './tracePlan.ts';
 
 const moduleName = 'BisimValidate';
 const chunkEvents = 250;
@@ -47,8 +57,9 @@ export interface Addition {
 interface ModuleOptions {
   readonly cfg: Cfg;
   readonly modelValues: ReadonlySet<string>;
-  /** In place of the cfg's: constants of the run, as TLA+ text, by name. */
-  readonly constants?: Readonly<Record<string, string>>;
+  readonly required: readonly CheckedFormula[];
+  /** The run whose constants replace those of the cfg. */
+  readonly run: PlannedTrace;
   readonly addition?: Addition;
   /**
    * The traces are recordings of one run, and every order of their events is tried that keeps each
@@ -68,14 +79,16 @@ export function traceModule(
   assertNames(plan);
   const { module } = plan.spec.declarations;
   const { definitions, disjuncts } = o.addition ?? nothing;
-  const { constants = {}, anyOrder } = o;
+  const { run, anyOrder } = o;
+  const { constants } = run;
   const isAnyOrder = anyOrder !== undefined;
-  const undeclared = undeclaredValues(plan, o.modelValues);
+  const modelValues = [...o.modelValues];
   const text = [
     `---- MODULE ${moduleName} ----`,
     `EXTENDS ${module}, ${toolsName}`,
-    ...(undeclared.length > 0 ? [`CONSTANTS ${undeclared.join(', ')}`] : []),
+    ...modelValues.map((name) => `CONSTANT ${modelValueName(name)}`),
     `VARIABLES ${ownVariables(plan).join(', ')}`,
+    plan.strings.definition(),
     ...Object.entries(constants).map(([name, text]) => `${constantName(name)} == ${text}`),
     ...traces.flatMap((trace, i) => eventLines(trace, i + 1)),
     `BisimTraces == <<${traces.map((_, i) => `BisimEvents${i + 1}`).join(', ')}>>`,
@@ -85,6 +98,7 @@ export function traceModule(
     ...definitionsOf(plan.spec.disjuncts),
     ...actionLines(plan),
     ...fitLines(plan),
+    ...requirementLines(o.required, isAnyOrder),
     ...initLines(plan, traces, isAnyOrder),
     ...stepLines(plan, anyOrder?.stepsMax),
     ...definitions,
@@ -93,11 +107,12 @@ export function traceModule(
     '',
   ].join('\n');
   const cfg = {
-    ...cfgOf(o.cfg, constants, undeclared),
+    ...cfgOf(o.cfg, constants, modelValues),
     ...(isAnyOrder && { invariants: [openName] }),
     ...(anyOrder?.alias && { alias: shownName }),
   };
-  return { module: { name: moduleName, text }, cfg: formatCfg(cfg) };
+  const order = plan.strings.orderWith(run.trace.constants);
+  return { module: { name: moduleName, text }, cfg: withStringOrder(formatCfg(cfg), order) };
 }
 
 function assertNames({ spec: { declarations: d } }: TracePlan): void {
@@ -107,15 +122,21 @@ function assertNames({ spec: { declarations: d } }: TracePlan): void {
   throw new SpecError('name-clash', `the spec has the name ${clash}`, 'Rename it: bisim needs it.');
 }
 
-/** Model values that the cfg makes and the spec does not declare must be constants to be written. */
-function undeclaredValues({ spec }: TracePlan, modelValues: ReadonlySet<string>): string[] {
-  const { constants, variables, operators } = spec.declarations;
-  const names = [...modelValues].filter((name) => !constants.includes(name)).sort();
-  const others = new Set([...variables, ...operators.map(({ name }) => name)]);
-  const clash = names.find((name) => others.has(name));
-  if (clash === undefined) return names;
-  const message = `the model value ${clash} has the name of an operator or variable of the spec`;
-  throw new SpecError('name-clash', message, 'Rename the model value in the cfg.');
+/** A state or step that violates a requirement is reported and dropped: another may explain the event. */
+function requirementLines(required: readonly CheckedFormula[], isAnyOrder: boolean): string[] {
+  const conjunction = (kind: CheckedFormula['kind'], at: string): string => {
+    const checks = required.flatMap((each, i) => {
+      const report = isAnyOrder ? 'FALSE' : `BisimViolated(bisimTrace, ${at}, ${i})`;
+      return each.kind === kind ? [`(IF BisimRequired${i} THEN TRUE ELSE ${report})`] : [];
+    });
+    return checks.join(' /\\ ') || 'TRUE';
+  };
+  return [
+    ...required.map(({ text }, i) => `BisimRequired${i} == ${text}`),
+    `BisimInitialOk == ${conjunction('initial', 'bisimAt')}`,
+    `BisimStateOk == ${conjunction('state', 'bisimAt')}`,
+    `BisimStepOk == ${conjunction('step', "bisimAt'")}`,
+  ];
 }
 
 const constantName = (name: string): string => `BisimConstant_${name}`;
@@ -123,23 +144,24 @@ const constantName = (name: string): string => `BisimConstant_${name}`;
 function cfgOf(
   cfg: Cfg,
   constants: Readonly<Record<string, string>>,
-  undeclared: readonly string[],
+  modelValues: readonly string[],
 ): Cfg {
-  const given = new Set(cfg.constants.map(({ name }) => name));
   const own = cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name));
   const ofRun = Object.keys(constants).map((name) => ({
     name,
     kind: '<-' as const,
     value: constantName(name),
   }));
-  const added = [noneName, ...undeclared]
-    .filter((name) => !given.has(name))
-    .map((name) => ({ name, kind: '=' as const, value: name }));
+  const added = modelValues.map((value) => ({
+    name: modelValueName(value),
+    kind: '=' as const,
+    value,
+  }));
   return {
-    constants: [...own, ...ofRun, ...added],
+    constants: [...own, ...ofRun, ...added, { name: noneName, kind: '=', value: noneName }],
     invariants: [],
     properties: [],
-    constraints: [],
+    constraints: [reachedName],
     actionConstraints: [],
     init: 'BisimInit',
     next: 'BisimNext',
@@ -251,14 +273,15 @@ function initLines(plan: TracePlan, traces: readonly ModuleTrace[], isAnyOrder: 
   const composed = plan.composes ? ['  /\\ bisimPart = 0 /\\ bisimBase = <<>>'] : [];
   const silent = plan.rules.silent.length > 0 ? ['  /\\ bisimSilent = 0'] : [];
   return [
+    `BisimSpecInit == ${plan.spec.init}`,
     'BisimInit ==',
-    `  /\\ ${plan.spec.init}`,
+    '  /\\ BisimSpecInit',
     ...(isAnyOrder
       ? ['  /\\ bisimTrace = 1', '  /\\ bisimAt = [bisimS \\in DOMAIN BisimLengths |-> 0]']
       : ['  /\\ bisimTrace \\in DOMAIN BisimLengths', '  /\\ bisimAt = 0']),
     ...composed,
     ...silent,
     ...start,
-    ...(isAnyOrder ? [] : ['  /\\ BisimReach(bisimTrace, 0)']),
+    '  /\\ BisimInitialOk',
   ];
 }

@@ -8,6 +8,7 @@ import type { RecordedChange, RecordedEvent, Values } from '../recording/recordi
 import { UsageError } from '../sources/usageError.ts';
 import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { TlaValue } from '../value/value.ts';
+import { RecordedStrings } from './recordedStrings.ts';
 import { tlaText } from './tlaText.ts';
 
 /** What of a binding decides how recordings are read. */
@@ -85,6 +86,7 @@ class Numbered<T> {
 export class TracePlan {
   readonly spec: SpecBehaviour;
   readonly rules: TraceRules;
+  readonly strings: RecordedStrings;
   /** The variables that recordings speak of where they say nothing: unchanged. */
   readonly view: readonly string[];
   readonly #calls = new Numbered<readonly PlannedCall[]>();
@@ -94,7 +96,8 @@ export class TracePlan {
   /** By what is strange: where it stands first, how often, and what the spec has instead. */
   readonly #strangers = new Map<string, Stranger>();
 
-  constructor(spec: SpecBehaviour, rules: TraceRules) {
+  constructor(spec: SpecBehaviour, rules: TraceRules, stringOrder: readonly string[]) {
+    this.strings = new RecordedStrings(stringOrder);
     this.spec = spec;
     this.rules = rules;
     this.#variables = spec.declarations.variables;
@@ -136,13 +139,13 @@ export class TracePlan {
     const start = trace.starts.flatMap((each) =>
       [...each.values].map(([name, value]) => {
         this.#assertVariable(name, each);
-        return `${name} = ${tlaText(value)}`;
+        return `${name} = ${tlaText(value, this.strings)}`;
       }),
     );
     const constants = Object.fromEntries(
       [...trace.constants].map(([name, value]) => {
         this.#assertConstant(name, trace.name);
-        return [name, tlaText(value)];
+        return [name, tlaText(value, this.strings)];
       }),
     );
     return { trace, start, constants, events: trace.events.map((event) => this.#event(event)) };
@@ -168,7 +171,7 @@ export class TracePlan {
       const change = changed?.get(name);
       if (change !== undefined) {
         shape.push(change.kind);
-        values.push(changeText(change));
+        values.push(changeText(change, this.strings));
       } else {
         const known = changed !== undefined && !partial && this.view.includes(name);
         shape.push(known ? 'same' : 'free');
@@ -209,7 +212,9 @@ export class TracePlan {
       }
       const params = this.spec.actions[number - 1]!.params;
       const values = params.map((param) => args.get(param));
-      const given = values.map((value) => (value === undefined ? '<<>>' : `<<${tlaText(value)}>>`));
+      const given = values.map((value) =>
+        value === undefined ? '<<>>' : `<<${tlaText(value, this.strings)}>>`,
+      );
       for (const each of args) if (params.includes(each[0])) used.add(argumentText(each));
       return { action: number, given: `<<${given.join(', ')}>>`, values };
     });
@@ -285,10 +290,11 @@ export class TracePlan {
 const argumentText = ([name, value]: readonly [string, TlaValue]): string =>
   `${name} = ${tlaText(value)}`;
 
-function changeText(change: RecordedChange): string {
-  if (change.kind === 'is') return tlaText(change.value);
+function changeText(change: RecordedChange, strings: RecordedStrings): string {
+  if (change.kind === 'is') return tlaText(change.value, strings);
   const parts = change.parts.map(
-    ({ path, kind, value }) => `<<${tlaText(path)}, "${kind}", ${tlaText(value)}>>`,
+    ({ path, kind, value }) =>
+      `<<${tlaText(path, strings)}, "${kind}", ${tlaText(value, strings)}>>`,
   );
   return `<<${parts.join(', ')}>>`;
 }

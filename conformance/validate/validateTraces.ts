@@ -12,7 +12,9 @@ import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { checkBinding } from '../binding/binding.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { Unsupported } from '../spec/requirements.ts';
 import type { JarOptions } from '../tlc/jar.ts';
+import { limitAdvice } from '../tlc/limitAdvice.ts';
 import type { TlcLimits } from './batch.ts';
 import {
   batchesOf,
@@ -31,6 +33,7 @@ import type { Rejection } from './rejection.ts';
 import { settleOrders, stepsMaxDefault } from './settleOrders.ts';
 import { verdictOf } from './verdict.ts';
 import { TracePlan, type PlannedTrace, type TraceRules } from './tracePlan.ts';
+import { violatedProperty } from './violatedProperty.ts';
 
 /** Options for {@link validateTraces}. */
 export interface ValidateOptions {
@@ -45,6 +48,8 @@ export interface ValidateOptions {
   readonly orderStepsMax?: number;
   /** Set to false to skip the extra run that diagnoses a rejected trace. */
   readonly explain?: boolean;
+  /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
+  readonly skipProperties?: boolean | readonly string[];
   /** The base directory for relative paths in reports. */
   readonly from?: string;
   readonly onProgress?: (text: string) => void;
@@ -80,6 +85,10 @@ export interface ValidateOutcome {
   readonly cfg: string;
   readonly traces: readonly ValidatedTrace[];
   readonly matchedSteps: readonly MatchedStep[];
+  /** The invariants and properties whose safety conjuncts were checked on each run. */
+  readonly properties?: readonly string[];
+  /** Temporal properties that a finite run might violate, and that were not checked. */
+  readonly uncheckedProperties?: readonly string[];
   /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
   readonly hidden: readonly string[];
   /** Self-test: deliberately corrupted traces, each of which must be rejected at the corruption. */
@@ -137,7 +146,8 @@ export async function validateTraces(
   paths: readonly string[],
   o: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
-  let model = await loadModel({ ...bound.files, ...o });
+  const source = { ...bound.files, skipProperties: bound.binding?.skipProperties, ...o };
+  let model = await loadModel(source);
   const actions = new Set(model.spec.actions.map(({ name }) => name));
   const { variables } = model.spec.declarations;
   if (bound.binding !== undefined && 'actions' in bound.binding)
@@ -149,7 +159,7 @@ export async function validateTraces(
   ];
   // Next is taken apart as the recordings name its actions.
   if (bound.binding === undefined && named.some((name) => !actions.has(name)))
-    model = await loadModel({ ...bound.files, ...o, bound: named.sort() });
+    model = await loadModel({ ...source, bound: named.sort() });
   const rules =
     bound.binding === undefined ? unboundRules(bound, read, variables) : rulesOf(bound.binding);
   const key = cacheKey([
@@ -164,7 +174,7 @@ export async function validateTraces(
   if (kept !== undefined) return { ...kept, cached: true };
   const outcome = await validated({ bound, model, rules, read, o });
   const isFinished = outcome.verdict === 'ok' || outcome.verdict === 'violation';
-  if (o.cache && isFinished && (await isLasting({ ...bound.files, ...o }, model)))
+  if (o.cache && isFinished && (await isLasting(source, model)))
     await o.cache.putJson(key, outcome);
   return outcome;
 }
@@ -185,7 +195,7 @@ interface Setting {
 
 async function validated(setting: Setting): Promise<ValidateOutcome> {
   const { bound, model, read, rules, o } = setting;
-  const plan = new TracePlan(model.spec, rules);
+  const plan = new TracePlan(model.spec, rules, model.stringOrder);
   const given = plan.plan(read.traces);
   const limits: TlcLimits = {
     ...bound.files,
@@ -195,7 +205,8 @@ async function validated(setting: Setting): Promise<ValidateOutcome> {
     memoryMb: o.memoryMb ?? memoryMbDefault,
   };
   const stepsMax = o.orderStepsMax ?? stepsMaxDefault;
-  const inNode = await new InNode({ plan, model, limits, stepsMax }).judge(given);
+  const engine = new InNode({ plan, model, limits, stepsMax });
+  const inNode = await engine.judge(given);
   const left = given.filter((trace) => !inNode.settled.has(trace));
   const runs: BatchRun[] = [inNode.run];
   const spoiltBefore = inNode.run.spoilt.length;
@@ -224,23 +235,54 @@ async function validated(setting: Setting): Promise<ValidateOutcome> {
   const settled = given.map((trace) => inNode.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
   const traces: ValidatedTrace[] = [];
   let toDiagnose = o.explain === false ? 0 : diagnosedMax;
-  for (const { trace, open, note } of settled) {
+  const essential = model.unsupported.filter(({ isEssential }) => isEssential);
+  const problems = essential.map(unsupportedText);
+  for (const [i, { trace, open, note }] of settled.entries()) {
     const place = placeOf(runs, trace);
     const reached = open && place ? { ...place, cut: { kind: 'orders', message: open } } : place;
-    const rejected = reached !== undefined && reached.matched < trace.events.length;
-    const isOpen = !rejected || reached.cut !== undefined;
-    const rejection = isOpen
-      ? undefined
-      : await diagnose({ trace, ...reached, ask: toDiagnose-- > 0, plan, model, limits });
-    const judgedBy = inNode.run.batch.includes(trace) ? 'engine' : 'tlc';
+    const isRejected =
+      reached !== undefined && reached.matched < trace.events.length && reached.cut === undefined;
+    const { rejection, undecided } = isRejected
+      ? await explained(trace, reached, { ask: toDiagnose-- > 0, plan, model, limits })
+      : {};
     const judged = validatedTrace(noted(trace.trace, note), reached, rejection);
-    traces.push({ ...judged, ...(reached && { judgedBy }) });
+    const isAccepted = judged.verdict === 'accepted';
+    const doubt =
+      isAccepted && engine.rejected.has(given[i]!) ? disagreementText(judged.name) : undecided;
+    if (doubt !== undefined) problems.push(doubt);
+    const isOpen = doubt !== undefined || (isAccepted && essential.length > 0);
+    const judgedBy = inNode.run.batch.includes(trace) ? 'engine' : 'tlc';
+    traces.push({ ...judged, ...(isOpen && { verdict: 'unknown' }), ...(reached && { judgedBy }) });
   }
   const planned = settled.map(({ trace }) => trace);
   const outcome = outcomeOf(setting, planned, runs, traces);
   const open = settled.flatMap((each) => each.open ?? []);
   const doubts = read.traces.flatMap((each) => each.doubts ?? []);
-  return { ...outcome, problems: [...outcome.problems, ...open, ...doubts] };
+  return { ...outcome, problems: [...outcome.problems, ...problems, ...open, ...doubts] };
+}
+
+async function explained(
+  trace: PlannedTrace,
+  place: Place,
+  o: { ask: boolean; plan: TracePlan; model: LoadedModel; limits: TlcLimits },
+): Promise<{ readonly rejection?: Rejection; readonly undecided?: string }> {
+  const advice = limitAdvice(place.failure ?? '');
+  if (advice !== undefined)
+    return {
+      undecided: `${trace.trace.name}: TLC cannot evaluate the spec on this run: ${place.failure}\n${advice}`,
+    };
+  const { property, undecided } = await violatedProperty(trace, place, o);
+  if (undecided !== undefined) return { undecided };
+  const rejection = await diagnose({ trace, ...place, ...o });
+  return { rejection: { ...rejection, ...(property && { property }) } };
+}
+
+const disagreementText = (trace: string): string =>
+  `${trace}: TLC accepts this run and the engine rejects it, so one of them evaluates the spec incorrectly. Run bisim check on the model to find the expression, or try TLC 1.8 with --jar.`;
+
+function unsupportedText({ source, name, span }: Unsupported): string {
+  const skip = source === 'specification' ? '' : `, or leave it out with --skip-property ${name}`;
+  return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skip}.`;
 }
 
 const noted = (trace: MergedTrace, note: string | undefined): MergedTrace =>
@@ -276,6 +318,8 @@ function outcomeOf(
     cfg: bound.files.name,
     traces,
     matchedSteps: matchedSteps(planned, traces),
+    properties: [...new Set(model.required.map(({ name }) => name))],
+    uncheckedProperties: [...new Set(model.unsupported.map(({ name }) => name))],
     hidden: rules.hidden,
     knownBad,
     cached: false,

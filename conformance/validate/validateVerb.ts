@@ -24,6 +24,8 @@ export interface ValidateFlags {
   readonly library?: readonly string[];
   readonly community?: boolean;
   readonly silent?: readonly string[];
+  readonly skipProperty?: readonly string[];
+  readonly properties?: boolean;
   readonly merge: boolean;
   readonly cache: boolean;
   readonly timeout?: number;
@@ -55,6 +57,8 @@ export async function validateVerb(
   const outcome = await validateTraces(bound, files, {
     merge,
     from: cwd,
+    ...(flags.skipProperty && { skipProperties: flags.skipProperty }),
+    ...(flags.properties === false && { skipProperties: true }),
     signal,
     ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
     ...(memory !== undefined && { memoryMb: memory }),
@@ -98,6 +102,10 @@ function verbOutcome(outcome: ValidateOutcome, { binding }: HeldTo): Outcome {
     ...outcome.traces.flatMap(traceLines),
     ...outcome.problems.map((problem) => `problem: ${problem}`),
     ...(isUnseen ? [`not compared, as no recording names it: ${outcome.hidden.join(', ')}`] : []),
+    ...(report.properties?.length ? [`properties checked: ${report.properties.join(', ')}`] : []),
+    ...(report.uncheckedProperties?.length
+      ? [`temporal properties not checked: ${report.uncheckedProperties.join(', ')}`]
+      : []),
     closingLine(report),
   ];
   return {
@@ -122,6 +130,8 @@ function reportOf(outcome: ValidateOutcome): ValidateReport {
     ...rest,
     problems: [...rest.problems],
     hidden: [...rest.hidden],
+    uncheckedProperties: [...(rest.uncheckedProperties ?? [])],
+    properties: [...(rest.properties ?? [])],
     traces: traces as ValidateReport['traces'],
     matched: traces.reduce((sum, trace) => sum + trace.matched, 0),
     events: traces.reduce((sum, trace) => sum + trace.events, 0),

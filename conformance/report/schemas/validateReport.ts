@@ -15,6 +15,16 @@ const event = z.object({
 });
 
 const rejection = z.object({
+  /** Present where Init and Next allow the run, but this formula does not. */
+  property: z
+    .object({
+      name: z.string(),
+      source: z.enum(['specification', 'invariant', 'property']),
+      file: z.string(),
+      line: count,
+      column: count,
+    })
+    .optional(),
   /** The event that is no step of the spec; absent where no initial state fits. */
   event: event.optional(),
   /** Absent where the first event is the one. */
@@ -70,6 +80,10 @@ export const validateReportSchema = z.object({
   events: count,
   /** By action of the recordings: how many of its events were matched. */
   actions: z.array(z.object({ action: z.string(), matched: count })),
+  /** The invariants and properties whose safety conjuncts were checked on each run. */
+  properties: z.array(z.string()).optional(),
+  /** Temporal properties that a finite run might violate, and that were not checked. */
+  uncheckedProperties: z.array(z.string()).optional(),
   /** Variables of the spec that were not compared. */
   hidden: z.array(z.string()).optional(),
   /** Spoilt copies that ran beside the traces; each must be rejected. */

@@ -35,7 +35,7 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
   const files = await specFiles({ spec: recordings.path('Wide.tla'), from: recordings.folder });
   const model = await loadModel(files);
   const rules = { hidden: ['hidden'], silent: [], silentMax: 2, composed: {}, optional: [] };
-  const plan = new TracePlan(model.spec, rules);
+  const plan = new TracePlan(model.spec, rules, model.stringOrder);
   return async ({ timeoutMs, stepsMax }, ...runs) => {
     const paths = runs.map((values, i) => run(`run${i}`, values));
     const { traces } = await readTraces(paths, { modelValues: model.modelValues });

@@ -1,0 +1,189 @@
+// Trace validation judges the spec that `check` checks, whether the engine or TLC evaluates it.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { specFiles } from '../../../conformance/model/specFiles.ts';
+import { createOracle } from '../../../conformance/validate/createOracle.ts';
+import { rejectionLine } from '../../../conformance/validate/rejectionText.ts';
+import {
+  validateTraces,
+  type ValidateOptions,
+  type ValidateOutcome,
+} from '../../../conformance/validate/validateTraces.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+
+const { folder, specIn } = writtenSpecs();
+const plain = 'INIT Init NEXT Next';
+/** The engine refuses it, which leaves every run to TLC. */
+const tlcOnly = 'ASSUME TLCSet(999, 0)';
+const step = (action: string, changed: object, args = {}) => ({ action, args, changed });
+
+async function validated(
+  name: string,
+  [body, cfg]: [string, string],
+  runs: object[][],
+  o: ValidateOptions = {},
+) {
+  await specIn(name, body);
+  await writeFile(join(folder, `${name}.cfg`), cfg);
+  const paths = runs.map((_, i) => `${name}${i}.ndjson`);
+  for (const [i, events] of runs.entries()) {
+    const lines = [{ bisim: 'trace', version: 1, process: 'p', run: `${i}` }, ...events];
+    await writeFile(
+      join(folder, paths[i]!),
+      lines.map((line) => `${JSON.stringify(line)}\n`),
+    );
+  }
+  const files = await specFiles({ spec: `${name}.tla`, from: folder });
+  return validateTraces({ files }, paths, { from: folder, explain: false, ...o });
+}
+
+const verdicts = ({ traces }: ValidateOutcome) =>
+  traces.map(({ verdict, rejection }) => rejection?.property?.name ?? verdict);
+
+const counter = String.raw`EXTENDS Naturals, TLC
+VARIABLE n
+Init == n \in 0..1
+Set(v) == n' = v
+Next == \E v \in 0..9 : Set(v)
+Never(v) == [](n # v)
+Spec == Init /\ [][Next]_n /\ [][n' > n]_n /\ WF_n(Next) /\ \A v \in {6, 7} : [](n # v)
+Odd == Init /\ [][Next]_n /\ Never(2)
+Small == n < 9
+Slow == [][n' < n + 5]_n /\ <>(n = 3)
+Stable == [](n = 8 => [](n = 8))
+Partial == n < 2 \/ <<TRUE>>[n]
+`;
+const sets = (...values: number[]) => values.map((n) => step('Set', { n }));
+
+describe.skipIf(!hasJava)('validate', () => {
+  it.each([
+    ['engine', ''],
+    ['tlc', tlcOnly],
+  ])('checks safety conjuncts, invariants and action properties (%s)', async (judge, line) => {
+    const cfg = 'SPECIFICATION Spec INVARIANT Small PROPERTIES Slow Stable';
+    const runs = [sets(2, 5, 8), sets(3, 2), sets(4, 7), sets(2, 5, 9), sets(2, 8), sets(2, 10)];
+    const outcome = await validated('Counter', [counter + line, cfg], runs);
+    expect(verdicts(outcome)).toEqual(['accepted', 'Spec', 'Spec', 'Small', 'Slow', 'rejected']);
+    expect(outcome.traces[0]?.judgedBy).toBe(judge);
+    expect(outcome.uncheckedProperties).toEqual(['Stable']);
+    expect(rejectionLine(outcome.traces[3]!.rejection!)).toBe(
+      'Counter3.ndjson:4: Set violates invariant Small (Counter.tla:10)',
+    );
+  });
+
+  it('skips the properties that are named, and refuses other names', async () => {
+    const run = (...skipProperties: string[]) =>
+      validated('Counter', [counter, `${plain} INVARIANT Small`], [sets(9)], { skipProperties });
+    expect((await run('Small')).verdict).toBe('ok');
+    await expect(run('Smal')).rejects.toThrow('cannot skip Smal');
+  });
+
+  it('is inconclusive about a conjunct or an invariant that it cannot evaluate', async () => {
+    const partial = await validated('Counter', [counter, `${plain} INVARIANT Partial`], [sets(2)]);
+    expect(partial).toMatchObject({
+      verdict: 'unknown',
+      problems: [expect.stringContaining('cannot be evaluated')],
+    });
+    const odd = await validated('Counter', [counter, 'SPECIFICATION Odd'], [sets(2)]);
+    expect(odd).toMatchObject({
+      verdict: 'unknown',
+      problems: [expect.stringContaining('Counter.tla:9')],
+    });
+    const oracle = createOracle({
+      spec: join(folder, 'Counter.tla'),
+      view: (n: number) => ({ n }),
+    });
+    await expect(oracle).rejects.toThrow(/safety conjunct.*Counter.tla:9/);
+  });
+
+  it.each([
+    ['keys of a recorded function', '{"west", "east"}', 'west', 'east'],
+    ['words of the generated modules', '{"zone", "path"}', 'zone', 'path'],
+    ['computed strings', '{"n" \\o ToString(i) : i \\in 1..2}', 'n1', 'n2'],
+  ])('has the CHOOSE of check among %s', async (_, zones, first, second) => {
+    const body = String.raw`EXTENDS Naturals, Sequences, TLC
+VARIABLE load
+Zones == ${zones}
+Init == load = [z \in Zones |-> 0]
+Send == load' = [load EXCEPT ![CHOOSE z \in Zones : TRUE] = 1]
+Next == Send
+${tlcOnly}`;
+    const runs = [1, 0].map((load) => [
+      step('Send', { load: { [second]: load, [first]: 1 - load } }),
+    ]);
+    expect(verdicts(await validated('Route', [body, plain], runs))).toEqual([
+      'rejected',
+      'accepted',
+    ]);
+  });
+
+  it('explains a rejection where a model value overrides a definition and the action prints', async () => {
+    const body = String.raw`EXTENDS TLC
+CONSTANT Users
+VARIABLE owner
+None == CHOOSE v : v \notin Users
+Init == owner = None
+Take(u) == PrintT(owner) /\ owner = None /\ owner' = u
+Next == \E u \in Users : Take(u)`;
+    const cfg = `${plain} CONSTANTS Users = {u1} None = None`;
+    const { traces } = await validated('Slot', [body, cfg], [[step('Take', { owner: 'None' })]], {
+      explain: true,
+    });
+    expect(traces[0]?.rejection).toMatchObject({
+      state: { owner: 'None' },
+      enabled: [{ action: 'Take', args: { u: 'u1' } }],
+      differences: [{ recorded: 'None', expected: 'u1' }],
+    });
+  });
+
+  it.each([
+    ['an unnamed', 'INSTANCE Steps WITH Max <- 2, count <- n'],
+    ['a named', 'I == INSTANCE Steps WITH Max <- 2, count <- n\nSpec == I!Spec'],
+    ['a nested', 'O == INSTANCE Outer WITH m <- n\nSpec == O!I!Spec'],
+  ])('finds the actions and guards under %s INSTANCE', async (_, instance) => {
+    await specIn('Outer', 'VARIABLE m\nI == INSTANCE Steps WITH Max <- 2, count <- m');
+    await specIn(
+      'Steps',
+      String.raw`EXTENDS Naturals
+CONSTANT Max
+VARIABLE count
+Up(by) == /\ count + by <= Max
+          /\ count' = count + by
+Reset == count' = 0
+Next == \/ \E by \in 1..Max : Up(by)
+        \/ Reset
+Spec == count = 0 /\ [][Next]_count /\ WF_count(Reset)`,
+    );
+    const up = (n: number) => step('Up', { n }, { by: 2 });
+    const runs = [
+      [up(2), step('Reset', { n: 0 })],
+      [up(2), up(4)],
+    ];
+    const outcome = await validated(
+      'Model',
+      [`VARIABLE n\n${instance}`, 'SPECIFICATION Spec'],
+      runs,
+      { explain: true },
+    );
+    expect(verdicts(outcome)).toEqual(['accepted', 'rejected']);
+    expect(outcome.traces[1]?.rejection).toMatchObject({
+      falseGuard: { file: 'Steps.tla', line: 5 },
+      enabled: [{ action: 'Reset' }],
+    });
+  });
+
+  it('does not accept a run that only a bug of TLC allows', async () => {
+    const body = String.raw`EXTENDS Naturals, Sequences
+VARIABLE n
+Init == n = 1
+Set == n' = SubSeq([[i \in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]
+Next == Set`;
+    const { rolling } = await presentJar();
+    expect(verdicts(await validated('Window', [body, plain], [sets(9), sets(0)]))).toEqual([
+      'accepted',
+      rolling ? 'rejected' : 'unknown',
+    ]);
+  });
+});
