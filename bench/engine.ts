@@ -12,17 +12,10 @@ import { loadProgram } from '../conformance/engine/loadProgram.ts';
 import { loadProject, type Model } from '../conformance/model/project.ts';
 import { columns } from '../conformance/report/columns.ts';
 import { runTlc } from '../conformance/tlc/run.ts';
+import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 const [only = '', runs = '1'] = process.argv.slice(2);
 const built = new URL('../dist/conformance/engine/', import.meta.url);
-const ticksASecond = 100;
-
-/** User and system time of all children that have ended; Linux alone tells it. */
-function childrenSeconds(): number {
-  const stat = readFileSync('/proc/self/stat', 'utf8');
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return (Number(fields[13]) + Number(fields[14])) / ticksASecond;
-}
 
 const engineRun = `
   const { loadProgram } = await import(process.argv[1] + 'loadProgram.js');

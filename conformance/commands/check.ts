@@ -9,6 +9,7 @@ import {
   timeoutFlag,
   tlcFlags,
   wholeNumber,
+  secondOpinionFlags,
 } from './tlcFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
@@ -151,6 +152,7 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
       },
       ...tlcFlags,
       timeout: timeoutFlag(86_400),
+      ...secondOpinionFlags,
       allowOverrides: {
         kind: 'boolean',
         brief:

@@ -108,3 +108,19 @@ export const tlcFlags = {
   memory: memoryFlag('a quarter of system memory'),
   ...jarFlags,
 } as const;
+
+export const secondOpinionFlags = {
+  secondOpinion: {
+    kind: 'boolean',
+    brief:
+      'When TLC finds no error, repeat the safety check with Bisim’s own engine; a disagreement is never ok (default: on)',
+    optional: true,
+  },
+  engineTimeout: {
+    kind: 'parsed',
+    parse: seconds,
+    brief:
+      'Time limit of the second opinion in seconds, per model (default: a fifth of TLC’s time)',
+    optional: true,
+  },
+} as const;

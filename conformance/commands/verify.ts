@@ -1,6 +1,6 @@
 /** `bisim verify` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import { jarFlags } from './tlcFlags.ts';
+import { jarFlags, secondOpinionFlags } from './tlcFlags.ts';
 import { runVerb, type VerbFlags, verbFlags } from './verb.ts';
 
 interface Flags extends VerbFlags {
@@ -10,6 +10,8 @@ interface Flags extends VerbFlags {
   readonly tier: 'fast' | 'long';
   readonly config?: string;
   readonly only?: string;
+  readonly secondOpinion?: boolean;
+  readonly engineTimeout?: number;
   readonly jar?: string;
 }
 
@@ -58,6 +60,7 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
           'Check only models whose name or spec directory contains this text, and their mutants',
         optional: true,
       },
+      ...secondOpinionFlags,
       ...jarFlags,
       verbose: {
         kind: 'boolean',

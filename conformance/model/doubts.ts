@@ -5,20 +5,25 @@
  * state before cannot be evaluated. What must hold: TLC itself judges the claim, on the steps shown alone;
  * a claim that does not stand is no violation, and is said to be doubtful and why.
  */
+import { isEndless, isForTlc } from '../engine/refused.ts';
+import { budgetOf, within } from '../engine/value/budget.ts';
 import { printed, records } from '../spec/arguments.ts';
 import { behaviourSpec, type BehaviourSpec } from '../spec/behaviourSpec.ts';
+import { formatCfg } from '../spec/cfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { readStates } from '../spec/stepNames.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import { ValueError } from '../value/valueError.ts';
 import { type AskOptions, askTlc, behavioursAlong, type Walk } from './behavioursAlong.ts';
 
 /** Longer ones are believed: TLC would take long to read them. */
 const stepsMax = 1_000;
 /** States of all behaviours of a simulation; beyond, only the one that TLC shows is judged. */
 const walkStatesMax = 5_000;
+const lassoAllowance = { timeoutMs: 5_000, memoryMb: 256 };
 
 /** What a simulation comes to without its temporal properties. */
 export interface WalksAgain {
@@ -27,6 +32,8 @@ export interface WalksAgain {
 }
 
 export type DoubtOptions = AskOptions & {
+  /** The engine is not asked. */
+  readonly isTlcOnly?: boolean;
   /** Random behaviours were searched: makes the same ones again. */
   readonly walksAgain?: () => Promise<WalksAgain>;
 };
@@ -38,11 +45,43 @@ export async function withDoubts(tlc: TlcResult, o: DoubtOptions): Promise<TlcRe
   if (verdict !== 'violation' || !isShown || o.signal?.aborted) return tlc;
   const { symmetry, view } = o.cfg;
   if (kind === 'liveness') {
-    if (o.walksAgain) return judgedWalks(tlc, o, await o.walksAgain());
-    return symmetry === undefined && view === undefined ? tlc : judged(tlc, o, [tlc]);
+    if (o.walksAgain) return evaluated(await judgedWalks(tlc, o, await o.walksAgain()), o);
+    return evaluated(
+      symmetry === undefined && view === undefined ? tlc : await judged(tlc, o, [tlc]),
+      o,
+    );
   }
   const isStep = kind === 'invariant' || kind === 'action-property';
   return isStep && !o.walksAgain && trace.length < depth ? withLastState(tlc, o) : tlc;
+}
+
+/** TLC 1.7 ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604), so the engine evaluates the lasso too. */
+async function evaluated(tlc: TlcResult, o: DoubtOptions): Promise<TlcResult> {
+  const { kind, lasso, trace = [] } = tlc;
+  if (kind !== 'liveness' || o.isTlcOnly) return tlc;
+  try {
+    const { readProperties } = await import('../engine/readProgram.ts');
+    const holds = await readProperties(
+      { ...o, cfgText: formatCfg(o.cfg) },
+      await loadSyntax(o, await contentKey(o)),
+    );
+    const states = trace.map(({ state }) => state);
+    const loopStart = (typeof lasso === 'number' ? lasso : trace.length) - 1;
+    if (lasso === undefined || !within(budgetOf(lassoAllowance), () => holds(states, loopStart)))
+      return tlc;
+  } catch (error) {
+    if (
+      isForTlc(error) ||
+      isEndless(error) ||
+      error instanceof SpecError ||
+      error instanceof ValueError
+    )
+      return tlc;
+    throw error;
+  }
+  const message =
+    'TLC reports a violated temporal property, but the engine finds every PROPERTY true of this behaviour. TLC 1.7 mishandles constant subformulas, as in FALSE ~> P (tlaplus/tlaplus#604).';
+  return { ...tlc, verdict: 'unknown', kind: 'disagreement', message };
 }
 
 /** The same random behaviours once more, for TLC ends at its first claim; then all of them are judged. */
@@ -133,7 +172,7 @@ async function stateAfter(
 }
 
 /** What the cfg says the behaviours are, where the spec has one of the usual forms. */
-async function specOf(o: DoubtOptions): Promise<BehaviourSpec | undefined> {
+export async function specOf(o: DoubtOptions): Promise<BehaviourSpec | undefined> {
   try {
     const syntax = await loadSyntax(o, await contentKey(o));
     return behaviourSpec(syntax, await readSources({ ...o, names: syntax.modules }), o.cfg);

@@ -31,7 +31,7 @@ import { ValueError } from '../value/valueError.ts';
 export interface EngineSearch {
   /** An oracle too. */
   readonly program: Program;
-  readonly explored: Explored;
+  readonly explored: Pick<Explored, 'trace'>;
 }
 
 export interface TlcSaid extends Partial<Counterexample> {

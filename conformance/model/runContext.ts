@@ -18,6 +18,10 @@ export interface RunContext {
   readonly surroundings: string;
   /** Small graphs are written to specs/**\/recorded. */
   readonly record: boolean;
+  /** False: TLC alone checks models and spec mutants. */
+  readonly secondOpinion?: boolean | undefined;
+  /** Replaces the default budget of the engine's second opinion. */
+  readonly engineTimeoutMs?: number | undefined;
   /** Some reporter shows graphs: small ones are kept whole. */
   readonly pictures?: boolean;
 }

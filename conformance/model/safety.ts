@@ -71,7 +71,8 @@ export async function safetyOf({ files, deadlock, jar, ...o }: SafetyOptions): P
   }
 }
 
-function foundOf(program: Program, explored: Explored): Found {
+/** The program must be an oracle, which names the action of each step. */
+export function foundOf(program: Program, explored: Explored): Found {
   const { verdict, property, trace, distinct, generated, depth } = explored;
   const counts = { distinct, generated, depth };
   if (verdict === 'ok' && distinct === 0)

@@ -5,6 +5,7 @@ import { exploreInTurns } from '../engine/explore.ts';
 import { loadProgram, type ModelSource } from '../engine/loadProgram.ts';
 import type { Limits } from '../engine/turns.ts';
 import { partingText, type EngineSearch } from '../model/partingText.ts';
+import { nextStep } from '../report/nextStep.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import type { MutantRun, MutantVerdict } from './specMutant.ts';
@@ -31,7 +32,7 @@ export async function bothJudged(
   throw new UsageError(
     'engines-differ',
     `of ${id} in ${model} ${both}. ${where}`,
-    'TLC is right. Report the model and the mutant to whoever makes bisim.',
+    nextStep('disagreement'),
   );
 }
 

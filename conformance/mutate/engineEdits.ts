@@ -3,6 +3,7 @@
 
 import type { Limits } from '../engine/turns.ts';
 import { Variants } from '../engine/variants.ts';
+import { compareWithTlc, type EngineResult } from '../model/secondOpinion.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { cfgText } from '../tlc/cfgText.ts';
@@ -17,6 +18,8 @@ interface EditOptions {
   readonly cfg: string;
   readonly mutants: readonly Mutant[];
   readonly texts: ReadonlyMap<string, string>;
+  /** The distinct states that TLC found in the unchanged model. */
+  readonly distinct: number;
 }
 
 export class EngineEdits {
@@ -24,8 +27,11 @@ export class EngineEdits {
   readonly #variants: Variants;
   readonly #limits: Limits;
   readonly #cfg: Cfg;
+  readonly #compare: () => Promise<EngineResult>;
+  #compared: Promise<EngineResult> | undefined;
 
-  constructor({ source, limits, cfg, mutants, texts }: EditOptions) {
+  constructor({ source, limits, cfg, mutants, texts, distinct }: EditOptions) {
+    this.#compare = () => compareWithTlc(distinct, { ...source, ...limits, cfg });
     this.#mutants = mutants.filter(({ kind }) => kind === 'spec');
     const variants = this.#mutants.map((mutant) => {
       const before = texts.get(mutant.file) ?? '';
@@ -38,6 +44,9 @@ export class EngineEdits {
 
   /** Undefined: TLC is to judge it. */
   async kill(mutant: Mutant): Promise<Omit<MutantJudgement, 'seconds'> | undefined> {
+    // An engine that misjudges the unchanged model would kill every mutant.
+    const { opinion } = await (this.#compared ??= this.#compare());
+    if (opinion.status !== 'agreed') return undefined;
     const found = await searched(this.#variants, this.#mutants.indexOf(mutant), {
       cfg: this.#cfg,
       limits: this.#limits,

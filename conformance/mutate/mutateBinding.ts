@@ -178,6 +178,7 @@ class MutationRun {
       cfg,
       mutants,
       texts,
+      distinct: graph.nodeCount,
     });
     return { ...this.#onCode(model), tlc, texts, graph, engine, model: prepared.model };
   }

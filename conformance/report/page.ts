@@ -5,6 +5,7 @@
 import { columns, grouped, seconds } from './columns.ts';
 import { protocolTable } from './protocolTable.ts';
 import type { MutantReport, VerifyReport } from './schemas/verifyReport.ts';
+import { secondOpinionSummary } from './secondOpinionText.ts';
 
 const shownMax = 8;
 const shownInSummaryMax = 1;
@@ -77,7 +78,11 @@ function percent(part: number, whole: number): string {
 function totals(report: VerifyReport): string[] {
   const { edges, edgesTotal, mutants, knownBad } = report;
   const share = percent(edges, edgesTotal);
+  const opinions = report.models.flatMap(({ secondOpinion }) => secondOpinion ?? []);
   const rows = [
+    ...(opinions.length === 0
+      ? []
+      : [['Safety', `${opinions.length} ok by TLC: ${secondOpinionSummary(opinions)}`]]),
     [
       'Edges',
       `${grouped(edges)} of ${grouped(edgesTotal)} replayed (${share}), both directions${leastReplayed(report)}`,

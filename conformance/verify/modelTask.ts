@@ -16,6 +16,7 @@ import { isUnchanged } from '../model/bindingFiles.ts';
 import { loadBinding } from '../binding/loadBinding.ts';
 import type { Exploration, Facts } from '../model/exploration.ts';
 import { explore, isRepeatable, isUnedited } from '../model/exploration.ts';
+import { examineModel, withObjection } from './examineModel.ts';
 import type { Histories } from './histories.ts';
 import { historiesOf, simulatedHistories } from './histories.ts';
 import type { Model } from '../model/project.ts';
@@ -51,8 +52,9 @@ export async function runModel(
   const work: Work = { model: task.model, context, cache, tools };
   if (task.model.row.mode === 'simulate') return simulated(work);
   const explored = await explore(work);
-  const { facts } = explored;
-  if (facts === undefined) return notExplored(task.model, explored.missing ?? '');
+  if (explored.facts === undefined) return notExplored(task.model, explored.missing ?? '');
+  const examined = await examineModel(work, explored, task.hasSpecMutants === true);
+  const facts = withObjection(explored.facts, examined);
   const expected = context.tlc === undefined ? [] : mismatches(task.model, facts);
   const failed = errorOf(task.model, facts);
   const done = failed === undefined ? await onCode(work, explored, facts) : undefined;
@@ -67,7 +69,7 @@ export async function runModel(
   });
   return {
     ...nothing,
-    models: [report],
+    models: [{ ...report, ...(examined && { secondOpinion: examined.opinion }) }],
     knownBad: casesOf(done?.result),
     skipped: explored.source === 'recording' ? [notChecked(task.model)] : [],
     errors: failed === undefined ? [] : [failed],

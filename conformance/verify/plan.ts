@@ -28,7 +28,7 @@ export function plan(project: Project, options: PlanOptions): Plan {
   for (const { control } of mutants) names.add(control.name);
   const models = project.models.filter(({ name }) => names.has(name));
   const tasks = [
-    ...models.map(modelTask),
+    ...models.map((model) => modelTask(model, mutants)),
     ...codeMutantTasks(mutants, options.tier === 'long'),
     ...(options.java ? specMutantTasks(mutants, options.tier === 'long') : []),
     ...(options.java ? [knownBadTask()] : []),
@@ -69,13 +69,14 @@ function costOf({ row }: Model): number {
   return 1 + (row.seconds ?? guess * (row.mode === 'liveness' ? 3 : 1));
 }
 
-function modelTask(model: Model): Scheduled<Task> {
-  const task: Task = { kind: 'model', name: model.name, model };
+function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
+  const hasSpecMutants = mutants.some((each) => isSpec(each) && each.model.name === model.name);
+  const task: Task = { kind: 'model', name: model.name, model, hasSpecMutants };
   // Models go before mutants: what waits for their graphs then never waits long.
   return { task, id: model.name, cost: 1_000 + costOf(model) };
 }
 
-/** Those that the engine judges take a second or two each: they give the first results. */
+/** They wait for their models, on which the engine must first agree with TLC. */
 function specMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled<Task>[] {
   const groups = new Map<string, Mutant[]>();
   for (const mutant of mutants.filter(isSpec)) {
@@ -91,7 +92,8 @@ function specMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled
       ? `${row.id} in ${model.name}`
       : `spec mutants of ${basename(model.module, '.tla')}`;
     const cost = isOwn ? costOf(model) / 2 : 3_000 - list.length;
-    return { task: { kind: 'spec-mutants', name, mutants: list, isLong }, id, cost };
+    const after = list.map((mutant) => mutant.model.name);
+    return { task: { kind: 'spec-mutants', name, mutants: list, isLong }, id, cost, after };
   });
 }
 

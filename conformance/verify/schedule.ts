@@ -9,8 +9,8 @@ export interface Scheduled<T> {
   readonly rank?: number;
   /** Expected cost in any unit; it only orders the work. */
   readonly cost: number;
-  /** The id of the task that must have ended first. */
-  readonly after?: string;
+  /** The ids of the tasks that must have ended first. */
+  readonly after?: string | readonly string[];
 }
 
 export async function schedule<T>(
@@ -24,8 +24,8 @@ export async function schedule<T>(
   const known = new Set(tasks.map(({ id }) => id));
   const running = new Set<Promise<void>>();
   const takeReady = (): Scheduled<T> | undefined => {
-    const at = waiting.findIndex(
-      ({ after }) => after === undefined || ended.has(after) || !known.has(after),
+    const at = waiting.findIndex(({ after = [] }) =>
+      [after].flat().every((id) => ended.has(id) || !known.has(id)),
     );
     return at < 0 ? undefined : waiting.splice(at, 1)[0];
   };

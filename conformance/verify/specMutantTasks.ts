@@ -16,6 +16,7 @@ import { hashParts, isStill } from '../sources/contentHash.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
+import { engineAgrees } from './examineModel.ts';
 import { lineOf, remembered, reported } from './judgedMutant.ts';
 import { nothing, type SpecMutantsTask, type TaskAnswer } from './task.ts';
 
@@ -83,6 +84,7 @@ async function known(mutant: Mutant, work: Work) {
     hash,
     context.tlc?.sha256 ?? '',
     String(isTwice),
+    String(context.secondOpinion),
     graphReader(),
     hashRooms('engine', 'mutate'),
     JSON.stringify(row),
@@ -103,9 +105,13 @@ export function isDrawn({ row, model }: Mutant, seed: number): boolean {
 async function judge(mutant: Mutant, isTwice: boolean, work: Work): Promise<MutantVerdict> {
   const { context, tools, engine } = work;
   const { signal } = tools;
-  const found = await engine.kill(mutant.row, { ...context.limits, signal });
-  if (found !== undefined && !isTwice) return found;
   const { model } = mutant;
+  const killed =
+    context.secondOpinion === false
+      ? undefined
+      : await engine.kill(mutant.row, { ...context.limits, signal });
+  const found = killed && (await engineAgrees({ ...work, model })) ? killed : undefined;
+  if (found !== undefined && !isTwice) return found;
   const byTlc = await runSpecMutant({
     ...givenOf(mutant, context),
     module: model.module,

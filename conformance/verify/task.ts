@@ -12,6 +12,8 @@ export interface ModelTask {
   readonly kind: 'model';
   readonly name: string;
   readonly model: Model;
+  /** The engine must search all of the model before it may kill them. */
+  readonly hasSpecMutants?: boolean;
 }
 
 /** Spec mutants whose models have one root module: SANY reads it once for all. */

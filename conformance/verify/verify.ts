@@ -41,6 +41,8 @@ export interface VerifyOptions {
   /** Set to false to neither read nor write cached results. */
   readonly cache: boolean;
   readonly record: boolean;
+  readonly secondOpinion?: boolean | undefined;
+  readonly engineTimeoutMs?: number | undefined;
   readonly jar?: string;
   readonly signal: AbortSignal;
   readonly progress: ProgressSink;
@@ -149,6 +151,8 @@ function makeContext(project: Project, parts: Parts): RunContext {
     temporary,
     surroundings: surroundings(root),
     record: options.record,
+    secondOpinion: options.secondOpinion,
+    engineTimeoutMs: options.engineTimeoutMs,
     pictures: options.pictures,
     ...(jar === undefined
       ? {}

@@ -23,6 +23,8 @@ export interface VerifyFlags {
   readonly debug: boolean;
   readonly config?: string;
   readonly only?: string;
+  readonly secondOpinion?: boolean;
+  readonly engineTimeout?: number;
   readonly jar?: string;
 }
 
@@ -56,6 +58,8 @@ function run(flags: VerifyFlags, context: VerifyContext): Promise<VerifyResult> 
     record,
     tier,
     from: cwd,
+    secondOpinion: flags.secondOpinion,
+    engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
     ...(only === undefined ? {} : { only }),
     ...(jar === undefined ? {} : { jar }),

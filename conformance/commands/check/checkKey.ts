@@ -18,7 +18,7 @@ export function checkKey(
   const modules = closure.flatMap((path) => [basename(path), readFileSync(path)]);
   return cacheKey([
     'check',
-    hashRooms('tlc', 'spec', 'value', 'model', 'commands/check'),
+    hashRooms('tlc', 'spec', 'value', 'engine', 'model', 'commands/check'),
     jar.sha256,
     basename(files.module),
     JSON.stringify(options),

@@ -1,8 +1,11 @@
 /**
- * Checks one model with TLC. What must hold: the verdict is TLC's own, on the spec as it stands;
- * only finished verdicts come from the cache; a search that found no state at all is no pass; what
- * the jar at hand cannot do is refused, never left out in silence.
+ * Checks one model with TLC, and has the engine confirm an ok. Only finished verdicts are cached; a
+ * search that found no state is not a pass; what the jar cannot do is refused, never silently omitted.
  */
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { secondOpinion, type Examined } from '../../model/secondOpinion.ts';
+import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
 import type { Cache } from '../../sources/cache.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { isStill } from '../../sources/contentHash.ts';
@@ -45,6 +48,10 @@ export interface CheckOptions {
   readonly memoryMb: number;
   readonly jar?: JarOptions;
   readonly allowOverrides?: boolean;
+  /** False: the engine is not asked to confirm TLC's result. */
+  readonly secondOpinion?: boolean;
+  /** The time limit of that search; by default a fifth of TLC's time. */
+  readonly engineTimeoutMs?: number;
   /** Where verdicts are kept; nowhere if not given. */
   readonly cache?: Cache;
   readonly signal?: AbortSignal;
@@ -83,7 +90,11 @@ export interface CheckResult {
   readonly tlc: TlcResult;
   /** What a reader should know of this verdict beside it. */
   readonly notes: readonly string[];
+  /** Present where TLC found no error. */
+  readonly secondOpinion?: SecondOpinion;
 }
+
+type Found = Named & Pick<CheckResult, 'secondOpinion'>;
 
 export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   const model = checkedSpec(o.files);
@@ -92,7 +103,7 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   const key = checkKey(model, jar, keyOptions(o));
   const chance = unrepeatable(model.closure, model.cfgText);
   const cacheable = o.cache && !o.allowOverrides && !o.checkpoints && chance === undefined;
-  const kept = cacheable ? ((await o.cache?.getJson(key)) as Named | undefined) : undefined;
+  const kept = cacheable ? ((await o.cache?.getJson(key)) as Found | undefined) : undefined;
   const found = kept ?? (await foundNow(o, model, jar));
   const finished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
   // A file that changed while TLC ran: nobody knows which of its texts this verdict is of.
@@ -102,10 +113,31 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   return resultOf(found, { o, model, jar, chance, cached: kept !== undefined });
 }
 
-async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Named> {
-  const tlc = { ...(await searched(o, model, jar)), traceFiles: [] };
-  if (o.mode === undefined || o.mode === 'check') return named(refuseEmpty(tlc, model), o, model);
-  return named(tlc, o, model);
+async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+  const found = { ...(await searched(o, model, jar)), traceFiles: [] };
+  const tlc = typeof o.mode === 'object' ? found : refuseEmpty(found, model);
+  if (tlc.verdict !== 'ok') return named(tlc, o, model);
+  const { opinion, objection } = await examined(tlc, o, model);
+  return { tlc: { ...tlc, ...objection }, secondOpinion: opinion };
+}
+
+async function examined(tlc: TlcResult, o: CheckOptions, model: CheckedSpec): Promise<Examined> {
+  const off = (reason: string): Examined => ({ opinion: { status: 'off', distinct: 0, reason } });
+  if (o.secondOpinion === false) return off('the engine was switched off');
+  if (typeof o.mode === 'object') return off('the engine repeats only breadth-first searches');
+  if (o.allowOverrides) return off('the engine cannot run Java overrides');
+  const { module, libraryPaths } = o.files;
+  const { timeoutMs, memoryMb, jar, signal = new AbortController().signal } = o;
+  const asked = {
+    module,
+    libraryPaths,
+    cfg: cfgFor(model, o),
+    timeoutMs,
+    memoryMb,
+    signal,
+    ...(jar && { jar }),
+  };
+  return secondOpinion(tlc, asked, o.engineTimeoutMs);
 }
 
 async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: CheckedSpec): Promise<Named> {
@@ -120,7 +152,11 @@ async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: CheckedSpe
   // Of a distributed search no more than the end may be known, which was found by another search.
   const found =
     o.run === undefined
-      ? await withDoubts(tlc, { ...asked, ...(walksAgain && { walksAgain }) })
+      ? await withDoubts(tlc, {
+          ...asked,
+          isTlcOnly: o.secondOpinion === false || o.allowOverrides === true,
+          ...(walksAgain && { walksAgain }),
+        })
       : tlc;
   return namedTrace(found, cfg, files, tools);
 }
@@ -135,6 +171,8 @@ function keyOptions(o: CheckOptions): Record<string, unknown> {
     liveness: o.liveness ?? null,
     coverage: o.coverage ?? true,
     distributed: o.run !== undefined,
+    secondOpinion: o.secondOpinion ?? true,
+    engineTimeoutMs: o.engineTimeoutMs ?? null,
   };
 }
 
@@ -220,7 +258,10 @@ interface Around {
   readonly cached: boolean;
 }
 
-function resultOf({ tlc: found, parameterNames }: Named, around: Around): CheckResult {
+function resultOf(
+  { tlc: found, parameterNames, secondOpinion }: Found,
+  around: Around,
+): CheckResult {
   const { o, model, jar, chance, cached } = around;
   const told = withProperty(found, model);
   const tlc = { ...told, warnings: [...model.warnings, ...told.warnings] };
@@ -242,6 +283,7 @@ function resultOf({ tlc: found, parameterNames }: Named, around: Around): CheckR
     cached,
     model,
     jarFacts: jar,
+    ...(secondOpinion && { secondOpinion }),
     tlc,
     notes: [
       ...jar.notes,
@@ -257,6 +299,13 @@ const chanceOf = (word: string | undefined): string[] =>
 function notesOf(tlc: TlcResult, model: CheckedSpec, o: CheckOptions): string[] {
   const { cfg } = model;
   const notes = cfg === undefined ? [] : overlooked({ cfg, closure: model.closure });
+  for (const path of o.allowOverrides ? [] : model.closure) {
+    const code = path.replace(/\.tla$/, '.class');
+    if (existsSync(code))
+      notes.push(
+        `${basename(code)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+      );
+  }
   if (o.run !== undefined) {
     notes.push(
       'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',

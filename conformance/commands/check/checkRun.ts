@@ -53,6 +53,7 @@ export function checkRun(result: CheckResult, o: CheckOptions, facts: RunFacts):
     workers: tlc.workers ?? o.workers ?? 1,
     mode: facts.mode,
     exhaustive: verdict === 'ok' && searchesAll(result, facts),
+    ...(result.secondOpinion && { secondOpinion: result.secondOpinion }),
     cached: result.cached,
     seconds: result.seconds,
     exitCode: exitCodeOf(verdict, kind),

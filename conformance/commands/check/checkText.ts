@@ -6,6 +6,7 @@ import { nextStep } from '../../report/nextStep.ts';
 import { printedText } from '../../report/printedText.ts';
 import { columns, grouped, seconds } from '../../report/columns.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
+import { secondOpinionText } from '../../report/secondOpinionText.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import type { CheckedSpec } from './checkedSpec.ts';
 import { missingModule } from '../../tlc/missingModule.ts';
@@ -21,6 +22,7 @@ const sourceMax = 60;
 export function checkText(run: CheckRun, result: CheckResult): string {
   const { tlc, parameterNames } = result;
   const lines = [headline(run), `  ${counts(run)}`];
+  if (run.secondOpinion) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
   if (tlc.verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(tlc, { parameterNames })));
   for (const [index, each] of tlc.further.entries()) {
     const { property, message, trace } = each;

@@ -1,6 +1,7 @@
 /** The body of `bisim check`: from flags to options, and from results to an outcome. */
 import { availableParallelism, totalmem } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { secondOpinionText } from '../../report/secondOpinionText.ts';
 import { Cache } from '../../sources/cache.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { translated } from '../../model/translated.ts';
@@ -44,6 +45,8 @@ export interface CheckFlags {
   readonly host?: string;
   readonly port?: number;
   readonly allowOverrides: boolean;
+  readonly secondOpinion?: boolean;
+  readonly engineTimeout?: number;
   readonly cache: boolean;
   /** Check the PlusCal algorithm as it is now. */
   readonly translate?: boolean;
@@ -191,6 +194,8 @@ function optionsOf(
     ...(flags.deadlock === undefined ? {} : { deadlock: flags.deadlock }),
     ...(flags.coverage === undefined ? {} : { coverage: flags.coverage }),
     ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
+    secondOpinion: flags.secondOpinion ?? true,
+    ...(flags.engineTimeout === undefined ? {} : { engineTimeoutMs: flags.engineTimeout * 1000 }),
     ...(flags.allowOverrides ? { allowOverrides: true } : {}),
     ...(!flags.cache ? {} : { cache: new Cache() }),
     ...(flags.distributed === undefined
@@ -295,6 +300,11 @@ function factsOf(all: readonly Checked[]): ReportPage['facts'] {
     all.reduce((total, { run }) => total + of(run), 0);
   return [
     ['TLC', tlc.version],
+    ...all.flatMap(({ run }): [string, string][] =>
+      run.secondOpinion
+        ? [[`Second opinion on ${run.cfg}`, secondOpinionText(run.secondOpinion)]]
+        : [],
+    ),
     ['Mode', mode],
     ['Workers', String(workers)],
     ['Distinct states', grouped(sum((run) => run.distinct))],

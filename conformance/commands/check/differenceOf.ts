@@ -4,6 +4,7 @@
 import { partingText, type TlcAsked } from '../../model/partingText.ts';
 import type { Safety } from '../../model/safety.ts';
 import { grouped } from '../../report/columns.ts';
+import { nextStep } from '../../report/nextStep.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 
 /** The error to print. */
@@ -18,7 +19,7 @@ export async function differenceOf(
   return [
     `error: the engine and TLC differ on ${run.cfg}: ${engine}, says the engine; ${tlc}, says TLC.`,
     await partingText(() => search, run, asked),
-    'TLC is right; report the model to whoever makes bisim.',
+    nextStep('disagreement'),
   ].join('\n');
 }
 

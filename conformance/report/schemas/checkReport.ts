@@ -4,6 +4,7 @@
  * worst run, and `runs` has all of them.
  */
 import { z } from 'zod';
+import { secondOpinionSchema } from './secondOpinion.ts';
 
 const count = z.number().int().nonnegative();
 const location = z.object({ file: z.string(), line: count, column: count });
@@ -66,6 +67,8 @@ const checkRun = z.object({
   mode: z.enum(['check', 'simulate', 'dfid', 'distributed']),
   /** Was every reachable state of the model searched? */
   exhaustive: z.boolean(),
+  /** Present where TLC found no error: whether the engine confirms that. */
+  secondOpinion: secondOpinionSchema.optional(),
   cached: z.boolean(),
   seconds: z.number(),
   exitCode: z.number().int(),

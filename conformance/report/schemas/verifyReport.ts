@@ -3,6 +3,7 @@
  * came to. What must hold: additions keep `schema`, a change of meaning raises it.
  */
 import { z } from 'zod';
+import { secondOpinionSchema } from './secondOpinion.ts';
 
 const count = z.number().int().nonnegative();
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
@@ -17,6 +18,8 @@ const modelReport = z.object({
   source: z.enum(['tlc', 'recording', 'none']),
   /** Did TLC check it? False where only a recorded graph was replayed. */
   modelChecked: z.boolean(),
+  /** Present where TLC found no error: whether the engine confirms that. */
+  secondOpinion: secondOpinionSchema.optional(),
   cached: z.boolean(),
   distinct: count,
   generated: count,

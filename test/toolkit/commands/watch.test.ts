@@ -143,7 +143,7 @@ describe.skipIf(!hasJava)('a difference to TLC', () => {
       'They part at Counted.tla:6:13, `n < 4`: TLC takes this step, the engine refuses it as one of Step(1).',
       '  from n = 3',
       '  to n = 4',
-      'TLC is right; report the model to whoever makes bisim.',
+      expect.stringContaining('Either evaluator may be wrong.'),
     ]);
   });
 

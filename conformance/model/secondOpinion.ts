@@ -1,0 +1,104 @@
+// Has the engine repeat a search in which TLC found no error. Both have had bugs that hide violations,
+// and they share no evaluation code, so a difference between them is never reported as ok.
+
+import { exploreInTurns, type Explored } from '../engine/explore.ts';
+import { loadProgram } from '../engine/loadProgram.ts';
+import { isEndless, isForTlc, LimitReached, NoValue } from '../engine/refused.ts';
+import { grouped } from '../report/columns.ts';
+import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
+import { parseCfg } from '../spec/cfg.ts';
+import { SpecError } from '../spec/specError.ts';
+import { cfgText } from '../tlc/cfgText.ts';
+import type { TlcReading, TlcResult } from '../tlc/result.ts';
+import { ValueError } from '../value/valueError.ts';
+import type { TlcAsked } from './partingText.ts';
+
+export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'>;
+
+/** What replaces TLC's verdict. */
+export type Objection = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
+
+export interface Examined {
+  readonly opinion: SecondOpinion;
+  readonly objection?: Objection;
+}
+
+export interface EngineResult {
+  readonly opinion: SecondOpinion;
+  /** Present where the search ended by itself. */
+  readonly explored?: Explored;
+}
+
+/** Of TLC's time. */
+const budgetShare = 0.2;
+/** A model of so few steps takes milliseconds: its result should not depend on the machine's load. */
+const smallSteps = 10_000;
+const smallBudgetMs = 5_000;
+
+export function defaultBudgetMs({ seconds, generated, workers }: SafeResult): number {
+  const share = seconds * 1_000 * budgetShare * (typeof workers === 'number' ? workers : 1);
+  return generated <= smallSteps ? Math.max(share, smallBudgetMs) : share;
+}
+
+const isUnsupported = (error: unknown): error is Error =>
+  isForTlc(error) || isEndless(error) || error instanceof SpecError || error instanceof ValueError;
+
+/** Searches for at most `asked.timeoutMs`, and compares the result with TLC's count of states. */
+export async function compareWithTlc(tlcDistinct: number, asked: TlcAsked): Promise<EngineResult> {
+  let distinct = 0;
+  let mergesStates = false;
+  const otherCount = (found: string): SecondOpinion => {
+    const reason = `the engine finds ${found} distinct states, TLC ${grouped(tlcDistinct)}`;
+    return { status: 'disagreed', distinct, reason };
+  };
+  try {
+    const text = cfgText(asked.cfg);
+    const { checkDeadlock = true, view, symmetry } = parseCfg(text);
+    // The count may then depend on which state of a class is found first.
+    mergesStates = (view ?? symmetry) !== undefined;
+    const program = await loadProgram({ ...asked, cfgText: text });
+    const onProgress = (count: number): void => void (distinct = count);
+    const explored = await exploreInTurns(program, { ...asked, checkDeadlock, onProgress });
+    distinct = explored.distinct;
+    if (explored.verdict !== 'ok') {
+      const what = explored.property === undefined ? 'a deadlock' : `${explored.property} violated`;
+      return {
+        opinion: {
+          status: 'disagreed',
+          distinct,
+          reason: `the engine finds ${what}, TLC no error`,
+        },
+        explored,
+      };
+    }
+    if (!mergesStates && distinct !== tlcDistinct)
+      return { opinion: otherCount(grouped(distinct)), explored };
+    return {
+      opinion: { status: 'agreed', distinct, tlcOnly: [...new Set(program.behaviour.temporal)] },
+      explored,
+    };
+  } catch (error) {
+    asked.signal.throwIfAborted();
+    if (!isUnsupported(error)) throw error;
+    if (!mergesStates && distinct > tlcDistinct)
+      return { opinion: otherCount(`at least ${grouped(distinct)}`) };
+    if (error instanceof LimitReached) return { opinion: { status: 'partial', distinct } };
+    if (!(error instanceof NoValue))
+      return { opinion: { status: 'unavailable', distinct, reason: error.message } };
+    // Other errors are no evidence: TLC evaluates functions and sets more lazily than the engine.
+    const status = error.message.startsWith('Assert:') ? 'disagreed' : 'unavailable';
+    return { opinion: { status, distinct, reason: `the engine stops at ${error.message}` } };
+  }
+}
+
+export async function secondOpinion(
+  tlc: SafeResult,
+  asked: TlcAsked,
+  budgetMs: number = defaultBudgetMs(tlc),
+): Promise<Examined> {
+  const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs });
+  const { opinion } = result;
+  if (opinion.status !== 'disagreed') return { opinion };
+  const { objectionOf } = await import('./objection.ts');
+  return { opinion, objection: await objectionOf(result, tlc, asked) };
+}

@@ -1,0 +1,43 @@
+// Says which of the two evaluators stand behind a result.
+
+import { grouped } from './columns.ts';
+import type { SecondOpinion } from './schemas/secondOpinion.ts';
+
+export function secondOpinionText({
+  status,
+  distinct,
+  reason,
+  tlcOnly = [],
+}: SecondOpinion): string {
+  const liveness =
+    tlcOnly.length === 0 ? '' : `; liveness checked by TLC only: ${tlcOnly.join(', ')}`;
+  switch (status) {
+    case 'agreed':
+      return `TLC and the engine agree on safety${liveness}`;
+    case 'partial':
+      return `TLC only; the engine found no difference in the ${grouped(distinct)} states within its budget (see --engine-timeout)`;
+    case 'disagreed':
+      return 'TLC and the engine disagree';
+    case 'unavailable':
+    case 'off':
+      return `TLC only: ${reason ?? 'the engine was switched off'}`;
+  }
+}
+
+const summaryWords: Readonly<Record<SecondOpinion['status'], string>> = {
+  agreed: 'confirmed by the engine',
+  partial: 'confirmed in part',
+  unavailable: 'not supported by the engine',
+  disagreed: 'DISPUTED by the engine',
+  off: 'not given to the engine',
+};
+
+/** How many of TLC's safe models have each status. */
+export function secondOpinionSummary(all: readonly SecondOpinion[]): string {
+  return Object.entries(summaryWords)
+    .flatMap(([status, words]) => {
+      const { length } = all.filter((each) => each.status === status);
+      return length === 0 ? [] : [`${length} ${words}`];
+    })
+    .join(', ');
+}

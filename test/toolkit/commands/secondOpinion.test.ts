@@ -1,0 +1,189 @@
+// The engine confirms TLC's "no error". The disagreements here are real bugs of TLC 1.7.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
+import { compareWithTlc, secondOpinion } from '../../../conformance/model/secondOpinion.ts';
+import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
+import { runTlc } from '../../../conformance/tlc/run.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+import { toyFiles, ToyProject } from '../toyProject.ts';
+
+const { folder, specIn } = writtenSpecs();
+const { signal } = new AbortController();
+const hasKnownBugs = hasJava && !(await presentJar()).rolling;
+
+/** 9, but 0 for TLC 1.7 (tlaplus/tlaplus#1145). */
+const nine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
+const body = String.raw`EXTENDS Naturals, Sequences, TLC, CSV, SequencesExt
+VARIABLE n
+Init == n = 0
+Count == n' = (n + 1) % 7
+Jump == n' = ${nine}
+Low == n < 5
+Asserted == Assert(Low, "high")
+Random == RandomElement({1}) = 1
+Alike == CSVRead(<<"n">>, ",", "a.csv") = CSVRead(<<"n">>, ",", "b.csv") \/ n < 0
+Sorted == SetToSeq(1..12)[n + 1] = n + 1
+Spec == Init /\ [][Count]_n /\ WF_n(Count)
+Leads(p, q) == p ~> q
+Vacuous == (FALSE ~> n = 9) /\ \A k \in 0..5 : Leads(n = k, n = k + 1)
+Starved == Leads(n = 3, n = 9)`;
+
+async function written() {
+  await specIn('CSV', 'CSVRead(columns, delimiter, file) ==\n  (* In Java. *)\n  TRUE');
+  await specIn(
+    'SequencesExt',
+    String.raw`EXTENDS Naturals, FiniteSets, Sequences
+IsInjective(f) == \A i, j \in DOMAIN f : f[i] = f[j] => i = j
+SetToSeq(S) == CHOOSE f \in [1..Cardinality(S) -> S] : IsInjective(f)`,
+  );
+  return specIn('Model', body);
+}
+
+async function checked(cfg: string, flags: Partial<CheckFlags> = {}) {
+  await written();
+  await writeFile(join(folder, 'Model.cfg'), cfg);
+  const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
+  const { report, text } = await checkVerb(
+    'Model.tla',
+    { continue: false, allowOverrides: false, cache: false, ...flags },
+    around,
+  );
+  return { ...checkReportSchema.parse(report), text };
+}
+
+const asked = async (cfg: string) => ({
+  module: await written(),
+  cfg,
+  timeoutMs: 120_000,
+  memoryMb: 512,
+  signal,
+});
+
+describe.skipIf(!hasJava)('check', () => {
+  it('says that both evaluators agree', async () => {
+    const report = await checked('INIT Init NEXT Count INVARIANT Sorted');
+    expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
+    expect(report.text).toContain('TLC and the engine agree');
+  });
+
+  it('names the operator that keeps the engine from an opinion', async () => {
+    const { opinion } = await compareWithTlc(
+      7,
+      await asked('INIT Init NEXT Count INVARIANT Random'),
+    );
+    expect(opinion).toMatchObject({
+      status: 'unavailable',
+      reason: expect.stringContaining('RandomElement of module TLC (Model.tla:9)'),
+    });
+  });
+
+  it('does not claim agreement beyond its budget', async () => {
+    const { opinion } = await compareWithTlc(7, {
+      ...(await asked('INIT Init NEXT Count')),
+      timeoutMs: -1,
+    });
+    expect(opinion.status).toBe('partial');
+  });
+
+  it('reports a violation that TLC missed but confirms, as after a fingerprint collision', async () => {
+    const { objection } = await secondOpinion(
+      { distinct: 4, generated: 5, seconds: 1 },
+      await asked('INIT Init NEXT Count INVARIANT Low'),
+    );
+    expect(objection).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'Low' });
+    expect(objection?.trace).toHaveLength(6);
+  });
+
+  it('never evaluates a placeholder for Java code', async () => {
+    expect(await checked('INIT Init NEXT Count INVARIANT Alike')).toMatchObject({
+      exitCode: 4,
+      kind: 'unsupported',
+      message: expect.stringContaining('CSVRead of module CSV'),
+    });
+  });
+
+  it('keeps a real liveness violation', async () => {
+    expect(await checked('SPECIFICATION Spec PROPERTY Starved')).toMatchObject({
+      exitCode: 1,
+      kind: 'liveness',
+    });
+  });
+});
+
+describe.skipIf(!hasKnownBugs)('a bug of TLC', () => {
+  it('makes check inconclusive, with the expression and the trace', async () => {
+    const report = await checked('INIT Init NEXT Jump INVARIANT Low');
+    expect(report).toMatchObject({
+      exitCode: 4,
+      kind: 'disagreement',
+      property: 'Low',
+      trace: [{ state: { n: '0' } }, { state: { n: '9' } }],
+    });
+    expect(report.text).toContain(nine);
+  });
+
+  it('passes with --no-second-opinion, which the result says', async () => {
+    const report = await checked('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
+    expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
+  });
+
+  it.each(['', 'INVARIANT Asserted'])(
+    'shows in a count of states or an Assert: %s',
+    async (line) => {
+      const { opinion } = await compareWithTlc(
+        line === '' ? 1 : 2,
+        await asked(`INIT Init NEXT Jump ${line}`),
+      );
+      expect(opinion.status).toBe('disagreed');
+    },
+  );
+
+  it('shows where TLC applies a substitution to an operator from outside the INSTANCE', async () => {
+    await specIn(
+      'Lib',
+      'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
+    );
+    const module = await specIn(
+      'Twice',
+      `EXTENDS Lib
+VARIABLE n
+Same(a) == a
+I == INSTANCE Lib WITH K <- 5, Op <- Add
+Init == n = <<I!At(Add), I!Own>>
+Next == UNCHANGED n
+Wrong == n[1] = 5 \\/ n[2] = 5`,
+    );
+    const model = {
+      ...(await asked('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
+      module,
+    };
+    expect((await runTlc(model)).verdict).toBe('ok');
+    expect((await compareWithTlc(1, model)).explored?.property).toBe('Wrong');
+  });
+
+  it('is not reported as a liveness violation', async () => {
+    expect(await checked('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
+      exitCode: 4,
+      kind: 'disagreement',
+    });
+  });
+
+  it('fails verify, and keeps the engine from killing mutants of that model', async () => {
+    const [mutant] = toyFiles['specs/mutants.json'];
+    const toy = new ToyProject({
+      'specs/Register.tla': toyFiles['specs/Register.tla']
+        .replace('Naturals', 'Naturals, Sequences')
+        .replace('TypeOK ==', `TypeOK == ${nine} = 0 /\\`),
+      'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
+    });
+    onTestFinished(() => toy.remove());
+    const { report } = await toy.verify();
+    expect(report.models).toMatchObject([
+      { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
+    ]);
+    expect(report.mutants.list).toMatchObject([{ verdict: 'survived', judgedBy: 'tlc' }]);
+  });
+});
