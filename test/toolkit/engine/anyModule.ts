@@ -122,7 +122,7 @@ const isOperator = (type: Type) => /op$|^order$|^unary$/.test(type);
 class Writer {
   #names = 0;
 
-  constructor(private readonly numbers: Iterator<number, never>) {}
+  constructor(private readonly numbers: Iterator<number>) {}
 
   pick<T>(from: readonly T[]): T {
     return from[this.numbers.next().value % from.length]!;
