@@ -1,5 +1,6 @@
 // The package as a stranger has it: packed, installed elsewhere, and used by the guide, literally.
 import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   cpSync,
   mkdirSync,
@@ -10,10 +11,13 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { packTarball } from '../../conformance/commands/init/tarball.ts';
+import { verbsFor } from '../../conformance/commands/verbs.ts';
 import { hasJava } from './tlcPresent.ts';
 import { refuseOldBuild } from './toyProject.ts';
 
@@ -86,7 +90,7 @@ beforeAll(() => {
   );
   const [{ filename }] = JSON.parse(packed) as [{ filename: string }];
   tarball = join(folder, filename);
-  production = join(folder, 'production');
+  production = join(folder, 'production install');
   mkdirSync(production);
   writeFileSync(join(production, 'package.json'), '{"name":"stranger","private":true}');
   const installed = run('npm', ['install', '--omit=dev', tarball], production);
@@ -187,6 +191,98 @@ describe('the packed package', () => {
     },
     120_000,
   );
+});
+
+describe.skipIf(!hasJava)('every subcommand of the installed package, with every reporter', () => {
+  const spec = 'twoPhase/TwoPhase.tla';
+  const binding = 'twoPhase/binding.ts';
+  /** The subcommand, its arguments and its exit code. `explain` reads the report of `check`. */
+  const commands: [string, string[], number][] = [
+    ['check', [spec], 0],
+    ['explain', ['check.json'], 0],
+    ['simulate', [spec, '--num', '1', '--depth', '3'], 0],
+    ['graph', [spec], 0],
+    ['types', [spec, '--out', 'types.ts'], 0],
+    ['replay', [binding], 0],
+    ['coverage', [binding], 0],
+    ['mutate', [binding, '--spec', '--max', '1', '--seed', '1'], 0],
+    ['validate', [spec, 'early-commit.ndjson'], 1],
+    ['verify', ['--config', 'twoPhase/bisim.config.ts'], 0],
+    ['linearize', ['phantom-read.jsonl'], 1],
+    ['fetch', [], 0],
+    ['schema', ['--list'], 0],
+    ['init', ['reported'], 0],
+    ['doctor', ['--offline'], 0],
+  ];
+
+  beforeAll(() => {
+    const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 0, return: 1, status: 'ok' };
+    const get = { process: 1, op: 'get', key: 'k', result: 2, invoke: 2, return: 3, status: 'ok' };
+    writeFileSync(
+      join(production, 'phantom-read.jsonl'),
+      `${JSON.stringify(put)}\n${JSON.stringify(get)}\n`,
+    );
+    writeFileSync(
+      join(production, 'early-commit.ndjson'),
+      '{"bisim":"trace","version":1,"process":"tm"}\n{"action":"Commit"}\n',
+    );
+  });
+
+  /** One run writes all the reports. */
+  function expectReports(name: string, args: readonly string[], exitCode: number): void {
+    const flags = ['json', 'junit', 'github', 'html'].flatMap((kind) => [
+      '--reporter',
+      `${kind}=${name}.${kind}`,
+    ]);
+    const { exit, out, err } = bisim(name, ...args, '--reporter', 'text', ...flags);
+    const report = (kind: string): string =>
+      readFileSync(join(production, `${name}.${kind}`), 'utf8');
+    expect(exit, out + err).toBe(exitCode);
+    expect(out).not.toBe('');
+    expect(JSON.parse(report('json'))).toHaveProperty(
+      'schema',
+      expect.stringContaining(`bisim.${name}`),
+    );
+    expect(report('junit')).toContain('<testsuites');
+    expect(report('html')).toMatch(/^<!doctype html>[^]*<\/html>/i);
+    expect(report('github').includes('::error')).toBe(exitCode !== 0);
+  }
+
+  it('is listed here', async () => {
+    const tested = [...commands.map(([name]) => name), 'worker', 'completion'];
+    expect(tested.sort()).toEqual(Object.keys(await verbsFor(undefined)).sort());
+  });
+
+  it.each(commands)('%s', expectReports);
+
+  it('worker, whose server does not answer', async () => {
+    const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    // The command runs synchronously, so the server accepts nothing until it has timed out.
+    expectReports('worker', ['127.0.0.1', '--port', `${port}`, '--timeout', '1'], 4);
+  });
+
+  it('completion, which has no reporters', () => {
+    expect(bisim('completion', 'bash').out).toContain('__complete');
+  });
+});
+
+describe('the tarball that init puts into a project', () => {
+  function unpack(input: Buffer): string {
+    const target = mkdtempSync(join(folder, 'unpacked-'));
+    execFileSync('tar', ['-xzf', '-', '-C', target], { input });
+    return target;
+  }
+
+  it('has the content of npm pack, from a clone and from an installed package', () => {
+    const expected = unpack(readFileSync(tarball));
+    for (const root of [repository, join(production, 'node_modules/bisim')]) {
+      const difference = run('diff', ['-rq', expected, unpack(packTarball(root))], folder);
+      expect(difference).toEqual({ exit: 0, out: '', err: '' });
+    }
+  });
 });
 
 describe('the guide', () => {

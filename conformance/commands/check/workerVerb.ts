@@ -1,7 +1,7 @@
 /** The body of `bisim worker HOST`: joins a distributed search and works until it is done. */
 import { availableParallelism, totalmem } from 'node:os';
 import { exitCodes } from '../../report/exitCodes.ts';
-import type { Outcome } from '../../report/outcome.ts';
+import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import type { WorkerReport } from '../../report/schemas/workerReport.ts';
 import { UsageError } from '../../sources/usageError.ts';
@@ -78,13 +78,25 @@ export async function workerVerb(
     message,
     seconds,
   };
-  const words = {
+  return outcomeOf(report);
+}
+
+function outcomeOf(report: WorkerReport): Outcome {
+  const { verdict, host, port, seconds } = report;
+  const message = {
     ok: 'the search is done',
-    unknown: 'the time is over',
+    unknown: 'the time limit was reached',
     interrupted: 'interrupted',
+    error: `the worker failed: ${report.message}`,
+  }[verdict];
+  const result: ReportCase = {
+    group: 'worker',
+    name: `${host}:${port}`,
+    verdict: verdict === 'ok' ? 'passed' : 'error',
+    seconds,
+    message,
   };
-  const said = verdict === 'error' ? `the worker failed: ${message}` : words[verdict];
-  return { exitCode: exitOf[verdict], report, text: `${said}\n`, cases: [] };
+  return { exitCode: exitOf[verdict], report, text: `${message}\n`, cases: [result] };
 }
 
 const exitOf = {
