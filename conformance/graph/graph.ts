@@ -51,7 +51,7 @@ export interface GraphCounts {
  */
 export function assertComplete(graph: StateGraph, counts: GraphCounts): void {
   const next =
-    'run TLC again with space on the disk; a graph of a stopped or failed run is no basis';
+    'run TLC again with space on the disk; the graph of a stopped or failed run is incomplete';
   if (counts.queue !== 0) {
     throw new GraphError(
       'wrong-count',

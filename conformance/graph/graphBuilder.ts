@@ -146,7 +146,7 @@ export class GraphBuilder {
         if (same < width) continue;
         throw new GraphError(
           'duplicate-state',
-          `one state stands in the dump under two fingerprints (nodes ${slots[slot]! - 1} and ${node})`,
+          `one state appears in the dump under two fingerprints (nodes ${slots[slot]! - 1} and ${node})`,
           'remove VIEW from the cfg: its graph is not the graph of the spec',
         );
       }

@@ -67,7 +67,7 @@ export class Cache {
     const payload = entry.subarray(magic.length + digestBytes);
     const digest = entry.subarray(magic.length, magic.length + digestBytes);
     if (!entry.subarray(0, magic.length).equals(magic) || !digest.equals(sha256(payload))) {
-      this.warn(`the cache entry ${path} is damaged: it is dropped and will be made again`);
+      this.warn(`the cache entry ${path} is damaged: it is dropped and will be rebuilt`);
       await this.drop(key);
       return undefined;
     }
@@ -88,7 +88,7 @@ export class Cache {
       });
       await rename(aside, path);
     } catch (error) {
-      this.warn(`the cache cannot keep ${path}: ${String(error)}`);
+      this.warn(`the cache cannot store ${path}: ${String(error)}`);
       await rm(aside, { force: true }).catch(() => undefined);
     }
   }
@@ -100,7 +100,7 @@ export class Cache {
       return JSON.parse(bytes.toString('utf8')) as unknown;
     } catch {
       this.warn(
-        `the cache entry ${this.path(key)} is no JSON: it is dropped and will be made again`,
+        `the cache entry ${this.path(key)} is not valid JSON: it is dropped and will be rebuilt`,
       );
       await this.drop(key);
       return undefined;
@@ -146,7 +146,8 @@ export class Cache {
   }
 
   private path(key: string): string {
-    if (!/^[0-9a-f]{64}$/.test(key)) throw new TypeError(`${key} is no cache key: use cacheKey()`);
+    if (!/^[0-9a-f]{64}$/.test(key))
+      throw new TypeError(`${key} is not a cache key: use cacheKey()`);
     return join(this.folder, key.slice(0, 2), key.slice(2));
   }
 }

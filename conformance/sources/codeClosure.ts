@@ -56,7 +56,7 @@ export function codeClosure(entry: string): CodeClosure {
       const name = quoted.find((one) => one !== undefined) ?? '';
       if (!name.startsWith('.')) {
         packages.add(name);
-        if (!isLocked(path, name)) opaque ??= `${path} imports ${name}, which no lockfile holds`;
+        if (!isLocked(path, name)) opaque ??= `${path} imports ${name}, which is not in a lockfile`;
       } else {
         const found = candidatesOf(path, name);
         if (found.length === 0) opaque ??= `${path} imports ${name}, which is not there`;
@@ -84,8 +84,8 @@ function opaqueText(path: string, text: string): string | undefined {
   if (isToolkit(path)) return undefined;
   if (computedImport.test(text)) return `${path} imports by a computed name`;
   if (globalReader.test(text) || environment.test(text))
-    return `${path} asks other programs or the machine`;
-  if (chance.test(text)) return `${path} depends on chance or on the time`;
+    return `${path} depends on other programs or the environment`;
+  if (chance.test(text)) return `${path} depends on randomness or the clock`;
   return undefined;
 }
 

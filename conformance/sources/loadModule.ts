@@ -48,9 +48,9 @@ function unreadable(path: string): readonly [what: string, next: string] | undef
   if (!sourceName.test(path)) return ['is no TypeScript or JavaScript', another];
   const bytes = readFileSync(path);
   const form = unreadForm(bytes);
-  if (form === 'gzip') return ['is packed by gzip', 'Unpack it first: gunzip.'];
+  if (form === 'gzip') return ['is gzip-compressed', 'Unpack it first: gunzip.'];
   if (form === 'utf-16') return ['is saved as UTF-16', 'Save it as UTF-8 in your editor.'];
-  return bytes.includes(0) ? ['is no text', another] : undefined;
+  return bytes.includes(0) ? ['is not a text file', another] : undefined;
 }
 
 /** No source that anyone wrote is larger. */

@@ -13,7 +13,7 @@ export function makeFolder(path: string): string | undefined {
     // A drive that is not there.
     if (dirname(at) === at) break;
   }
-  // What is no folder is refused in the system's own words.
+  // What is not a folder is refused in the system's own words.
   if (missing.length === 0 && !statSync(path).isDirectory()) mkdirSync(path);
   for (const each of missing.toReversed()) {
     try {

@@ -14,7 +14,7 @@ export function unpackedFile(path: string, name = path): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: unpackedBytesMax });
   } catch (cause) {
-    const what = `${name} is packed by gzip, and cannot be unpacked: ${(cause as Error).message}`;
+    const what = `${name} is gzip-compressed, and cannot be unpacked: ${(cause as Error).message}`;
     throw new UsageError('packed', what, 'Save it as plain text.', cause);
   }
 }

@@ -37,7 +37,7 @@ function endOf(zip: Buffer): number {
   for (let at = zip.length - endBytes; at >= first; at -= 1) {
     if (zip.readUInt32LE(at) === endMark) return at;
   }
-  throw new ZipError('this is no zip archive');
+  throw new ZipError('this is not a zip archive');
 }
 
 function contentOf(zip: Buffer, entry: number, name: string): Buffer {
@@ -48,7 +48,8 @@ function contentOf(zip: Buffer, entry: number, name: string): Buffer {
   // The local header repeats the name, with an extra field of its own length.
   const from = local + 30 + zip.readUInt16LE(local + 26) + zip.readUInt16LE(local + 28);
   const packed = zip.subarray(from, from + packedBytes);
-  if (method !== stored && method !== deflated) throw new ZipError(`${name} is packed otherwise`);
+  if (method !== stored && method !== deflated)
+    throw new ZipError(`${name} uses an unsupported compression method`);
   const content = method === stored ? packed : inflateRawSync(packed, { maxOutputLength: bytes });
   if (content.length !== bytes) throw new ZipError(`${name} is cut short`);
   return content;

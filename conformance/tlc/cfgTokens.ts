@@ -86,7 +86,7 @@ class Lexer {
     }
     if (text.startsWith('(*', from)) {
       const end = commentEnd(text, from);
-      if (end === undefined) throw this.stops(from, 'a comment that never ends');
+      if (end === undefined) throw this.stops(from, 'an unterminated comment');
       return { kind: 'comment', text: text.slice(from, end), from };
     }
     return { kind: 'token', text: this.token(from), from };
@@ -122,8 +122,8 @@ class Lexer {
     const { line, column } = placeOf(this.text, from);
     return new UsageError(
       'cfg-unread',
-      `${this.file}:${line}:${column}: here stands ${what}, which TLC takes for the end of the file: ` +
-        'it would check nothing that stands after it',
+      `${this.file}:${line}:${column}: found ${what}, which TLC treats as the end of the file: ` +
+        'it would ignore everything after it',
       'Remove it; a cfg has names and values with blanks between them, and comments as in TLA+.',
     );
   }

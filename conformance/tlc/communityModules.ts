@@ -94,8 +94,8 @@ function notHad(url: string, cause: unknown): EnvironmentError {
   const code = cause instanceof EnvironmentError ? cause.code : 'download';
   return new EnvironmentError(
     code,
-    `The CommunityModules could not be had: ${message}`,
-    `Where there is a network, download ${url} and unpack its .tla files; then name their folder by --library FOLDER instead of --community.`,
+    `The CommunityModules could not be downloaded: ${message}`,
+    `On a machine with network access, download ${url} and unpack its .tla files; then pass their folder with --library FOLDER instead of --community.`,
     cause,
   );
 }

@@ -14,7 +14,7 @@ export async function sha256OfFile(path: string): Promise<string> {
 export function wrongHash(what: string, expected: string, found: string): EnvironmentError {
   return new EnvironmentError(
     'wrong-hash',
-    `${what} is not the file it should be.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${found}`,
+    `${what} has the wrong checksum.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${found}`,
     'Nothing was run from it. Delete the file and fetch it again, or pass a TLC you trust with --jar.',
   );
 }

@@ -70,7 +70,7 @@ async function named(path: string, source: 'option' | 'environment', o: JarOptio
   const full = resolve(path);
   if (!(await isFile(full))) {
     const from = source === 'option' ? '--jar' : 'TLA2TOOLS_JAR';
-    throw new EnvironmentError('no-jar', `${from} names ${full}, which is no file.`, whatToDo);
+    throw new EnvironmentError('no-jar', `${from} names ${full}, which is not a file.`, whatToDo);
   }
   const environment = o.environment ?? process.env;
   const sha256 = await sha256OfFile(full);
@@ -83,20 +83,21 @@ async function named(path: string, source: 'option' | 'environment', o: JarOptio
   const { askJar } = await import('./jarVersion.ts');
   const version = await askJar(full, environment);
   if (version === undefined) {
-    const next = 'Name a tla2tools.jar, or leave out --jar: `bisim fetch` gets a TLC.';
-    throw new EnvironmentError('no-jar', `${full} says no version of TLC`, next);
+    const next = 'Name a tla2tools.jar, or leave out --jar: `bisim fetch` downloads TLC.';
+    throw new EnvironmentError('no-jar', `${full} does not report a TLC version`, next);
   }
   const { line, number, rolling } = version;
-  const notes = [`${full} (${line}) is held to the SHA-256 that you state`];
+  const notes = [`${full} (${line}) matches the given SHA-256`];
   return { path: full, version: number, rolling, sha256, source, notes };
 }
 
 function otherJar(path: string, stated: string | undefined, found: string): EnvironmentError {
   const expected = stated ?? `${releasePin.sha256} or ${mavenPin.sha256}`;
-  const what = stated === undefined ? 'is no TLC that is known here' : 'is not the file you state';
+  const what =
+    stated === undefined ? 'is not a known TLC release' : 'does not match the given SHA-256';
   const next =
     stated === undefined
-      ? `Where you trust this file, add --jar-sha256 ${found} (or set ${jarHashVariable}). Else leave out --jar and TLA2TOOLS_JAR: \`bisim fetch\` gets a TLC.`
+      ? `If you trust this file, add --jar-sha256 ${found} (or set ${jarHashVariable}). Otherwise omit --jar and TLA2TOOLS_JAR: \`bisim fetch\` downloads TLC.`
       : 'Get the file again, or correct --jar-sha256.';
   return new EnvironmentError(
     'wrong-hash',
@@ -198,7 +199,11 @@ async function fetchJar(folder: string, o: JarOptions, notes: string[]): Promise
     }
   }
   const tried = notes.map((note) => `\n  ${note}`).join('');
-  throw new EnvironmentError('no-jar', `TLC could not be had from any source:${tried}`, whatToDo);
+  throw new EnvironmentError(
+    'no-jar',
+    `TLC could not be downloaded from any source:${tried}`,
+    whatToDo,
+  );
 }
 
 /** Locates the TLC jar, downloading it if necessary, and verifies its checksum. */

@@ -67,7 +67,7 @@ export function afterEnd(
 ): TlcReading {
   const { end, stderr } = run;
   if (end === 'timeout') {
-    const message = `TLC ran longer than ${o.timeoutMs / 1000} s and was ended.`;
+    const message = `TLC ran longer than ${o.timeoutMs / 1000} s and was stopped.`;
     return { ...reading, verdict: 'unknown', kind: 'timeout', message };
   }
   if (end === 'aborted') {

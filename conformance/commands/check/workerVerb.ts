@@ -29,7 +29,7 @@ export function requireHost(host: string): string {
   if (/^[A-Za-z0-9:][A-Za-z0-9.:-]*$/.test(host)) return host;
   throw new UsageError(
     'no-host',
-    `${JSON.stringify(host)} is no host name`,
+    `${JSON.stringify(host)} is not a valid host name`,
     'Give the name or address of the machine on which bisim check --distributed runs.',
   );
 }

@@ -64,7 +64,7 @@ async function jarFindings(o: MachineOptions, java: boolean): Promise<Finding[]>
     const version = await askJar(asked, o.environment);
     if (version !== undefined) return version.line;
     const next = `Use Java ${javaMajorMin} or newer and a jar of TLC: bisim fetch gets one.`;
-    throw new UsageError('no-tlc', `${asked} does not say that it is TLC`, next);
+    throw new UsageError('no-tlc', `${asked} does not report a TLC version`, next);
   });
   return [jar, tlc];
 }

@@ -40,7 +40,7 @@ async function packageFindings(root: string): Promise<Finding[]> {
       try {
         return (from('vitest/package.json') as { version: string }).version;
       } catch (cause) {
-        const next = 'Suites of bindings (bisim/vitest) need it: npm install --save-dev vitest';
+        const next = 'bisim/vitest needs it: npm install --save-dev vitest';
         throw new UsageError('no-vitest', 'not installed', next, cause);
       }
     }),
@@ -53,7 +53,7 @@ function configPath({ cwd, config }: ProjectOptions): string | Finding {
     return findConfig(cwd, config);
   } catch (error) {
     if (config !== undefined || !(error instanceof UsageError)) throw error;
-    const next = 'bisim init writes a project that works; check and replay need no config.';
+    const next = 'bisim init creates an example project; check and replay need no config.';
     return { name: 'config', state: 'absent', found: error.message, next };
   }
 }

@@ -11,7 +11,7 @@ const spec = String.raw`-------------------------------- MODULE Lock -----------
 EXTENDS Naturals, Sequences
 
 CONSTANTS
-  Clients, \* those who may want the lock
+  Clients, \* the clients that may request the lock
   Nobody   \* the holder of a free lock
 
 ASSUME Nobody \notin Clients
@@ -63,12 +63,12 @@ Spec ==
   /\ WF_vars(Grant)
   /\ \A c \in Clients : WF_vars(GiveBack(c))
 
-(* Nobody waits for what they have, or twice. *)
+(* The holder is not waiting, and no client is in the line twice. *)
 LineInv ==
   /\ holder \notin Waiting
   /\ \A i, j \in 1..Len(line) : line[i] = line[j] => i = j
 
-(* Whoever waits gets the lock in the end. *)
+(* Every waiting client eventually gets the lock. *)
 ServedProp == \A c \in Clients : c \in Waiting ~> holder = c
 =============================================================================
 `;
@@ -93,7 +93,7 @@ const models = {
       mode: 'check',
       replay: true,
       expect: { verdict: 'ok', distinct: 31 },
-      about: 'Three clients: everybody is served.',
+      about: 'Three clients: every client is served.',
     },
   ],
   mutants: 'mutants.json',
@@ -112,7 +112,7 @@ const mutants = [
   },
   {
     id: 'code-keep-the-line',
-    title: 'the client that gets the lock goes on waiting',
+    title: 'the client that gets the lock stays in the line',
     file: 'src/lock.ts',
     find: 'line: rest',
     replace: 'line: lock.line',
@@ -122,7 +122,7 @@ const mutants = [
   },
 ];
 
-const code = `/** A lock with a line. Each function is one step; \`undefined\` says that it is not possible now. */
+const code = `/** A lock with a line. Each function is one step; \`undefined\` means that the step is not enabled. */
 export interface Lock {
   readonly holder: string | undefined;
   readonly line: readonly string[];
@@ -146,7 +146,7 @@ export function giveBack(lock: Lock, client: string): Lock | undefined {
 }
 `;
 
-const binding = `/** Which step of the code is which action of specs/Lock.tla, and how its state looks there. */
+const binding = `/** Maps the code's functions to the actions of specs/Lock.tla, and its state to the variables. */
 import { defineBinding } from 'bisim';
 import { ask, free, giveBack, grant, type Lock } from '../src/lock.ts';
 
@@ -164,7 +164,7 @@ export const lock = defineBinding<Lock>({
 });
 `;
 
-const test = `/** Every edge of the model's state graph on the code, in both directions. */
+const test = `/** Model-based test: the code must take every step that the model allows, and no other. */
 import { conformanceSuite } from 'bisim/vitest';
 import { lock } from './lockBinding.ts';
 
@@ -181,7 +181,7 @@ export default defineConfig({
 const vitestConfig = `import { bisimPlugin } from 'bisim/vitest';
 import { defineConfig } from 'vitest/config';
 
-// With the plugin, vitest in watch mode also runs again what a changed spec concerns.
+// The plugin makes watch mode rerun the affected tests when a spec changes.
 export default defineConfig({ plugins: [bisimPlugin()] });
 `;
 
@@ -235,7 +235,7 @@ export const surroundingFiles: readonly SurroundingFile[] = [
     path: 'tsconfig.json',
     text: json(tsconfig),
     instead: ['tsconfig.json'],
-    note: 'the example imports by .ts; tsc needs allowImportingTsExtensions with noEmit for that',
+    note: 'the example uses .ts imports; tsc needs allowImportingTsExtensions with noEmit for that',
   },
   {
     path: '.gitignore',

@@ -98,12 +98,11 @@ function writeAll(folder: string, files: Readonly<Record<string, string | Buffer
     } catch (cause) {
       const { code, message } = cause as NodeJS.ErrnoException;
       if (code === 'EEXIST') {
-        const next = 'Let one run of bisim init end before the next begins.';
-        throw new UsageError('exists', `${path} came to be in the meantime`, next, cause);
+        const next = 'Run only one bisim init at a time.';
+        throw new UsageError('exists', `${path} was created by another process`, next, cause);
       }
       takeBack(written, folders);
-      const next =
-        'Give a folder that can be written, on a disk with room. Nothing was left there.';
+      const next = 'Give a writable folder on a disk with free space. Nothing was left there.';
       throw new EnvironmentError('disk', `${path} cannot be written: ${message}`, next, cause);
     }
   }
@@ -163,7 +162,7 @@ function requireFolder(folder: string): void {
   if (statSync(at).isDirectory()) return;
   throw new UsageError(
     'no-folder',
-    `${at} is no folder`,
+    `${at} is not a folder`,
     'Give a folder, or one that can be made.',
   );
 }

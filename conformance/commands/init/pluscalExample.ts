@@ -13,7 +13,7 @@ const spec = String.raw`-------------------------------- MODULE Lock -----------
 EXTENDS Naturals, Sequences
 
 CONSTANTS
-  Clients, \* those who want the lock
+  Clients, \* the clients that request the lock
   Nobody   \* the holder of a free lock
 
 ASSUME Nobody \notin Clients
@@ -87,12 +87,12 @@ TypeOK ==
   /\ line \in Seq(Clients)
   /\ pc \in [Clients -> {"Ask", "Enter", "Leave"}]
 
-(* Nobody waits for what they have, or twice. *)
+(* The holder is not waiting, and no client is in the line twice. *)
 LineInv ==
   /\ holder \notin Waiting
   /\ \A i, j \in 1..Len(line) : line[i] = line[j] => i = j
 
-(* Whoever waits gets the lock in the end. *)
+(* Every waiting client eventually gets the lock. *)
 ServedProp == \A c \in Clients : c \in Waiting ~> holder = c
 =============================================================================
 `;
@@ -100,7 +100,7 @@ ServedProp == \A c \in Clients : c \in Waiting ~> holder = c
 const mutants = [
   {
     id: 'spec-stay-in-line',
-    title: 'the client that gets the lock goes on waiting',
+    title: 'the client that gets the lock stays in the line',
     file: 'specs/Lock.tla',
     find: "/\\ line' = Tail(line)\n",
     replace: "/\\ line' = line\n",
@@ -110,7 +110,7 @@ const mutants = [
   },
   {
     id: 'code-stay-in-line',
-    title: 'the client that gets the lock goes on waiting',
+    title: 'the client that gets the lock stays in the line',
     file: 'src/lock.ts',
     find: 'line: rest',
     replace: 'line: lock.line',
@@ -120,7 +120,7 @@ const mutants = [
   },
 ];
 
-const code = `/** A lock with a line. Each function is one step; \`undefined\` says that it is not possible now. */
+const code = `/** A lock with a line. Each function is one step; \`undefined\` means that the step is not enabled. */
 export interface Lock {
   readonly holder: string | undefined;
   readonly line: readonly string[];
@@ -144,7 +144,7 @@ export function leave(lock: Lock, client: string): Lock | undefined {
 }
 `;
 
-const binding = `/** Which step of the code is which label of specs/Lock.tla, and how its state looks there. */
+const binding = `/** Maps the code's functions to the labels of specs/Lock.tla, and its state to the variables. */
 import { defineBinding } from 'bisim';
 import { ask, enter, free, leave, type Lock } from '../src/lock.ts';
 
@@ -154,7 +154,7 @@ export const lock = defineBinding<Lock>({
   name: 'lock',
   spec: 'specs/Lock.tla',
   model: 'specs/Lock.cfg',
-  hidden: ['pc'], // the code has no program counter: who may do what is told by its state
+  hidden: ['pc'], // the code has no program counter: its state determines which steps are enabled
   init: () => free,
   view: ({ holder, line }) => ({ holder: holder ?? 'nobody', line }),
   actions: {

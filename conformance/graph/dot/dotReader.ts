@@ -96,7 +96,7 @@ export class DotReader {
   }
 
   private nodeOrEdge(bytes: Uint8Array, start: number): number {
-    if (this.depth <= 0) this.fail('not-a-dump', 'a state stands outside the graph');
+    if (this.depth <= 0) this.fail('not-a-dump', 'a state appears outside the graph');
     const at = this.nodes.read(bytes, start);
     if (at < 0) this.failLine(bytes, start);
     const node = this.nodes.number();
@@ -141,7 +141,7 @@ export class DotReader {
 
   private newLabel(bytes: Uint8Array, line: number, start: number, end: number): number {
     if (this.builder === undefined)
-      this.fail('not-a-dump', 'an edge stands before the first state');
+      this.fail('not-a-dump', 'an edge appears before the first state');
     const length = this.unescape(bytes, line, start, end);
     const text = Buffer.from(this.scratch.subarray(0, length)).toString('utf8');
     return this.builder.label(this.options.label(text));
@@ -246,7 +246,7 @@ export class DotReader {
     if (order.length !== printed.length || columns.includes(-1)) {
       this.fail(
         'variables',
-        `the dump's states have the variables ${printed.join(', ')}; expected were ${order.join(', ')}`,
+        `the dump's states have the variables ${printed.join(', ')}; expected ${order.join(', ')}`,
         'dump the module whose variables were asked for',
       );
     }

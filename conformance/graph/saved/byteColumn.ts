@@ -105,7 +105,7 @@ export function badRecording(what: string, cause?: unknown): GraphError {
   return new GraphError(
     'bad-recording',
     `the recording of a graph is damaged: ${what}`,
-    'take it from version control again, or record the graph again where there is Java',
+    'restore it from version control, or record the graph again on a machine with Java',
     cause,
   );
 }

@@ -61,7 +61,7 @@ export function decodeGraph(
     throw new GraphError(
       'other-spec',
       `the recording was made from another spec or cfg (hash ${header.hash}, now ${options.hash})`,
-      'record the graph again where there is Java',
+      'record the graph again on a machine with Java',
     );
   }
   try {
@@ -94,7 +94,7 @@ function parseHeader(text: string): RecordingHeader {
   try {
     header = JSON.parse(text) as Partial<RecordingHeader>;
   } catch (error) {
-    throw badRecording('its header is no JSON', error);
+    throw badRecording('its header is not valid JSON', error);
   }
   const { hash, nodeCount, edgeCount, rawEdgeCount } = header;
   const isCount = (n: unknown): n is number => Number.isSafeInteger(n) && (n as number) >= 0;

@@ -117,7 +117,7 @@ export class ValueReader {
     if (kind === RECORD) {
       for (let i = 0; i < count; i++) {
         const name = store.forms[this.get(depth + 1)];
-        if (typeof name !== 'string') throw badRecording('a field name is no string');
+        if (typeof name !== 'string') throw badRecording('a field name is not a string');
         shape = shape.step(name);
       }
     }

@@ -106,7 +106,7 @@ export function readItf(text: string, o: ReadTraceOptions = {}): NamedTrace {
   if (states.length === 0) refuseTrace(file, 'the trace has no states', { code: 'no-states' });
   const meta = fieldsOf(json['#meta']) ?? {};
   const rows = states.map(
-    (each, k) => fieldsOf(each) ?? refuseTrace(file, `states[${k}] is no object`),
+    (each, k) => fieldsOf(each) ?? refuseTrace(file, `states[${k}] is not an object`),
   );
   const reader = new StatesReader(variablesOf(json, rows[0] ?? {}, file), meta, o);
   for (const row of rows) {
@@ -131,7 +131,7 @@ export function factsOf(meta: Fields): Record<string, string> {
 /** The names of the file's variables; Quint lists its own bookkeeping among them, and twice. */
 function variablesOf(json: Fields, first: Fields, file: string | undefined): string[] {
   const listed = json.vars === undefined ? [] : textsOf(json.vars);
-  if (listed === undefined) return refuseTrace(file, '"vars" is no list of names');
+  if (listed === undefined) return refuseTrace(file, '"vars" is not a list of names');
   const params = json.params === undefined ? [] : textsOf(json.params);
   const names = new Set([...listed, ...Object.keys(first)]);
   const others = new Set(['#meta', actionTaken, nondetPicks, ...(params ?? [])]);

@@ -185,9 +185,9 @@ export class ItfValueReader {
     if (typeof json === 'number') {
       return Number.isSafeInteger(json)
         ? this.store.integer(json + 0)
-        : this.fail(`${json} is no integer`);
+        : this.fail(`${json} is not an integer`);
     }
-    if (json === null || json === undefined) return this.fail('null is no TLA+ value');
+    if (json === null || json === undefined) return this.fail('null is not a TLA+ value');
     if (Array.isArray(json)) return this.sequence(json, depth);
     const names = Object.keys(json);
     const [only = ''] = names;
@@ -211,7 +211,7 @@ export class ItfValueReader {
     if (name === '#bigint') return this.integer(content);
     if (name === '#unserializable') return this.printed(content);
     if (name !== '#tup' && name !== '#set' && name !== '#map') {
-      this.fail(`ITF knows no form ${JSON.stringify(name)}`);
+      this.fail(`ITF has no form ${JSON.stringify(name)}`);
     }
     if (!Array.isArray(content)) this.fail('expected a list');
     if (name === '#tup') return this.sequence(content, depth);
@@ -255,7 +255,7 @@ export class ItfValueReader {
     const base = this.store.stackTop;
     let node = this.store.shapes.root;
     for (const name of names) {
-      if (name.startsWith('#')) this.fail(`ITF knows no form ${JSON.stringify(name)} there`);
+      if (name.startsWith('#')) this.fail(`ITF has no form ${JSON.stringify(name)} there`);
       node = node.step(name);
       this.way.push(name);
       this.store.push(this.value(json[name], depth + 1));

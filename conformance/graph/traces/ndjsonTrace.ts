@@ -54,12 +54,12 @@ export function readNdjsonTraces(text: string, o: ReadTraceOptions = {}): NamedT
     const at = `line ${index + 1}`;
     const isLast = index === lines.length - 1;
     const fields = fieldsOf(readLine(line, at, isLast, o));
-    if (fields === undefined) return refuseTrace(o.file, `${at} is no JSON object`);
+    if (fields === undefined) return refuseTrace(o.file, `${at} is not a JSON object`);
     if (fields.format !== undefined) {
       if (open !== undefined) traces.push(open.finish());
       open = new OpenTrace(fields, at, o);
     } else if (open === undefined) {
-      return refuseTrace(o.file, `${at}: a state stands before the line with the variables`);
+      return refuseTrace(o.file, `${at}: a state appears before the line with the variables`);
     } else {
       open.state(fields, at);
     }
@@ -96,7 +96,7 @@ class OpenTrace {
     }
     const names = textsOf(head.vars) ?? [];
     if (!Array.isArray(head.vars) || new Set(names).size !== head.vars.length) {
-      refuseTrace(o.file, `${at}: "vars" is no list of different names`);
+      refuseTrace(o.file, `${at}: "vars" is not a list of distinct names`);
     }
     const meta = fieldsOf(head.meta) ?? {};
     this.reader = new StatesReader(names, meta, o);

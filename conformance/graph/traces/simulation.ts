@@ -125,7 +125,7 @@ export class SimulationReader {
     if (!same || positions.includes(-1)) {
       throw new GraphError(
         'variables',
-        `a state of the trace has the variables ${names.join(', ')}; expected were ${order.join(', ')}`,
+        `a state of the trace has the variables ${names.join(', ')}; expected ${order.join(', ')}`,
         'read traces of one module with one reader, and name its auxiliary variable',
       );
     }
@@ -144,7 +144,7 @@ export class SimulationReader {
       if (!(error instanceof ValueError)) throw error;
       throw new GraphError(
         'bad-value',
-        `a trace holds what is no value: ${error.message}`,
+        `a trace contains an invalid value: ${error.message}`,
         next,
         error,
       );

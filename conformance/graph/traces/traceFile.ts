@@ -89,7 +89,7 @@ export function unfitArguments(
     const names = step && ownNames(parameterNames, step.action);
     const used = labels[at]?.args.length;
     if (step === undefined) return [];
-    if (names === undefined) return [`${step.action} is no action of the spec`];
+    if (names === undefined) return [`${step.action} is not an action of the spec`];
     if (used === step.args.size && used === names.length) return [];
     const given = `${step.action}(${names.join(', ')}) is given ${[...step.args.keys()].join(', ') || 'nothing'}`;
     return [
@@ -113,7 +113,7 @@ export function columnsOf(names: readonly string[], o: ReadTraceOptions): readon
   const lacks = variables.filter((name) => !names.includes(name));
   const more = names.filter((name) => !variables.includes(name));
   if (lacks.length === 0 && more.length === 0) return variables;
-  const says = `its variables are ${names.join(', ') || 'none'}; expected were ${variables.join(', ')}`;
+  const says = `its variables are ${names.join(', ') || 'none'}; expected ${variables.join(', ')}`;
   return refuseTrace(o.file, says, {
     code: 'variables',
     next: 'Give a trace of this spec, or the binding of the trace’s own spec.',

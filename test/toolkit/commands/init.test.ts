@@ -146,7 +146,7 @@ describe('init', () => {
     writeFileSync(join(at, 'file'), '');
     const { exit, err } = bisim(at, ['init', 'file/below']);
     expect(exit).toBe(2);
-    expect(err).toMatch(/file is no folder\nnext: Give a folder/);
+    expect(err).toMatch(/file is not a folder\nnext: Give a folder/);
   });
 });
 

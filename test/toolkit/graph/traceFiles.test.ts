@@ -98,7 +98,7 @@ for (const [form, { write, read }] of Object.entries(forms)) {
     it('refuses variables that are not those of the spec', () => {
       const text = write(traceOf({ x: 1, y: 2 }), {});
       expect(refusal(() => read(text, { variables: ['x', 'z'], file: 'a.json' }))).toMatch(
-        /^variables: a\.json: its variables are x, y; expected were x, z \(Give a trace of this/,
+        /^variables: a\.json: its variables are x, y; expected x, z \(Give a trace of this/,
       );
       expect(read(text, { variables: ['y', 'x'] }).variables).toEqual(['y', 'x']);
     });
@@ -247,12 +247,12 @@ describe('a broken ITF file', () => {
     ['is no JSON', '{"states": [', /bad-trace: t\.json: not JSON/],
     ['is a list', '[]', /no JSON object/],
     ['has no states', '{"vars":["x"]}', /no list "states"/],
-    ['has a number for a state', '{"states":[1]}', /states\[0\] is no object/],
+    ['has a number for a state', '{"states":[1]}', /states\[0\] is not an object/],
     ['lacks a variable later', '{"states":[{"x":1},{"y":1}]}', /states\[1\] has no value for x/],
-    ['has null', withX('[1,null]'), /states\[0\]\["x"\]\[1\]: null is no TLA\+ value/],
+    ['has null', withX('[1,null]'), /states\[0\]\["x"\]\[1\]: null is not a TLA\+ value/],
     ['has a fraction', withX('1.5'), /"x"\]\["#unserializable"\]: not a TLA\+ value/],
     ['has an infinite set', withX('{"#unserializable":"Int"}'), /infinite|not enumerate/],
-    ['has an unknown form', withX('{"#bag":[]}'), /knows no form "#bag"/],
+    ['has an unknown form', withX('{"#bag":[]}'), /has no form "#bag"/],
     ['has a form among fields', withX('{"a":1,"#set":[]}'), /no form "#set" there/],
     ['has a map of no pairs', withX('{"#map":[[1]]}'), /expected \[argument, result\]/],
     ['has an argument twice', withX('{"#map":[[1,2],[1,3]]}'), /same argument twice/],
@@ -297,9 +297,9 @@ describe('traces as lines of JSON', () => {
   for (const [title, change, message] of [
     ['its last line is cut short', (t: string) => t.slice(0, -5), /cut-short: .*line 3/],
     ['a line is missing', (t: string) => t.replace(/\n.*/, ''), /its index is 1, not 0/],
-    ['the head is missing', (t: string) => t.replace(/.*\n/, ''), /stands before the line/],
+    ['the head is missing', (t: string) => t.replace(/.*\n/, ''), /appears before the line/],
     ['the format is another', (t: string) => t.replace('trace.1', 'trace.9'), /bisim\.trace\.9/],
-    ['a line is no object', (t: string) => `${t}7\n`, /line 4 is no JSON object/],
+    ['a line is no object', (t: string) => `${t}7\n`, /line 4 is not a JSON object/],
     ['a state has none', (t: string) => `${t}{"index":2}\n`, /line 4 has no "state"/],
   ] as const) {
     it(`are refused where ${title}`, () => {

@@ -196,8 +196,8 @@ describe('code of which nobody can know whether it changed', () => {
     mkdirSync(join(toy.root, 'packages/member'), { recursive: true });
     symlinkSync(join(toy.root, 'packages/member'), join(packages, 'member'));
     expect(opaque("import { a } from '@held/fast/deep.js';")).toBeUndefined();
-    expect(opaque("import { a } from 'member';")).toContain('no lockfile');
-    expect(opaque("import { a } from 'member/deep.js';")).toContain('no lockfile');
+    expect(opaque("import { a } from 'member';")).toContain('not in a lockfile');
+    expect(opaque("import { a } from 'member/deep.js';")).toContain('not in a lockfile');
   });
 
   it('is code that runs and imports a package, through which it may reach a server', async () => {

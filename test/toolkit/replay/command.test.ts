@@ -200,7 +200,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
         't.itf.json: Invoke(c) is given client: any arguments are tried',
         't.itf.json: Invoke(c) is given c, to: the rest is left out',
         't.itf.json: Invoke(c) is given nothing: any arguments are tried',
-        't.itf.json: Next is no action of the spec',
+        't.itf.json: Next is not an action of the spec',
       ]);
     },
   );

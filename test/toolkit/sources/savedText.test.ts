@@ -31,7 +31,7 @@ describe('a text that somebody saved', () => {
     writeFileSync(path, gzipSync(text).subarray(0, 20));
     expect(() => unpackedFile(path, 'torn.json.gz')).toThrow(UsageError);
     expect(() => unpackedFile(path, 'torn.json.gz')).toThrow(
-      /^torn.json.gz is packed by gzip, and/,
+      /^torn.json.gz is gzip-compressed, and/,
     );
   });
 });

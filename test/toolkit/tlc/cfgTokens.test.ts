@@ -61,7 +61,7 @@ describe('cfgTokens', () => {
     ['CONSTANT N = "a\nINVARIANT B', '1:14', 'a string that does not end'],
     ['CONSTANT N = "a\\q"\nINVARIANT B', '1:14', 'a string that does not end'],
     ['CONSTANT N = "a—b"\nINVARIANT B', '1:16', '"—" (U+2014)'],
-    ['INVARIANT A (* (* *)\nINVARIANT B', '1:13', 'a comment that never ends'],
+    ['INVARIANT A (* (* *)\nINVARIANT B', '1:13', 'an unterminated comment'],
     ['INVARIANT A\u200b\nINVARIANT B', '1:12', 'the character U+200B'],
     ['INVARIANT A\0\nINVARIANT B', '1:12', 'the character U+0000'],
     ['CONSTANT N ← M', '1:12', '"←" (U+2190)'],
@@ -71,7 +71,7 @@ describe('cfgTokens', () => {
     expect(() => texts(text)).toThrow(
       expect.objectContaining({
         name: 'UsageError',
-        message: expect.stringMatching(new RegExp(`^M\\.cfg:${place}: here stands `)),
+        message: expect.stringMatching(new RegExp(`^M\\.cfg:${place}: found `)),
       }),
     );
     expect(() => texts(text)).toThrow(what);

@@ -228,7 +228,7 @@ describe('getJar', () => {
     const said = 'Error: Could not find or load main class tlc2.TLC';
     await expect(getJar(await namedJar(said, sha256(said)))).rejects.toMatchObject({
       code: 'no-jar',
-      message: expect.stringContaining('says no version of TLC'),
+      message: expect.stringContaining('does not report a TLC version'),
     });
   });
 
