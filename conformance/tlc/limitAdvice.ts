@@ -12,7 +12,11 @@ const unicodeOperator = /[¬×÷‖‥…‼⁇⁺ℕℝℤ←-⋿□◇●◯�
 const limits: readonly (readonly [RegExp, string])[] = [
   [
     /Temporal formula is a tautology/,
-    `Either the property is trivially true, or the number of fairness conditions overflowed a counter in TLC (tlaplus/tlaplus#742). Use fewer WF and SF conjuncts, or ${useNewerTlc}.`,
+    'Either the property is trivially true, or the number of fairness conditions overflowed a counter in TLC (tlaplus/tlaplus#742). Use fewer WF and SF conjuncts.',
+  ],
+  [
+    /maximum supported size in disjunctive normal form/,
+    'The temporal formula is too large for TLC. Use fewer WF and SF conjuncts.',
   ],
   [
     /TLC[GS]et\("?(?:config|spec|stats|revision|action|generated|all)\b|argument of TLC[GS]et should be/,

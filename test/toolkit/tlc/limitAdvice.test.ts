@@ -17,6 +17,7 @@ describe('the next step after an error', () => {
     ['parse', 'Error occurred during initialization of VM', 'bisim doctor'],
     ['crash', 'TLC ended with 1 and no verdict.', 'bisim doctor'],
     ['evaluation', tautology, 'fewer WF and SF'],
+    ['evaluation', 'exceeds the maximum supported size in disjunctive normal form', 'fewer WF'],
     ['evaluation', 'TLCGet(config) was undefined.', 'TLC 1.8'],
     ['evaluation', 'Overflow when computing 2147483647+1', '32 bits'],
     ['evaluation', 'TLC attempted to evaluate an unbounded CHOOSE.', 'finite sets'],
