@@ -85,7 +85,8 @@ export function noRuntimeCycles(files: FileSet): Violation[] {
     visited.add(path);
     for (const target of runtimeImports(files, path)) visit(target, [...importers, path]);
   };
-  for (const path of codeUnder(files, 'src/')) visit(path, []);
+  for (const folder of ['src/', 'conformance/'])
+    for (const path of codeUnder(files, folder)) visit(path, []);
   return violations;
 }
 
