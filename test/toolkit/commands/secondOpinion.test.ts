@@ -27,9 +27,9 @@ Random == RandomElement({1}) = 1
 Alike == CSVRead(<<"n">>, ",", "a.csv") = CSVRead(<<"n">>, ",", "b.csv") \/ n < 0
 Sorted == SetToSeq(1..12)[n + 1] = n + 1
 Spec == Init /\ [][Count]_n /\ WF_n(Count)
-Leads(p, q) == p ~> q
-Vacuous == (FALSE ~> n = 9) /\ \A k \in 0..5 : Leads(n = k, n = k + 1)
-Starved == Leads(n = 3, n = 9)`;
+Leads(p, q) == LET now == n IN (now = p) ~> (now = q)
+Vacuous == (FALSE ~> n = 9) /\ \A k \in 0..5 : Leads(k, k + 1)
+Starved == Leads(3, 9)`;
 
 async function written() {
   await specIn('CSV', 'CSVRead(columns, delimiter, file) ==\n  (* In Java. *)\n  TRUE');

@@ -317,9 +317,12 @@ ComesBack == []<>(floor = 0)`,
     const cfg = 'SPECIFICATION Spec\nPROPERTY ComesBack\n';
     const { graph, tlc } = await stateGraph({ ...limits, module, cfg });
     expect([tlc.verdict, graph?.nodeCount, graph?.labels.map(({ action }) => action)]).toEqual([
-      ...['ok', 3],
-      ['Next'],
+      'ok',
+      3,
+      ['Up', 'Reset'],
     ]);
+    const whole = await stateGraph({ ...limits, module, cfg, bound: ['Next'] });
+    expect(whole.graph?.labels.map(({ action }) => action)).toEqual(['Next']);
   });
 
   it('counts a state once that Init gives twice', async () => {
