@@ -1,6 +1,7 @@
 // What a cfg asks for, as terms: how behaviours begin and go on, and what must hold of them. What must hold: each part
 // is one that safety decides, or stands among those that only TLC can judge.
 
+import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { cfgTokens } from '../tlc/cfgTokens.ts';
 import type { Declared } from './compile/compiler.ts';
@@ -166,6 +167,8 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
   };
 }
 
+const isNext = (term: Term): boolean => term.kind === 'call' && isNextName(term.operator.name);
+
 function dynamics(
   named: (name: string) => Operator,
   bodyOf: BodyOf,
@@ -190,11 +193,10 @@ function dynamics(
     }
     // As in TLC, further temporal conjuncts do not restrict the search: see spec/requirements.ts.
     if (!isStep(inner)) continue;
-    if (next !== undefined) {
-      beyond.push('a specification with a second [][A]_v');
-      continue;
-    }
-    next = { ...inner, term: (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]! };
+    const action = (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]!;
+    if (next !== undefined) beyond.push('a specification with a second [][A]_v');
+    if (next === undefined || (isNext(action) && !isNext(next.term)))
+      next = { ...inner, term: action };
   }
   // Its steps stand where they were not found.
   const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;

@@ -137,6 +137,8 @@ export class TermReader {
         return this.term(this.#only(element, 'body', span));
       case 'SubstInNode':
         return this.#instance(element, span);
+      case 'CallWithBody':
+        return this.#callWithBody(element, span);
       case 'OpArgNode':
         return this.#argument(element, span);
       default:
@@ -193,6 +195,14 @@ export class TermReader {
     return { kind, id, name, args, span };
   }
 
+  /** A call of one part of an operator's body: see spec/requirements.ts. */
+  #callWithBody({ children: [call, part] }: XmlElement, span: Span): Term {
+    const whole = this.term(call!);
+    if (whole.kind !== 'call') throw new Refused('such a call', span);
+    const operator = { ...whole.operator, id: `lambda ${++this.#lambdas}`, body: this.term(part!) };
+    return { ...whole, operator, span };
+  }
+
   #let(element: XmlElement, span: Span): Term {
     const references = child(element, 'opDefs')?.children ?? [];
     const operators = references
@@ -213,6 +223,8 @@ export class TermReader {
   #application(element: XmlElement, span: Span): Term {
     const definition = this.#defined(child(element, 'operator')?.children[0], span);
     const args = this.syntax.operands(element).map((each) => this.term(each));
+    // A subexpression that is named by a label or a position.
+    if (definition.name === '$Nop' && args.length === 1) return args[0]!;
     const symbols = child(element, 'boundSymbols');
     if (symbols === undefined) return this.#applied(definition, args, span);
     const binders = symbols.children.map((each) => this.#binder(each));

@@ -16,6 +16,19 @@ import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 import type { ClaimKind, Leaf, Written } from './written.ts';
 
+/** The definition that `Name <- [Module] Other` overrides, and its copies in instances. */
+function definedIn(reader: TermReader, module: string, name: string): readonly Definition[] {
+  const found = [...reader.syntax.definitions].filter(
+    (each) =>
+      each.kind === 'operator' &&
+      each.name.split('!').at(-1) === name &&
+      reader.operator(each).module === module,
+  );
+  // Several: a LET of that module uses the name too.
+  if (found.filter(({ span }) => span.module === module).length === 1) return found;
+  throw new Refused(`the cfg's override of ${name} in module ${module}`);
+}
+
 function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const variables = syntax.visible
     .filter(({ kind }) => kind === 'variable')
@@ -23,15 +36,19 @@ function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const given = new Map<string, Value>();
   const operators = new Map<string, Operator>();
   for (const { name, kind, value, at, module } of cfg.constants) {
-    if (at !== undefined || module !== undefined)
-      throw new Refused(`the cfg's ${name} for one case`);
+    if (at !== undefined) throw new Refused(`the cfg's ${name} for one case`);
     const by = kind === '<-' ? reader.named(value) : undefined;
-    const id = syntax.named(name)?.id;
-    // TLC takes no notice of what the spec does not declare.
-    if (id === undefined) continue;
-    if (by !== undefined) operators.set(id, by);
-    else if (kind === '=') given.set(id, parseValue(value));
-    else throw new Refused(`${value}, which the cfg names`);
+    // TLC ignores what the spec does not declare.
+    const targets =
+      module === undefined ? [syntax.named(name) ?? []].flat() : definedIn(reader, module, name);
+    for (const { id } of targets) {
+      // An override in the root module takes precedence.
+      if (module !== undefined && (given.has(id) || operators.has(id))) continue;
+      given.delete(id);
+      if (by !== undefined) operators.set(id, by);
+      else if (kind === '=') given.set(id, parseValue(value));
+      else throw new Refused(`${value}, which the cfg names`);
+    }
   }
   return {
     names: variables.map(({ name }) => name),

@@ -25,6 +25,9 @@ export interface BehaviourSpec {
 /** The id of a next-state relation that is written into the specification. */
 export const inlineNext = 'inline';
 
+/** Of several [][A]_v, the one with this name is the next-state relation; else the first. */
+export const isNextName = (name: string): boolean => /(^|!)Next$/.test(name);
+
 const oneForm = 'Write it as Spec == Init /\\ [][Next]_vars /\\ fairness.';
 
 function operatorNamed(syntax: SpecSyntax, name: string, section: string): Definition {
@@ -43,15 +46,15 @@ interface Parts {
   further: XmlElement[];
 }
 
-function conjuncts(syntax: SpecSyntax, expression: XmlElement): XmlElement[] {
+function conjuncts(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): XmlElement[] {
   const operator = syntax.operator(expression);
   if (operator?.name === '$ConjList' || operator?.name === '\\land') {
-    return syntax.operands(expression).flatMap((each) => conjuncts(syntax, each));
+    return syntax.operands(expression).flatMap((each) => conjuncts(syntax, cfg, each));
   }
   // `FairSpec == Spec /\ Fairness`: look into a temporal operator that holds a [][Next]_vars.
   const isTemporal = operator?.kind === 'operator' && operator.level === 3 && operator.arity === 0;
-  const body = isTemporal ? bodyInRoot(syntax, operator) : undefined;
-  return body && holdsBox(syntax, body) ? conjuncts(syntax, body) : [expression];
+  const body = isTemporal ? bodyInRoot(syntax, standIn(syntax, operator, cfg)) : undefined;
+  return body && holdsBox(syntax, cfg, body) ? conjuncts(syntax, cfg, body) : [expression];
 }
 
 /** The `[Next]_vars` of a `[][Next]_vars`. */
@@ -61,8 +64,8 @@ function boxOf(syntax: SpecSyntax, expression: XmlElement): XmlElement | undefin
   return inner && syntax.operator(inner)?.name === '$SquareAct' ? inner : undefined;
 }
 
-function holdsBox(syntax: SpecSyntax, expression: XmlElement): boolean {
-  return conjuncts(syntax, expression).some((each) => boxOf(syntax, each) !== undefined);
+function holdsBox(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): boolean {
+  return conjuncts(syntax, cfg, expression).some((each) => boxOf(syntax, each) !== undefined);
 }
 
 function takeConjunct(syntax: SpecSyntax, text: TextAt, each: XmlElement, parts: Parts): boolean {
@@ -129,8 +132,12 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     further: [],
   };
   const body = bodyInRoot(syntax, standIn(syntax, spec, cfg));
-  const whole = body ? conjuncts(syntax, body) : [];
-  for (const each of whole) {
+  const whole = body ? conjuncts(syntax, cfg, body) : [];
+  const isNext = (each: XmlElement): boolean => {
+    const box = boxOf(syntax, each);
+    return box !== undefined && isNextName(syntax.operator(syntax.operands(box)[0]!)?.name ?? '');
+  };
+  for (const each of [...whole.filter(isNext), ...whole.filter((other) => !isNext(other))]) {
     if (takeConjunct(syntax, text, each, parts)) continue;
     const message = `this conjunct of ${spec.name} is not understood`;
     throw new SpecError('config', message, oneForm, placeOf(spanOf(each)));

@@ -2,54 +2,12 @@
 // substitutions are applied, and `Op` becomes `I!Op`. It can then be split into actions or conjuncts
 // and quoted in a generated module, like a definition that EXTENDS imports.
 
-import { spanOf, type Definition, type Rewritten, type Span, type SpecSyntax } from './syntax.ts';
+import { callOf, joined, node, rewritten, spliced } from './rewritten.ts';
+import { spanOf, type Definition, type Span, type SpecSyntax } from './syntax.ts';
 import { child, childText, type XmlElement } from './xml.ts';
-
-type Parts = NonNullable<Span['parts']>;
 
 /** The root module has no way to write the expression. */
 class NotExpressible extends Error {}
-
-const node = (name: string, children: readonly XmlElement[], text = ''): XmlElement => ({
-  name,
-  children,
-  text,
-});
-
-const rewritten = (element: XmlElement, span: Span, parts: Parts): Rewritten => ({
-  ...element,
-  span: { ...span, parts },
-});
-
-const joined = (items: readonly XmlElement[], separator: string): Parts =>
-  items.flatMap((each, i) => (i === 0 ? [spanOf(each)] : [separator, spanOf(each)]));
-
-/** A call of a definition that is visible in the root module. */
-export function callOf(
-  { id, name, level, span }: Definition,
-  args: readonly XmlElement[] = [],
-  at: Span = span,
-): XmlElement {
-  const operator = node('operator', [node('UserDefinedOpKindRef', [node('UID', [], id)])]);
-  const call = node('OpApplNode', [
-    node('level', [], `${level}`),
-    operator,
-    node('operands', args),
-  ]);
-  return rewritten(call, at, args.length === 0 ? [name] : [name, '(', ...joined(args, ', '), ')']);
-}
-
-/** The universal quantifier with another body. */
-export function withBody(quantifier: XmlElement, body: XmlElement, syntax: SpecSyntax): XmlElement {
-  const heads = (syntax.binders(quantifier) ?? []).flatMap(({ names, isTuple, domain }) => {
-    const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
-    return [`\\A ${bound} \\in (`, spanOf(domain), ') : '];
-  });
-  const children = quantifier.children.map((each) =>
-    each.name === 'operands' ? node('operands', [body]) : each,
-  );
-  return rewritten({ ...quantifier, children }, spanOf(body), [...heads, '(', spanOf(body), ')']);
-}
 
 /** The substitutions around a definition, outermost first, then its own body. */
 function layersOf({ instance, body }: Definition): readonly XmlElement[] {
@@ -63,24 +21,19 @@ function layersOf({ instance, body }: Definition): readonly XmlElement[] {
 
 const keyOf = (layers: readonly XmlElement[]): string => JSON.stringify(layers.map(spanOf));
 
-const compare = (a: Span, b: Span): number => a.line - b.line || a.column - b.column;
-
-/** The text of `whole` with its rewritten descendants in place. */
-function spliced(whole: Span, changed: readonly Span[]): Parts {
-  const parts: Span[] = [];
-  let rest = whole;
-  for (const each of changed.toSorted(compare)) {
-    parts.push({ ...rest, endLine: each.line, endColumn: each.column - 1 }, each);
-    rest = { ...rest, line: each.endLine, column: each.endColumn + 1 };
-  }
-  return [...parts, rest];
-}
-
 const changedIn = ({ children }: XmlElement): readonly Span[] =>
   children.flatMap((each) => ('span' in each ? [spanOf(each)] : changedIn(each)));
 
 const containers = new Set(['operands', 'boundSymbols', 'bound', 'unbound']);
 const junctions: Readonly<Record<string, string>> = { $ConjList: ') /\\ (', $DisjList: ') \\/ (' };
+
+/** The text before, between and after the operands. */
+const formulaForms: Readonly<Record<string, readonly [string, string, string]>> = {
+  $ConjList: ['((', ') /\\ (', '))'],
+  '\\land': ['((', ') /\\ (', '))'],
+  '[]': ['[]', '', ''],
+  $SquareAct: ['[', ']_(', ')'],
+};
 
 class Rewriter {
   /** The visible operators, by where their substitutions and their body are written. */
@@ -94,8 +47,41 @@ class Rewriter {
     }
   }
 
+  /**
+   * For a temporal formula. A part that cannot be rewritten is named by its position, as in `I!Spec!2`,
+   * so that the formula can still be split.
+   */
+  formula(element: XmlElement, around: readonly XmlElement[], position: string): XmlElement {
+    try {
+      return this.rewrite(element, around);
+    } catch (error) {
+      if (!(error instanceof NotExpressible)) throw error;
+    }
+    const { syntax } = this;
+    const span = spanOf(element);
+    const form = formulaForms[syntax.operator(element)?.name ?? ''];
+    if (form === undefined) {
+      const level = node('level', [], childText(element, 'level'));
+      const wrapped = around.reduceRight(
+        (body, layer) =>
+          node('SubstInNode', [level, child(layer, 'substs')!, node('body', [body])]),
+        element,
+      );
+      return rewritten(wrapped, span, [position]);
+    }
+    const operands = syntax
+      .operands(element)
+      .map((each, i) => this.formula(each, around, `${position}!${i + 1}`));
+    const children = element.children.map((each) =>
+      each.name === 'operands' ? node('operands', operands) : each,
+    );
+    const [before, between, after] = form;
+    return rewritten({ ...element, children }, span, [before, ...joined(operands, between), after]);
+  }
+
   rewrite(element: XmlElement, around: readonly XmlElement[]): XmlElement {
     const { name } = element;
+    if (around.length === 0 && name === 'LetInNode') return element;
     if (name === 'OpApplNode') return this.#application(element, around);
     if (containers.has(name)) return this.#children(element, around);
     const bound =
@@ -184,7 +170,11 @@ export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlEleme
   const layers = layersOf(definition);
   let body: XmlElement;
   try {
-    body = rewriter.rewrite(layers.at(-1)!, layers.slice(0, -1));
+    const [own, around] = [layers.at(-1)!, layers.slice(0, -1)];
+    const isFormula = definition.level === 3 && definition.arity === 0;
+    body = isFormula
+      ? rewriter.formula(own, around, definition.name)
+      : rewriter.rewrite(own, around);
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
     // Under a name, even an INSTANCE that substitutes nothing hides its operators.

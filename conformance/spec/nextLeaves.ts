@@ -2,7 +2,9 @@
 // leaves are the relation; an operator that only groups named actions (`worker(self) == get(self) \/ put(self)`, as
 // PlusCal writes its processes) is looked into, any other is an action itself.
 
-import { bodyInRoot, callOf, isInstanced } from './instanceBody.ts';
+import { inlineNext } from './behaviourSpec.ts';
+import { bodyInRoot, isInstanced } from './instanceBody.ts';
+import { callOf } from './rewritten.ts';
 import { levelOf, type Definition, type SpecSyntax } from './syntax.ts';
 import type { XmlElement } from './xml.ts';
 
@@ -36,11 +38,13 @@ const isOr = (name: string | undefined): boolean => name === '$DisjList' || name
 const isAnd = (name: string | undefined): boolean => name === '$ConjList' || name === '\\land';
 
 export function nextLeaves(syntax: SpecSyntax, next: Definition, names: Names): readonly Leaf[] {
-  const body = bodyInRoot(syntax, next);
+  const body = next.id === inlineNext ? next.body : bodyInRoot(syntax, next);
   if (body === undefined) return [];
   const leaves = new Walk(syntax, names).all(body, []);
   const isWhole =
-    body.name === 'SubstInNode' || (isInstanced(next) && staysWhole(next, leaves, names));
+    next.id !== inlineNext &&
+    isInstanced(next) &&
+    (body.name === 'SubstInNode' || staysWhole(next, leaves, names));
   return isWhole ? [{ expression: callOf(next), operator: next, path: [] }] : leaves;
 }
 

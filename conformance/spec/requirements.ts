@@ -3,7 +3,8 @@
 
 import { behaviourSpec, standIn } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
-import { bodyInRoot, callOf, withBody } from './instanceBody.ts';
+import { bodyInRoot } from './instanceBody.ts';
+import { callOf, joined, node, replaced, rewritten } from './rewritten.ts';
 import { SpecError } from './specError.ts';
 import { levelOf, spanOf, type Span, type SpecSyntax } from './syntax.ts';
 import { child, type XmlElement } from './xml.ts';
@@ -15,6 +16,8 @@ export interface Requirement {
   /** Whether it applies to the first state, to every state or to every step. */
   readonly kind: 'initial' | 'state' | 'step';
   readonly expression: XmlElement;
+  /** Definitions that the text of `expression` refers to. */
+  readonly definitions?: readonly Span[];
 }
 
 /** A conjunct that may restrict finite runs, in a form that cannot be evaluated step by step. */
@@ -38,6 +41,8 @@ const isTemporal = (expression: XmlElement): boolean => levelOf(expression) === 
 class Reader implements Requirements {
   readonly required: Requirement[] = [];
   readonly unsupported: Unsupported[] = [];
+  readonly #entered = new Set<string>();
+  #parts = 0;
 
   constructor(
     private readonly syntax: SpecSyntax,
@@ -57,19 +62,72 @@ class Reader implements Requirements {
       this.required.push({ ...origin, kind: isStep ? 'step' : 'state', expression: operand });
       return;
     }
-    if (syntax.operator(expression)?.name === '$BoundedForall' && operand) {
-      const before = this.required.length;
-      this.add(origin, operand);
-      for (const each of this.required.splice(before))
-        this.required.push({ ...each, expression: withBody(expression, each.expression, syntax) });
-      return;
+    const inner = this.#scoped(expression);
+    if (inner !== undefined) {
+      return this.#addInside(origin, inner, (each) => ({
+        ...each,
+        expression: replaced(expression, inner, each.expression),
+      }));
     }
+    if (this.#addCall(origin, expression)) return;
     const parts = this.#conjuncts(expression);
     const isEssential =
       origin.source === 'specification' || this.#hasActionBox(expression, new Set());
     if (parts === undefined)
       this.unsupported.push({ ...origin, span: spanOf(expression), isEssential });
     else for (const part of parts) this.add(origin, part);
+  }
+
+  /** The F of `\A x \in S : F`, `LET ... IN F` and `constant => F`, each of which commutes with []. */
+  #scoped(expression: XmlElement): XmlElement | undefined {
+    if (expression.name === 'LetInNode') return child(expression, 'body')?.children[0];
+    const name = this.syntax.operator(expression)?.name;
+    const [first, second] = this.syntax.operands(expression);
+    if (name === '$BoundedForall') return first;
+    // Inside an operator, a parameter of constant level may stand for a state predicate.
+    return name === '=>' && this.#entered.size === 0 && levelOf(first!) === 0 ? second : undefined;
+  }
+
+  #addInside(origin: Origin, inner: XmlElement, wrap: (each: Requirement) => Requirement): void {
+    const before = this.required.length;
+    this.add(origin, inner);
+    this.required.push(...this.required.splice(before).map(wrap));
+  }
+
+  /** `Safe(n)`: each part of the operator's body becomes an operator with the same parameters. */
+  #addCall(origin: Origin, call: XmlElement): boolean {
+    const { syntax, cfg } = this;
+    const called = syntax.operator(call);
+    const args = syntax.operands(call);
+    if (called?.kind !== 'operator' || args.length === 0 || syntax.named(called.name) !== called)
+      return false;
+    const operator = standIn(syntax, called, cfg);
+    const params = syntax.parameters(operator);
+    const body = bodyInRoot(syntax, operator);
+    const isPlain = args.every((each) => each.name !== 'OpArgNode' && levelOf(each) < 2);
+    if (
+      !body ||
+      !isPlain ||
+      this.#entered.has(operator.id) ||
+      params.some((name) => syntax.named(name))
+    )
+      return false;
+    this.#entered.add(operator.id);
+    this.#addInside(origin, body, ({ expression, definitions = [], ...rest }) => {
+      const name = `BisimPart${++this.#parts}`;
+      const span = spanOf(expression);
+      const applied = node('CallWithBody', [callOf(operator, args), expression]);
+      return {
+        ...rest,
+        expression: rewritten(applied, span, [`${name}(`, ...joined(args, ', '), ')']),
+        definitions: [
+          ...definitions,
+          { ...span, parts: [`${name}(${params.join(', ')}) == `, span] },
+        ],
+      };
+    });
+    this.#entered.delete(operator.id);
+    return true;
   }
 
   #hasActionBox(expression: XmlElement, entered: Set<string>): boolean {

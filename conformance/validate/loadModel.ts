@@ -37,6 +37,7 @@ interface ModelFilesGiven {
 export interface CheckedFormula extends Requirement {
   /** As a generated module writes it. */
   readonly text: string;
+  readonly preamble: readonly string[];
 }
 
 export interface LoadedModel {
@@ -84,7 +85,11 @@ export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
     modelValues: modelValuesIn(cfg),
     bound: o.bound,
     key,
-    required: required.map((each) => ({ ...each, text: text(spanOf(each.expression)) })),
+    required: required.map((each) => ({
+      ...each,
+      text: text(spanOf(each.expression)),
+      preamble: (each.definitions ?? []).map(text),
+    })),
     unsupported,
     stringOrder: specOrder(o, cfgText(o.cfg), await getJar(o.jar)),
   };

@@ -132,7 +132,7 @@ function requirementLines(required: readonly CheckedFormula[], isAnyOrder: boole
     return checks.join(' /\\ ') || 'TRUE';
   };
   return [
-    ...required.map(({ text }, i) => `BisimRequired${i} == ${text}`),
+    ...required.flatMap(({ text, preamble }, i) => [...preamble, `BisimRequired${i} == ${text}`]),
     `BisimInitialOk == ${conjunction('initial', 'bisimAt')}`,
     `BisimStateOk == ${conjunction('state', 'bisimAt')}`,
     `BisimStepOk == ${conjunction('step', "bisimAt'")}`,

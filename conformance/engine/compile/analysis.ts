@@ -231,11 +231,12 @@ export class Analysis {
     const param = operator.params[index];
     if (param === undefined || param.arity > 0 || this.standIn(operator.id)) return false;
     if (arithmetic.has(operator.module)) return true;
-    const known = this.#surely.get(param.id);
+    const key = `${operator.id} ${index}`;
+    const known = this.#surely.get(key);
     if (known !== undefined) return known;
-    this.#surely.set(param.id, false);
+    this.#surely.set(key, false);
     const is = this.surely(operator.body, param.id);
-    this.#surely.set(param.id, is);
+    this.#surely.set(key, is);
     return is;
   }
 

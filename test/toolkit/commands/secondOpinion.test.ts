@@ -69,6 +69,20 @@ describe.skipIf(!hasJava)('check', () => {
     expect(report.text).toContain('TLC and the engine agree');
   });
 
+  it('agrees on an override in one module, and on a subexpression', async () => {
+    await specIn('Bounded', "EXTENDS Naturals\nVARIABLE m\nMax == 9\nUp == m < Max /\\ m' = m + 1");
+    const module = await specIn(
+      'Scoped',
+      'VARIABLE n\nB == INSTANCE Bounded WITH m <- n\nTwo == 2\nBoth == n = 0 /\\ FALSE\nInit == Both!1\nNext == B!Up',
+    );
+    const model = {
+      ...(await asked('INIT Init NEXT Next CONSTANT Max <- [Bounded] Two CHECK_DEADLOCK FALSE')),
+      module,
+    };
+    const { opinion } = await compareWithTlc((await runTlc(model)).distinct, model);
+    expect(opinion).toMatchObject({ status: 'agreed', distinct: 3 });
+  });
+
   it('names the operator that keeps the engine from an opinion', async () => {
     const { opinion } = await compareWithTlc(
       7,

@@ -49,7 +49,7 @@ Set(v) == n' = v
 Next == \E v \in 0..9 : Set(v)
 Never(v) == [](n # v)
 Spec == Init /\ [][Next]_n /\ [][n' > n]_n /\ WF_n(Next) /\ \A v \in {6, 7} : [](n # v)
-Odd == Init /\ [][Next]_n /\ Never(2)
+Odd == Init /\ [][Next]_n /\ ~<>(n = 2)
 Small == n < 9
 Slow == [][n' < n + 5]_n /\ <>(n = 3)
 Stable == [](n = 8 => [](n = 8))
@@ -71,6 +71,43 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(rejectionLine(outcome.traces[3]!.rejection!)).toBe(
       'Counter3.ndjson:4: Set violates invariant Small (Counter.tla:10)',
     );
+  });
+
+  it.each([
+    ['engine', ''],
+    ['tlc', tlcOnly],
+  ])('finds formulas behind parameters, LET, overrides and instances (%s)', async (judge, line) => {
+    await specIn(
+      'Abstract',
+      String.raw`EXTENDS Naturals
+VARIABLE m
+LOCAL Start == m < 2
+Spec == Start /\ [][LET bad == 5 IN m' # bad]_m /\ \A Small \in {1} : WF_m(m' = Small)`,
+    );
+    const more = String.raw`Base == Init /\ [][Next]_n
+Strict == Init /\ [][n' # 6]_n /\ [][Next]_n
+Fair == Base /\ WF_n(Next)
+Avoids(v) == Never(v) /\ [][n' # v + 1]_n
+Called == \A v \in {2} : Avoids(v)
+Defined == LET bad == 4 IN (bad > 0 => [](n # bad))
+R == INSTANCE Abstract WITH m <- LET same == n IN same
+Refines == R!Spec
+${line}`;
+    const cfg = 'SPECIFICATION Fair CONSTANT Base <- Strict PROPERTIES Called Defined Refines';
+    const outcome = await validated(
+      'Counter',
+      [counter + more, cfg],
+      [7, 2, 3, 4, 5, 6].map((n) => sets(n)),
+    );
+    expect(verdicts(outcome)).toEqual([
+      'accepted',
+      'Called',
+      'Called',
+      'Defined',
+      'Refines',
+      'Fair',
+    ]);
+    expect(outcome.traces[0]?.judgedBy).toBe(judge);
   });
 
   it('skips the properties that are named, and refuses other names', async () => {
