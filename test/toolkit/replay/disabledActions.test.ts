@@ -9,7 +9,11 @@ import { replayRunning } from '../../../conformance/replay/running/replayRunning
 import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
 import { caseRunner } from '../../../conformance/replay/shares/failingCase.ts';
 
-const given = { constants: {}, parameterNames: { TryLock: [], Unlock: [], Busy: [] } };
+const given = {
+  constants: {},
+  boundedLeaves: false,
+  parameterNames: { TryLock: [], Unlock: [], Busy: [] },
+};
 
 const graph = graphOf({
   initial: [{ locked: false }],
