@@ -29,17 +29,17 @@ describe('the tasks of verify', () => {
   ];
   const project = { models: [small, live, large], mutants } as Partial<Project> as Project;
 
-  it('begin with what the engine answers at once; then models, the longest first; then the other mutants', async () => {
+  it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });
     const begun: string[] = [];
     const run = ({ name }: { name: string }) => Promise.resolve(void begun.push(name));
     await schedule(tasks, 1, run, new AbortController().signal);
     expect(begun).toEqual([
-      'spec mutants of Small',
-      'spec mutants of Large',
       'Large',
+      'spec mutants of Large',
       'Live',
       'Small',
+      'spec mutants of Small',
       'Starves in Live',
       'code mutants of Large',
       'known-bad cases',
@@ -64,8 +64,8 @@ describe('the tasks of verify', () => {
     expect(begun).toEqual([
       'Small',
       'code mutants of Small',
-      'spec mutants of Large',
       'Large',
+      'spec mutants of Large',
       'known-bad cases',
     ]);
   });
