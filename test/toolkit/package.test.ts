@@ -326,7 +326,9 @@ describe('the guide', () => {
     writeFileSync(types, `${made}export const more = 1;\n`);
     const tests = run('npx', ['vitest', 'run'], project);
     expect(tests.err).toMatch(/specs\/Lock\.types\.ts is up to date with the spec/);
-    expect(tests.err).toContain('make it anew: bisim types specs/Lock.tla --config specs/Lock.cfg');
+    expect(tests.err).toContain(
+      'regenerate it: bisim types specs/Lock.tla --config specs/Lock.cfg',
+    );
     const doctor = run('npx', ['bisim', 'doctor', '--offline'], project);
     const stale: unknown = expect.stringMatching(/STALE +specs\/Lock\.types/);
     expect([doctor.exit, doctor.out]).toEqual([1, stale]);

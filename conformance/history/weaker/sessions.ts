@@ -72,7 +72,7 @@ export function searchAmbiguousKeys(
     const search = new SessionSearch(versions, constraintsOf(versions, members, guarantees));
     const verdict = search.run(untilMs);
     if (verdict === 'ok') continue;
-    const read = operations[search.blockedRead] ?? (operations[ambiguous] as Operation);
+    const read = operations[search.blockedRead] ?? operations[ambiguous]!;
     const { key } = read;
     if (verdict === 'unknown') {
       const reason = `time limit reached while ordering the writes to ${showValue(key)}: raise the limit, or write unique values`;

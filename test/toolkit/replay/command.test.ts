@@ -231,7 +231,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     const { stdout, stderr, exitCode } = await toy.run(['replay', 'test/lossy.ts']);
     expect(exitCode).toBe(1);
     expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
-    expect(stdout).toMatch(/^failure 1, the shortest of \d+ alike$/m);
+    expect(stdout).toMatch(/^failure 1, the shortest of \d+ similar failures$/m);
     expect(stdout).not.toContain('failure 2');
     expect(stdout).toContain('the model allows there: ');
     expect(stdout).toMatch(/again: bisim replay test\/lossy\.ts --config specs\/MCRegister\.cfg/);
