@@ -15,11 +15,18 @@ type Held = Pick<State, 'acked' | 'commit' | 'log' | 'group'>;
 /** To one member at a time. */
 const slotsMax = 4_096;
 const bytesMax = 4 << 20;
+/**
+ * A batch of this size is not repeated for `largeBatchTicks` ticks. A slow member needs more than one tick
+ * for it, and a copy on every tick would queue up faster than the member can discard them.
+ */
+const largeBatchBytes = 1 << 20;
+const largeBatchTicks = 10;
 /** For so many leases a member that answers may take nothing. */
 const inVainLeases = 5;
 
 export class Resending {
   #lost = false;
+  #largeBatch = { through: 0, ticksLeft: 0 };
   readonly #heldBefore = new Map<string, number>();
   /** Of the members that lack much: what the last sending ends with. */
   readonly #sentThrough = new Map<string, number>();
@@ -43,12 +50,14 @@ export class Resending {
   isDue({ acked, log, group }: Held): boolean {
     let [stuck, changed, whole] = [this.#lost, false, true];
     this.#lost = false;
+    const inFlightThrough = this.#largeBatch.ticksLeft > 0 ? this.#largeBatch.through : 0;
+    if (inFlightThrough > 0) this.#largeBatch.ticksLeft -= 1;
     for (const member of group.members) {
       if (member === group.id) continue;
       const held = acked[member] ?? 0;
       whole &&= held >= log.length;
       if (held !== this.#heldBefore.get(member)) changed = true;
-      else stuck ||= held < log.length;
+      else if (held === 0 || held >= inFlightThrough) stuck ||= held < log.length;
       this.#heldBefore.set(member, held);
     }
     return stuck || (whole && changed);
@@ -94,6 +103,7 @@ export class Resending {
       bytes += sizeOf(log.at(last));
     }
     const slots = Math.max(1, last - first);
+    this.#largeBatch = { through: last, ticksLeft: bytes >= largeBatchBytes ? largeBatchTicks : 0 };
     this.#sentThrough.clear();
     for (const [member, held] of Object.entries(acked)) {
       if (held > 0 && held + slots < log.length) this.#sentThrough.set(member, held + slots);

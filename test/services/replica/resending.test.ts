@@ -40,6 +40,34 @@ describe('sending again', () => {
     expect(resending.continues(lacking(30), 'b')).toBe(false);
   });
 
+  describe('after a large batch', () => {
+    const command = { kind: 'write', call: 'c', key: 'k', value: 'x'.repeat(1 << 20) } as const;
+    const log = CommandLog.of(Array.from({ length: 30 }, () => command));
+    const lacking = (c: number): State => ({ ...leader, log, acked: { b: 1, c } });
+    function afterBatch(state: State): Resending {
+      const resending = new Resending();
+      resending.isDue(state);
+      resending.slots(state);
+      return resending;
+    }
+
+    it('waits ten ticks before repeating it', () => {
+      const resending = afterBatch(lacking(30));
+      const due = Array.from({ length: 11 }, () => resending.isDue(lacking(30)));
+      expect(due.indexOf(true)).toBe(10);
+    });
+
+    it('repeats it at once on a new connection', () => {
+      const resending = afterBatch(lacking(30));
+      resending.mayHaveLost();
+      expect(resending.isDue(lacking(30))).toBe(true);
+    });
+
+    it.each([0, 29])('does not delay another member that is stuck at slot %i', (slot) => {
+      expect(afterBatch(lacking(slot)).isDue(lacking(slot))).toBe(true);
+    });
+  });
+
   // A commit that comes before its slot is of no use, and at rest no later write tells it anew.
   it('tells the commit once more when all have come to the end, and then rests', () => {
     const resending = new Resending();
