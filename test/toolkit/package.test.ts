@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packTarball } from '../../conformance/commands/init/tarball.ts';
 import { verbsFor } from '../../conformance/commands/verbs.ts';
+import { packedLinks, publicExports } from './packedDocs.ts';
 import { hasJava } from './tlcPresent.ts';
 import { refuseOldBuild } from './toyProject.ts';
 
@@ -83,6 +84,8 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
   // Packing makes these anew as well, with all else that it builds.
   execFileSync(bin('rolldown'), ['--config', '--log-level', 'silent'], { cwd: repository });
+  // Concurrent tests of `bisim init` pack these pages too, so they must not disappear meanwhile.
+  execFileSync(bin('typedoc'), ['--cleanOutputDir', 'false'], { cwd: repository });
   const packed = execFileSync(
     'npm',
     ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],
@@ -114,6 +117,22 @@ describe('the packed package', () => {
       .map((path) => path.slice('package/'.length))
       .filter((path) => !meant.some((each) => each.test(path)));
     expect(strange).toEqual([]);
+  });
+
+  it('has no dead link in its documentation', () => {
+    const links = packedLinks(join(production, 'node_modules/bisim'));
+    expect(links.map(({ page }) => page)).toEqual(
+      expect.arrayContaining(['README.md', 'docs/api/bisim.md']),
+    );
+    expect(links.filter(({ resolves }) => !resolves)).toEqual([]);
+  });
+
+  it('has every public export in its API reference', () => {
+    const exported = publicExports(join(production, 'node_modules/bisim'));
+    expect(exported.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['defineBinding', 'Model', 'connect']),
+    );
+    expect(exported.filter(({ documented }) => !documented)).toEqual([]);
   });
 
   it('is what publint and attw accept', () => {
