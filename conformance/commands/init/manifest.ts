@@ -25,11 +25,13 @@ export function newManifest(folder: string, toolkit: string): string {
   return `${JSON.stringify(manifest, null, 2)}\n`;
 }
 
-/** Whether the project lacks bisim, or takes it from a path that a checkout of the project does not include. */
+/** Whether the project lacks bisim, or takes it from a registry or from a path outside its checkout. */
 export function needsToolkit(manifest: string): boolean {
   const { dependencies, devDependencies } = readManifest(manifest);
   const source = devDependencies?.['bisim'] ?? dependencies?.['bisim'];
-  return source === undefined || /^(?:file:|link:)?(?:\.\.|~?\/|[A-Za-z]:)/.test(source);
+  // A version range or a tag has no protocol, no path and no archive suffix.
+  if (source === undefined || !/[:/]|\.tgz$/.test(source)) return true;
+  return /^(?:file:|link:)?(?:\.\.|~?\/|[A-Za-z]:)/.test(source);
 }
 
 /** The commands that add what an existing package.json lacks. */

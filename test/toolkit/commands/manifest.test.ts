@@ -1,0 +1,19 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { needsToolkit } from '../../../conformance/commands/init/manifest.ts';
+
+it.each([
+  ['^0.1.0', true],
+  ['latest', true],
+  ['file:../bisim.tgz', true],
+  ['file:vendor/bisim.tgz', false],
+  ['workspace:*', false],
+])('init vendors the toolkit for a dependency on %s: %s', (bisim, expected) => {
+  const folder = mkdtempSync(join(tmpdir(), 'bisim-manifest-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'package.json');
+  writeFileSync(path, JSON.stringify({ devDependencies: { bisim } }));
+  expect(needsToolkit(path)).toBe(expected);
+});
