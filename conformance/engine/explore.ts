@@ -42,6 +42,8 @@ export interface ExploreOptions {
   readonly checkDeadlock: boolean;
   /** Looks for something else as near as what is wrong. */
   readonly isWholeLevel?: boolean;
+  /** Called with all states after a search that found no error. */
+  readonly onComplete?: (states: StateTable) => void;
   /** Called now and then with the number of distinct states found. */
   readonly onProgress?: (distinct: number) => void;
 }
@@ -87,7 +89,9 @@ class Search {
   *run(o: ExploreOptions): Generator<void, Explored> {
     try {
       yield* this.#all(o);
-      return { verdict: 'ok', ...this.#counts(), trace: [] };
+      const counts = this.#counts();
+      o.onComplete?.(this.#states);
+      return { verdict: 'ok', ...counts, trace: [] };
     } catch (error) {
       if (!(error instanceof Found)) throw withPlace(error, this.#program, this.#now);
       const { verdict, property, from, last } = this.#wrong ?? error;

@@ -172,18 +172,25 @@ function partingAt(
   return undefined;
 }
 
+/** Converts the nodes of TLC's graph to states of the program. */
+export function statesOf(
+  program: Program,
+  { values, variables, states }: StateGraph,
+): (node: number) => State {
+  const columns = program.variables.map((name) => variables.indexOf(name));
+  const read = new Map<number, Value>();
+  const valueOf = (id: number): Value =>
+    read.get(id) ?? read.set(id, fromTla(values.value(id))).get(id)!;
+  return (node) => columns.map((column) => valueOf(states[node * variables.length + column]!));
+}
+
 /** Of a model in which TLC finds nothing wrong, and takes no states for one: nearest to an initial state first. */
 export function* partingIn(
   program: Program,
   graph: StateGraph,
 ): Generator<void, Parting | undefined> {
-  const { values, variables, states, edgeOffset, edgeTarget, edgeLabel } = graph;
-  const columns = program.variables.map((name) => variables.indexOf(name));
-  const read = new Map<number, Value>();
-  const valueOf = (id: number): Value =>
-    read.get(id) ?? read.set(id, fromTla(values.value(id))).get(id)!;
-  const stateOf = (node: number): State =>
-    columns.map((column) => valueOf(states[node * variables.length + column]!));
+  const { values, edgeOffset, edgeTarget, edgeLabel } = graph;
+  const stateOf = statesOf(program, graph);
   const labels = graph.labels.map(({ action, args }): Called => {
     // Where Next cannot be taken apart a graph has no arguments.
     const texts = args.map((arg) => values.format(values.intern(arg)));

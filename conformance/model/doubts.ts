@@ -12,6 +12,7 @@ import { behaviourSpec, type BehaviourSpec } from '../spec/behaviourSpec.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
+import type { SpecSource } from '../spec/sany.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { readStates } from '../spec/stepNames.ts';
@@ -45,8 +46,8 @@ export async function withDoubts(tlc: TlcResult, o: DoubtOptions): Promise<TlcRe
   if (verdict !== 'violation' || !isShown || o.signal?.aborted) return tlc;
   const { symmetry, view } = o.cfg;
   if (kind === 'liveness') {
-    if (o.walksAgain) return evaluated(await judgedWalks(tlc, o, await o.walksAgain()), o);
-    return evaluated(
+    if (o.walksAgain) return withEvaluatedLasso(await judgedWalks(tlc, o, await o.walksAgain()), o);
+    return withEvaluatedLasso(
       symmetry === undefined && view === undefined ? tlc : await judged(tlc, o, [tlc]),
       o,
     );
@@ -56,7 +57,10 @@ export async function withDoubts(tlc: TlcResult, o: DoubtOptions): Promise<TlcRe
 }
 
 /** TLC 1.7 ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604), so the engine evaluates the lasso too. */
-async function evaluated(tlc: TlcResult, o: DoubtOptions): Promise<TlcResult> {
+export async function withEvaluatedLasso(
+  tlc: TlcResult,
+  o: DoubtOptions & SpecSource,
+): Promise<TlcResult> {
   const { kind, lasso, trace = [] } = tlc;
   if (kind !== 'liveness' || o.isTlcOnly) return tlc;
   try {

@@ -173,7 +173,7 @@ async function readable(result: GraphResult, o: Exploring): Promise<GraphResult>
   const source = { module, libraryPaths: libraryPaths ?? [], ...(bound && { bound }) };
   const tools = { ...(jar ? { jar } : {}), ...(signal ? { signal } : {}) };
   const read = parseCfg(readCfgText(cfg), cfg);
-  const asked = { ...source, ...tools, cfg: read, isTlcOnly: o.context.secondOpinion === false };
+  const asked = { ...source, ...tools, cfg: read };
   const found = await withDoubts(result.tlc, asked);
   const { tlc, parameterNames } = await namedTrace(found, read, source, tools);
   return { ...result, tlc, ...(parameterNames === undefined ? {} : { parameterNames }) };

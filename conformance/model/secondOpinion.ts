@@ -3,7 +3,10 @@
 
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
+import { statesOf } from '../engine/parting.ts';
 import { isEndless, isForTlc, LimitReached, NoValue } from '../engine/refused.ts';
+import type { StateTable } from '../engine/stateTable.ts';
+import type { StateGraph } from '../graph/graph.ts';
 import { grouped } from '../report/columns.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
 import { parseCfg } from '../spec/cfg.ts';
@@ -13,7 +16,10 @@ import type { TlcReading, TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { TlcAsked } from './partingText.ts';
 
-export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'>;
+export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
+  /** Where TLC's graph is at hand, the states themselves are compared. */
+  readonly graph?: StateGraph | undefined;
+};
 
 /** What replaces TLC's verdict. */
 export type Objection = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
@@ -44,7 +50,11 @@ const isUnsupported = (error: unknown): error is Error =>
   isForTlc(error) || isEndless(error) || error instanceof SpecError || error instanceof ValueError;
 
 /** Searches for at most `asked.timeoutMs`, and compares the result with TLC's count of states. */
-export async function compareWithTlc(tlcDistinct: number, asked: TlcAsked): Promise<EngineResult> {
+export async function compareWithTlc(
+  tlcDistinct: number,
+  asked: TlcAsked,
+  graph?: StateGraph,
+): Promise<EngineResult> {
   let distinct = 0;
   let mergesStates = false;
   const otherCount = (found: string): SecondOpinion => {
@@ -58,7 +68,19 @@ export async function compareWithTlc(tlcDistinct: number, asked: TlcAsked): Prom
     mergesStates = (view ?? symmetry) !== undefined;
     const program = await loadProgram({ ...asked, cfgText: text });
     const onProgress = (count: number): void => void (distinct = count);
-    const explored = await exploreInTurns(program, { ...asked, checkDeadlock, onProgress });
+    let missing = 0;
+    const onComplete = (states: StateTable): void => {
+      if (graph === undefined) return;
+      const stateOf = statesOf(program, graph);
+      for (let node = 0; node < graph.nodeCount; node++)
+        if (states.add(stateOf(node)) >= 0) missing++;
+    };
+    const explored = await exploreInTurns(program, {
+      ...asked,
+      checkDeadlock,
+      onProgress,
+      onComplete,
+    });
     distinct = explored.distinct;
     if (explored.verdict !== 'ok') {
       const what = explored.property === undefined ? 'a deadlock' : `${explored.property} violated`;
@@ -73,6 +95,10 @@ export async function compareWithTlc(tlcDistinct: number, asked: TlcAsked): Prom
     }
     if (!mergesStates && distinct !== tlcDistinct)
       return { opinion: otherCount(grouped(distinct)), explored };
+    if (missing > 0) {
+      const reason = `the engine does not reach ${grouped(missing)} of TLC's states`;
+      return { opinion: { status: 'disagreed', distinct, reason }, explored };
+    }
     return {
       opinion: { status: 'agreed', distinct, tlcOnly: [...new Set(program.behaviour.temporal)] },
       explored,
@@ -96,7 +122,7 @@ export async function secondOpinion(
   asked: TlcAsked,
   budgetMs: number = defaultBudgetMs(tlc),
 ): Promise<Examined> {
-  const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs });
+  const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs }, tlc.graph);
   const { opinion } = result;
   if (opinion.status !== 'disagreed') return { opinion };
   const { objectionOf } = await import('./objection.ts');

@@ -5,6 +5,7 @@
  */
 import { basename } from 'node:path';
 import type { StateGraph } from '../graph/graph.ts';
+import { withEvaluatedLasso } from '../model/doubts.ts';
 import { type GraphOptions, graphOfModel, type PreparedModel } from '../spec/graphOf.ts';
 import { SpecError } from '../spec/specError.ts';
 import { runTlc } from '../tlc/run.ts';
@@ -43,7 +44,8 @@ async function judged(mutant: Mutant, setting: SpecSetting): Promise<Verdict> {
       modules,
       mayStandStill: true,
     });
-    if (tlc.verdict !== 'ok' || mutated === undefined) return refused(tlc, graph);
+    if (tlc.verdict !== 'ok' || mutated === undefined)
+      return refused(await withEvaluatedLasso(tlc, { ...options, modules, cfg: model.cfg }), graph);
     if (sameGraph(graph, mutated)) return await unchanged(mutant, setting);
     const { failure } = await firstFailure(mutated, { ...setting, mayStandStill: true });
     if (failure !== undefined) return killed('replay', firstLine(failure));
@@ -86,7 +88,7 @@ function refused(tlc: TlcResult, real: StateGraph): Verdict {
       `TLC did not finish the mutated model within its ${kind === 'timeout' ? 'time' : 'memory'} limit`,
     );
   }
-  if (kind === 'interrupted' || kind === 'disk' || kind === 'crash') {
+  if (verdict === 'unknown' || kind === 'disk' || kind === 'crash') {
     throw new Error(`TLC: ${kind} ${firstLine(message)}`);
   }
   return killed('TLC', firstLine(message) || (kind ?? verdict));

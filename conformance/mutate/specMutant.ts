@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { withEvaluatedLasso } from '../model/doubts.ts';
 import type { TlcAsked } from '../model/partingText.ts';
 import type { Breach } from '../report/schemas/verifyReport.ts';
 import type { Cfg } from '../spec/cfg.ts';
@@ -74,7 +75,7 @@ export async function runSpecMutant(o: SpecMutantOptions): Promise<MutantRun> {
     signal: o.signal,
     ...(o.jar === undefined ? {} : { jar: { jar: o.jar } }),
   };
-  const result = await runTlc(asked);
+  const result = await withEvaluatedLasso(await runTlc(asked), { ...asked, cfg });
   return { verdict: { ...judge(result, o.property), judgedBy: 'tlc' }, asked, result };
 }
 

@@ -85,7 +85,7 @@ class CfgParser {
   }
 
   #bad(what: string, { line, column }: Pick<CfgToken, 'line' | 'column'>): SpecError {
-    const next = 'Mend the configuration file; TLC reads the same grammar.';
+    const next = 'Correct the configuration file; TLC reads the same grammar.';
     return new SpecError('config', what, next, { file: this.#file, line, column });
   }
 

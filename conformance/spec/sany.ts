@@ -25,7 +25,7 @@ export interface SpecSource {
 
 const sanyMs = 120_000;
 const sanyMb = 1_024;
-const mend = 'Mend the spec; `bisim check` shows the same message.';
+const mend = 'Correct the spec; `bisim check` shows the same message.';
 
 interface Setting {
   readonly o: SpecSource;

@@ -57,7 +57,7 @@ export const isPlaceholder = (module: string, name: string): boolean =>
   placeholders.get(module)?.includes(name) === true;
 
 const placeholderBody =
-  /^\s*(?:TRUE\b|FALSE\b|CHOOSE\b|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
+  /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in (?:Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
 
 const mark = 'whose Java code is not loaded';
 

@@ -82,7 +82,11 @@ async function refuseConstants(program: Program, { name }: { readonly name: stri
   const at = await inTurns(falseAssumption(program), limits);
   if (at === undefined) return;
   const message = `an ASSUME of the spec is false: ${at.module}.tla:${at.line}`;
-  throw new UsageError('assumption', message, `Mend the constants that the cfg of ${name} gives.`);
+  throw new UsageError(
+    'assumption',
+    message,
+    `Correct the constants that the cfg of ${name} gives.`,
+  );
 }
 
 function refuseUnknown(action: string, { judged }: Program): void {

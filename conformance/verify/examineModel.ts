@@ -20,10 +20,11 @@ import { hashRooms } from '../sources/toolkitRooms.ts';
 /** Undefined unless TLC searched the model and found no error. */
 export async function examineModel(
   o: Exploring,
-  { facts, key, source }: Exploration,
+  explored: Exploration,
   isComplete: boolean,
 ): Promise<Examined | undefined> {
   const { model, context, cache, tools } = o;
+  const { facts, key, source } = explored;
   if (source !== 'tlc' || facts?.verdict !== 'ok') return undefined;
   if (context.secondOpinion === false) return { opinion: { status: 'off', distinct: 0 } };
   const budgetMs = context.engineTimeoutMs ?? (isComplete ? context.limits.timeoutMs : undefined);
@@ -31,7 +32,11 @@ export async function examineModel(
   const known = (await cache.getJson(name)) as Examined | undefined;
   if (known !== undefined) return known;
   tools.detail('second opinion');
-  const examined = await secondOpinion(facts, { ...tlcOptions(o), signal: tools.signal }, budgetMs);
+  const examined = await secondOpinion(
+    { ...facts, graph: await explored.graph() },
+    { ...tlcOptions(o), signal: tools.signal },
+    budgetMs,
+  );
   if (isRepeatable(model) && isUnedited(context.root, model)) await cache.putJson(name, examined);
   return examined;
 }

@@ -123,7 +123,7 @@ function errorOf({ name }: Model, facts: Facts): TaskError | undefined {
   if (facts.verdict === 'ok' || facts.verdict === 'violation') return undefined;
   const { kind = 'unknown', message = '' } = facts;
   const exit =
-    kind === 'disk'
+    kind === 'disk' || kind === 'crash'
       ? 'environment'
       : facts.verdict === 'unknown'
         ? 'inconclusive'

@@ -4,6 +4,7 @@
 
 import { Refused } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
+import { string } from '../value/value.ts';
 import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
@@ -33,11 +34,12 @@ function isRenaming(c: Compiler, { terms, scope }: Given): boolean {
 
 /** Whether there is a step at all, from the state that the scope speaks of. */
 export function enabled(c: Compiler, action: Term, scope: Scope): string {
-  if (scope.given !== undefined && !isRenaming(c, scope.given))
-    throw new Refused(
-      'ENABLED under an INSTANCE that does more than rename variables',
-      action.span,
-    );
+  if (scope.given !== undefined && !isRenaming(c, scope.given)) {
+    // Only when it is evaluated: an oracle never evaluates the cfg's invariants.
+    const { module, line } = action.span;
+    const what = `ENABLED under an INSTANCE that does more than rename variables (${module}.tla:${line})`;
+    return `refuse(${c.literal(string(what))})`;
+  }
   const { code } = c;
   const [is, before] = [code.fresh('q'), code.fresh('h')];
   code.add(`let ${is} = false;`);

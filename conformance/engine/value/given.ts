@@ -52,6 +52,10 @@ export function further(
 /** Equal values may seem to be the same, and different ones too, but no equal ones differ. */
 export const differ = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
 
+export function refuse({ text }: Atom): never {
+  throw new Refused(text);
+}
+
 export function noCase(): never {
   throw new NoValue('a CASE of which no condition holds');
 }

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
 import { compareWithTlc, secondOpinion } from '../../../conformance/model/secondOpinion.ts';
+import { runSpecMutant } from '../../../conformance/mutate/specMutant.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
+import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
@@ -91,6 +93,22 @@ describe.skipIf(!hasJava)('check', () => {
     expect(opinion).toMatchObject({
       status: 'unavailable',
       reason: expect.stringContaining('RandomElement of module TLC (Model.tla:9)'),
+    });
+  });
+
+  it('leaves ENABLED to TLC where an INSTANCE merges two variables', async () => {
+    await specIn('Pair', "VARIABLES a, b\nCan == ENABLED (a' = 0 /\\ b' = 1)");
+    const module = await specIn(
+      'Merged',
+      "VARIABLE n\nINSTANCE Pair WITH a <- n, b <- n\nInit == n = 0\nNext == n' = n",
+    );
+    const { opinion } = await compareWithTlc(1, {
+      ...(await asked('INIT Init NEXT Next INVARIANT Can')),
+      module,
+    });
+    expect(opinion).toMatchObject({
+      status: 'unavailable',
+      reason: expect.stringMatching(/ENABLED.*Pair.tla:3/),
     });
   });
 
@@ -182,6 +200,36 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     expect(await checked('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
       exitCode: 4,
       kind: 'disagreement',
+    });
+  });
+
+  it('shows in a graph with the right number of wrong states', async () => {
+    const module = await specIn(
+      'Shifted',
+      `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${nine}`,
+    );
+    const model = { ...(await asked('INIT Init NEXT Next')), module };
+    const { tlc, graph } = await stateGraph(model);
+    const { opinion } = await compareWithTlc(tlc.distinct, model, graph);
+    expect(opinion).toMatchObject({ status: 'disagreed', distinct: tlc.distinct });
+  });
+
+  it('does not kill a mutant by a false liveness violation', async () => {
+    const model = await asked(join(folder, 'Live.cfg'));
+    await writeFile(model.cfg, 'SPECIFICATION Spec PROPERTY Starved');
+    const patch = { id: 'L1', file: 'Model.tla', find: 'Leads(3, 9)', replace: 'FALSE ~> n = 9' };
+    const { module: file } = model;
+    const { verdict } = await runSpecMutant({
+      ...model,
+      patch,
+      file,
+      property: 'Starved',
+      modules: [file],
+      libraries: [],
+    });
+    expect(verdict).toMatchObject({
+      verdict: 'error',
+      reason: expect.stringContaining('disagreement'),
     });
   });
 
