@@ -90,7 +90,7 @@ describe('init', () => {
     const { exit, out } = bisim(at, ['init']);
     expect(exit).toBe(0);
     expect(readFileSync(join(at, 'package.json'), 'utf8')).toBe(manifest);
-    expect(out).toContain('npm install --save-dev vitest typescript@^6.0.0\n');
+    expect(out).toContain(`npm install --save-dev file:${tarball} vitest typescript@^6.0.0\n`);
     expect(out).toContain('npm pkg set scripts.verify="bisim verify"');
     expect(out).not.toContain('scripts.test');
   });
