@@ -142,7 +142,7 @@ async function keptAuthority({
   if (kept !== undefined && pems.some((pem) => fits(pem, kept))) return kept;
   throw new BadConfig(
     `the certificate authority that issued ${names.join(', ')} is not in their folder: put ` +
-      `back ${authorityFile} from the last run. If it is lost, stop the region, empty the ` +
+      `${authorityFile} back from the last run. If it is lost, stop the region, empty the ` +
       'folder, run this again and distribute the new files. Nothing was changed.',
   );
 }
