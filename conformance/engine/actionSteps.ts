@@ -17,6 +17,9 @@ export interface NamedLeaf {
   readonly given: readonly number[];
 }
 
+/** Whether a parameter is one of the sets in `given`, which are not part of the spec. */
+export const isGivenId = (id: string): boolean => id.startsWith('given ');
+
 const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
   kind: 'builtin',
   name,

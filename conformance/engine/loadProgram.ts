@@ -21,6 +21,8 @@ export interface ModelSource extends SpecSource {
   readonly isOracle?: boolean;
   /** Whoever names them has read the spec: such a program is not kept. */
   readonly leaves?: readonly NamedLeaf[];
+  /** With `leaves`: `act` reports each guard that it evaluates. See `Program.watchGuards`. */
+  readonly reportsGuards?: boolean;
   /** With `leaves`: evaluated as the program's `steps`, in place of the properties of the cfg. */
   readonly requirements?: readonly Requirement[];
   /** With `leaves`: replaces the order of strings that follows from the spec and `cfgText`. */

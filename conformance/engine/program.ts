@@ -42,6 +42,10 @@ export interface Program {
   step(now: readonly Value[], found: () => void): void;
   /** The same of one of the actions that were asked for, by number; a set for each argument, empty if it is open. */
   act(action: number, now: readonly Value[], given: readonly Value[], found: () => void): void;
+  /** The guards of those actions, by number; empty unless the program was loaded with `reportsGuards`. */
+  readonly guards: readonly Span[];
+  /** From now on, `act` calls `evaluated` with the outcome of each guard. */
+  watchGuards(evaluated: (guard: number, holds: boolean) => void): void;
   /** The action that leads from one state to the other, or undefined; `only` this one, if given. */
   judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
   /** Sets the two states on which claims are evaluated, outside a search. */
@@ -174,6 +178,8 @@ export function startProgram(written: Written, o: StartOptions): Program {
       made['set']!(now);
       made[`action${action}`]!(...given);
     },
+    guards: written.guards,
+    watchGuards: (evaluated) => void made['watch']!(evaluated),
     setStep: (now, after) => void made['setStep']!(now, after),
     ...judges(made, written),
     invariants: tests('invariants'),

@@ -93,6 +93,7 @@ export async function readProgram(
       instead,
       isNoting,
       leaves,
+      reportsGuards: o.reportsGuards === true,
       requirements,
       assumed,
     });

@@ -4,6 +4,7 @@ import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
 import { actionSteps, type ActionSteps, type NamedLeaf } from './actionSteps.ts';
 import { readBehaviour, typedModelValue, type Claim, type Part } from './behaviour.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
+import { Guards } from './compile/guards.ts';
 import { Judge } from './compile/judge.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { enabled, Steps } from './compile/steps.ts';
@@ -107,9 +108,9 @@ class Writer {
   }
 
   /** One function for each action, of the sets that hold its arguments. */
-  actions(all: readonly ActionSteps[]): readonly string[] {
+  actions(all: readonly ActionSteps[], guards: Guards | undefined): readonly string[] {
     const { c } = this;
-    const steps = new Steps(c);
+    const steps = new Steps(c, undefined, guards);
     return all.map(({ given, term }, number) => {
       const js = given.map(() => c.code.fresh('p'));
       const names = given.map(({ id }, i): [string, Named] => [
@@ -157,11 +158,13 @@ class Writer {
       `function setStep(now, next) { tried = 0; touched = 0; moved = 0; places.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
       'var tried = 0; function lastTried() { return tried; }',
       'function listen(to) { onFound = to; }',
+      'var onGuard = () => {}; function watch(to) { onGuard = to; }',
+      'function guard(number, holds) { onGuard(number, holds); return holds; }',
       'let near = -1; let failed = -1;',
       'function noted(place, find) { try { return find(); } catch (error) { if (failed < 0) failed = place; throw error; } }',
       'function place() { return failed < 0 ? near : failed; }',
       c.code.text,
-      `return { set, setStep, listen, place, lastTried, ${exported.join(', ')} };`,
+      `return { set, setStep, listen, watch, place, lastTried, ${exported.join(', ')} };`,
     ].join('\n');
   }
 }
@@ -236,6 +239,7 @@ export interface WriteOptions {
   readonly isNoting: boolean;
   /** Actions whose steps will be asked for one by one. */
   readonly leaves: readonly NamedLeaf[];
+  readonly reportsGuards: boolean;
   readonly requirements: readonly Requirement[] | undefined;
   /** The ASSUMEs that TLC would ask. */
   readonly assumed: readonly Definition[];
@@ -254,7 +258,7 @@ function readsOf({ analysis }: Compiler, { term, instances }: Claim): number {
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { runtime, isOracle, instead, isNoting, leaves, requirements, assumed }: WriteOptions,
+  { runtime, isOracle, instead, isNoting, leaves, requirements, assumed, ...o }: WriteOptions,
 ): Written {
   const reader = new TermReader(syntax, instead);
   const { names, declared } = declaredIn(reader, syntax, cfg);
@@ -285,7 +289,8 @@ export function writeProgram(
       term: reader.term(expression),
       instances: [],
     })) ?? behaviour.steps;
-  const actions = writer.actions(actionSteps(reader, leaves));
+  const guards = o.reportsGuards ? new Guards() : undefined;
+  const actions = writer.actions(actionSteps(reader, leaves), guards);
   writer.value('view', behaviour.view);
   writer.value('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
@@ -324,5 +329,6 @@ export function writeProgram(
       ...has,
     },
     places: c.places ?? [],
+    guards: guards?.spans ?? [],
   };
 }

@@ -56,6 +56,8 @@ export interface Written {
   readonly refusing: readonly Leaf[];
   /** By number, where the program notes them. */
   readonly places: readonly Span[];
+  /** By number, where the program reports them. */
+  readonly guards: readonly Span[];
 }
 
 type Plain =

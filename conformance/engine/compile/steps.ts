@@ -8,6 +8,7 @@ import { string } from '../value/value.ts';
 import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
+import type { Guards } from './guards.ts';
 import { levelOf, speaksOfNext } from './level.ts';
 import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
@@ -56,13 +57,15 @@ export class Steps {
   readonly #found: Then;
   readonly #isInner: boolean;
   readonly #isInOrder: boolean;
+  readonly #guards: Guards | undefined;
 
   /** Variables that have no next value yet, for certain. */
   #open: ReadonlySet<number>;
 
   /** Steps within an expression end in a line of their own there. */
-  constructor(c: Compiler, inner?: string) {
+  constructor(c: Compiler, inner?: string, guards?: Guards) {
     this.#c = c;
+    this.#guards = guards;
     this.#found = () => c.code.add(inner ?? 'found();');
     this.#isInner = inner !== undefined;
     this.#isInOrder = c.isInTlcOrder && !this.#isInner;
@@ -168,7 +171,12 @@ export class Steps {
   }
 
   #test(term: Term, scope: Scope, then: Then): void {
-    this.#c.code.block(`if (${this.#c.truth(term, scope)})`, then);
+    this.#c.code.block(`if (${this.#guard(term, scope)})`, then);
+  }
+
+  #guard(term: Term, scope: Scope): string {
+    const truth = this.#c.truth(term, scope);
+    return this.#guards?.reporting(this.#c, term, truth) ?? truth;
   }
 
   #builtin(term: Extract<Term, { kind: 'builtin' }>, scope: Scope, then: Then): void {
@@ -274,7 +282,7 @@ export class Steps {
   ): void {
     const { code } = this.#c;
     this.#once(then, (next) => {
-      code.block(`if (${this.#c.truth(condition, scope)})`, () => yes(next));
+      code.block(`if (${this.#guard(condition, scope)})`, () => yes(next));
       code.block('else', () => (no === undefined ? next() : no(next)));
     });
   }
