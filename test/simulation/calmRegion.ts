@@ -33,9 +33,9 @@ export async function inCalmRegion<T>(
   work: (calm: Calm) => Promise<T>,
   limitUs = usualLimitUs,
   seed = 1,
-  times = calmTimes,
+  times: RegionTimes & { readonly isWide?: boolean } = calmTimes,
 ): Promise<T> {
-  const region = new SimulatedRegion(seed, times, false);
+  const region = new SimulatedRegion(seed, times, times.isWide);
   const endpoints = new Endpoints({
     region,
     random: new SeededRandom(seed),

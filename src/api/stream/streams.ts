@@ -124,7 +124,7 @@ async function findStream(context: Context, arn: string): Promise<FoundStream> {
   const named = partInArn(arn, 'stream');
   if (named === undefined) throw validation('Invalid StreamArn');
   const isNamed = (stream: Stream): boolean => labelOf(stream) === named.label;
-  const table = await context.tables.findMade(named.table);
+  const table = await context.tables.findOrLast(named.table);
   const stream = table && readableStreams(context, table).find(isNamed);
   if (table !== undefined && table.status !== 'CREATING' && stream !== undefined)
     return { table, stream, reader: readerOf(context, table, stream) };

@@ -17,6 +17,7 @@ import type { TableGroups } from '../../services/metadata/tableGroups.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import { internal, inUse, notThere, unavailable } from '../errors.ts';
+import { LastKnownTables } from './lastKnown.ts';
 import { isOfWitness, passingStatus, replicationIds } from './replication.ts';
 import type { Table } from './table.ts';
 import { nameOfTable } from './tableArn.ts';
@@ -128,6 +129,7 @@ export class Tables {
   readonly #nowMs: () => number;
   readonly #groups: TableGroups | undefined;
   readonly #known = new Map<string, Known>();
+  readonly #last: LastKnownTables;
   readonly #finding = new Map<string, Lookup>();
   readonly #looking = new Map<string, Lookup>();
   readonly #questions = new Set<Question>();
@@ -138,6 +140,12 @@ export class Tables {
     this.#clock = clock;
     this.#nowMs = nowMs;
     this.#groups = groups;
+    this.#last = new LastKnownTables(clock, isServed);
+  }
+
+  /** The number of tables that are served from their last known definition. */
+  get staleCount(): number {
+    return this.#last.staleCount;
   }
 
   /** As it is now. */
@@ -148,8 +156,10 @@ export class Tables {
     const question = { name, isOvertaken: false };
     this.#questions.add(question);
     try {
+      const order = this.#last.beginRead();
       const stored = await this.#stored(name);
       const table = stored && (await this.#made(stored));
+      this.#last.set(name, table, order);
       const isOld = question.isOvertaken && table === stored;
       if (table === undefined) this.#known.delete(name);
       else if (table.status !== 'CREATING' && !isFilling(table) && !isOld)
@@ -209,6 +219,11 @@ export class Tables {
     }
   }
 
+  /** Like `findMade`, but falls back on the last known definition if the record is unreadable. */
+  findOrLast(name: string): Promise<Table | undefined> {
+    return this.#last.orLast(name, () => this.findMade(name));
+  }
+
   /** All who come meanwhile wait for the same answer: an endpoint that begins asks once for each table. */
   #findOnce(name: string): Promise<Table | undefined> {
     return once(this.#finding, { name, nowMs: this.#clock.nowMs() }, () => this.findMade(name));
@@ -235,12 +250,12 @@ export class Tables {
 
   /** As it was lately, whatever is being done to it. */
   async lately(name: string): Promise<Table | undefined> {
-    return this.known(name) ?? this.#lookOnce(name);
+    return this.known(name) ?? this.#last.orLast(name, () => this.#lookOnce(name));
   }
 
   /** Whether there was one of that name when it was last looked for. */
   isKnown(name: string): boolean {
-    return this.#known.has(name) && !isOfWitness(name);
+    return (this.#known.has(name) || this.#last.stale(name) !== undefined) && !isOfWitness(name);
   }
 
   /** For its items: as it was lately. Throws `ResourceNotFoundException`. */
@@ -248,14 +263,14 @@ export class Tables {
     const name = nameOfTable(nameOrArn);
     const known = this.known(name);
     if (known !== undefined && isServed(known)) return known;
-    const table = await this.#findOnce(name);
+    const table = await this.#last.orLast(name, () => this.#findOnce(name));
     if (table === undefined || !isServed(table)) throw notThere();
     return table;
   }
 
   /** The one of an id, as it was lately unless `isStale`; undefined: it is gone for good. */
   async withId(name: string, id: string, isStale: boolean): Promise<Table | undefined> {
-    const known = isStale ? undefined : this.#known.get(name)?.table;
+    const known = isStale ? undefined : (this.#last.stale(name) ?? this.#known.get(name)?.table);
     const table = known?.id === id ? known : await this.find(name);
     return table?.id === id && table.status === 'ACTIVE' ? table : undefined;
   }
@@ -268,6 +283,7 @@ export class Tables {
     return table;
   }
 
+  /** `table`: as it is after a put. */
   async #change(table: Table, condition: string, change: Change): Promise<boolean> {
     const expressions = new Expressions(new Map([['#table', 'table']]), change.values);
     const tested = {
@@ -275,6 +291,8 @@ export class Tables {
       condition: expressions.condition('ConditionExpression', condition),
     };
     const { isDone } = await this.#items.change(keyOf(table), changeText(tested));
+    const after = change.kind === 'put' ? table : undefined;
+    if (isDone) this.#last.set(table.name, after, this.#last.beginRead());
     this.#known.delete(table.name);
     this.#finding.delete(table.name);
     this.#looking.delete(table.name);
@@ -320,7 +338,7 @@ export class Tables {
   #replace(before: Table, after: Table): Promise<boolean> {
     const values: Attributes = new Map([[':before', { type: 'S', value: JSON.stringify(before) }]]);
     const put = { kind: 'put', item: written(after), values } as const;
-    return this.#change(before, '#table = :before', put);
+    return this.#change(after, '#table = :before', put);
   }
 
   /** Its name is free again. */
@@ -357,12 +375,15 @@ export class Tables {
   }
 
   async #readIn(places: readonly string[]): Promise<readonly Table[]> {
+    const order = this.#last.beginRead();
     const tables: Table[] = [];
     for (let isCut = true; isCut;) {
       const page = await this.#listIn(places, tables.at(-1)?.name ?? '', tablesAtOnce);
       tables.push(...page.tables);
       isCut = page.isCut;
     }
+    // The workers list all tables every second, which keeps even unused definitions current.
+    this.#last.setAll(tables, order, ({ parts }) => places.includes(parts ? ofTables : ofOlder));
     return tables;
   }
 

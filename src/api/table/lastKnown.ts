@@ -1,0 +1,118 @@
+/**
+ * Static stability: the last definition that an endpoint read of each table, which stands in for
+ * the table's record while that cannot be read. Invariant: a definition is only ever replaced by
+ * one from a read that began later, so a revoked policy or a deleted table never comes back.
+ */
+import { Unavailable } from '../../services/requests/client.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { Table } from './table.ts';
+
+/**
+ * A read is overdue after one second. The time is counted in ticks, so that a pause of this process
+ * is not mistaken for an outage.
+ */
+const patience = { tickMs: 250, ticks: 4 };
+
+type Read = () => Promise<Table | undefined>;
+
+interface Definition {
+  /** Undefined: the table was deleted. */
+  readonly table: Table | undefined;
+  /** From `beginRead`. */
+  readonly order: number;
+  /** A later read failed or is overdue, so requests no longer wait for one. */
+  isStale: boolean;
+  isRefreshing: boolean;
+}
+
+export class LastKnownTables {
+  readonly #clock: Clock;
+  readonly #isServed: (table: Table) => boolean;
+  readonly #definitions = new Map<string, Definition>();
+  #reads = 0;
+  /** The order of the latest listing. Earlier reads cannot add a table that it lacked. */
+  #listed = 0;
+
+  constructor(clock: Clock, isServed: (table: Table) => boolean) {
+    this.#clock = clock;
+    this.#isServed = isServed;
+  }
+
+  /** The number of tables that are being served from a stale definition. */
+  get staleCount(): number {
+    return [...this.#definitions.values()].filter(({ isStale }) => isStale).length;
+  }
+
+  /** Call before reading records, and pass the result along with what was read. */
+  beginRead(): number {
+    return (this.#reads += 1);
+  }
+
+  set(name: string, table: Table | undefined, order: number): void {
+    const before = this.#definitions.get(name);
+    if (order < (before?.order ?? this.#listed) || (before ?? table) === undefined) return;
+    this.#definitions.set(name, { table, order, isStale: false, isRefreshing: false });
+  }
+
+  /** Records a listing, which would have included every table for which `isCovered` is true. */
+  setAll(tables: readonly Table[], order: number, isCovered: (table: Table) => boolean): void {
+    for (const table of tables) this.set(table.name, table, order);
+    for (const [name, { table, order: known }] of this.#definitions)
+      if (known < order && (table === undefined || isCovered(table)))
+        this.#definitions.delete(name);
+    this.#listed = Math.max(this.#listed, order);
+  }
+
+  /** The definition that stands in for an unreadable record, if any. */
+  stale(name: string): Table | undefined {
+    const definition = this.#definitions.get(name);
+    return definition?.isStale === true ? definition.table : undefined;
+  }
+
+  /** Returns the result of `read`, or the last definition if that is unavailable or overdue. */
+  async orLast(name: string, read: Read): Promise<Table | undefined> {
+    const before = this.#servable(name);
+    if (before === undefined) return read();
+    if (before.isStale) {
+      this.#refresh(before, read);
+      return before.table;
+    }
+    const reading = read();
+    const last = (await this.#isAnswered(reading)) ? undefined : this.#servable(name);
+    if (last === undefined) return reading;
+    last.isStale = true;
+    return last.table;
+  }
+
+  #servable(name: string): Definition | undefined {
+    const definition = this.#definitions.get(name);
+    return definition?.table && this.#isServed(definition.table) ? definition : undefined;
+  }
+
+  /** One read at a time. Its answer replaces the definition. */
+  #refresh(definition: Definition, read: Read): void {
+    if (definition.isRefreshing) return;
+    definition.isRefreshing = true;
+    const ended = (): void => void (definition.isRefreshing = false);
+    read().then(ended, ended);
+  }
+
+  #isAnswered(reading: Promise<unknown>): Promise<boolean> {
+    return new Promise((resolve) => {
+      let ticks = 0;
+      const tick = (): void => {
+        if ((ticks += 1) === patience.ticks) resolve(false);
+        else timer = this.#clock.after(patience.tickMs, tick);
+      };
+      let timer = this.#clock.after(patience.tickMs, tick);
+      const settle = (isAnswered: boolean): void => {
+        timer.cancel();
+        resolve(isAnswered);
+      };
+      reading.then(
+        () => settle(true),
+        (error: unknown) => settle(!(error instanceof Unavailable)),
+      );
+    });
+  }
+}

@@ -1,0 +1,169 @@
+/** Known tables keep serving while the group that stores the table records has no quorum. */
+import { afterEach, expect, it, vi } from 'vitest';
+import { arnOf } from '../../../src/api/table/tableArn.ts';
+import { tablesId } from '../../../src/services/metadata/metadata.ts';
+import { Client, Unavailable } from '../../../src/services/requests/client.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+
+afterEach(() => vi.restoreAllMocks());
+
+const Key = { k: { S: 'a' } };
+const denyReads = JSON.stringify({
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Deny', Principal: '*', Action: 'dynamodb:GetItem', Resource: '*' }],
+});
+
+/** Creates a table with one partition and one item, through the first endpoint only. */
+async function create({ endpoints, first }: Calm, TableName: string, more = {}): Promise<void> {
+  const definition = {
+    TableName,
+    ProvisionedThroughput: { ReadCapacityUnits: 100, WriteCapacityUnits: 100 },
+    AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+    KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+    ...more,
+  };
+  await endpoints.insist('CreateTable', definition, { at: first });
+  await endpoints.insist('PutItem', { TableName, Item: Key }, { at: first });
+}
+
+const recordsGroup = ({ first }: Calm): number => first.context.items.groupsOf(tablesId)[0]!;
+
+const nodesOf = ({ region }: Calm, group: number): readonly string[] =>
+  region.hosts.filter((id) => region.machine(id).node?.replicas.has(group));
+
+/** Makes the table records unreadable, and nothing else, until the result is called. */
+function cutOffRecords(calm: Calm): () => void {
+  const [{ ask }, records] = [Client.prototype, recordsGroup(calm)];
+  const spy = vi.spyOn(Client.prototype, 'ask');
+  spy.mockImplementation(async function (this: Client, group, ...rest) {
+    if (group !== records) return ask.call(this, group, ...rest);
+    await calm.seconds(5);
+    throw new Unavailable('no quorum');
+  });
+  return () => spy.mockRestore();
+}
+
+const read = async (at: SimulatedEndpoint, TableName: string): Promise<string> =>
+  (await at.ask('GetItem', { TableName, Key })).error ?? 'ok';
+
+it('serves a table whose own group has a quorum after two members of the records group die', () =>
+  inCalmRegion(
+    async (calm) => {
+      const { region, first, second, seconds } = calm;
+      const names = ['one', 'two', 'three'];
+      for (const name of names) await create(calm, name);
+      await seconds(2);
+      const members = nodesOf(calm, recordsGroup(calm));
+      const lacking = await Promise.all(
+        names.map(async (name) => {
+          const own = nodesOf(calm, (await first.context.tables.get(name)).parts![0]!.group);
+          return members.find((id) => !own.includes(id));
+        }),
+      );
+      const at = lacking.findIndex((id) => id !== undefined);
+      expect(at).not.toBe(-1);
+      const TableName = names[at]!;
+      const dead = [lacking[at]!, members.find((id) => id !== lacking[at])!];
+      for (const id of dead) region.kill(id);
+      await seconds(10);
+
+      // The second endpoint has never had a request for the table.
+      for (const endpoint of [first, second]) {
+        const answers = [
+          await endpoint.ask('PutItem', { TableName, Item: Key }),
+          await endpoint.ask('GetItem', { TableName, Key }),
+          await endpoint.ask('GetItem', { TableName, Key, ConsistentRead: true }),
+          await endpoint.ask('Scan', { TableName }),
+        ];
+        expect(answers).toMatchObject([{}, { json: { Item: Key } }, { json: { Item: Key } }, {}]);
+        expect(answers.flatMap(({ error }) => error ?? [])).toEqual([]);
+        expect(endpoint.context.tables.staleCount).toBe(1);
+      }
+      expect((await first.ask('DescribeTable', { TableName })).error).toBe('ServiceUnavailable');
+
+      for (const id of dead) region.start(id);
+      await seconds(10);
+      expect([first, second].map(({ context }) => context.tables.staleCount)).toEqual([0, 0]);
+    },
+    undefined,
+    1,
+    { ...calmTimes, isWide: true },
+  ));
+
+it('waits one second once, and then serves items, transactions and streams without delay', () =>
+  inCalmRegion(async (calm) => {
+    const { endpoints, first, second, seconds } = calm;
+    const TableName = 'orders';
+    const StreamSpecification = { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' };
+    await create(calm, TableName, { StreamSpecification });
+    const TransactItems = [{ Put: { TableName, Item: Key } }];
+    await endpoints.insist('TransactWriteItems', { TransactItems }, { at: first });
+    const { Table } = await endpoints.insist('DescribeTable', { TableName }, { at: first });
+    const StreamArn = (Table as { LatestStreamArn: string }).LatestStreamArn;
+    await seconds(3);
+    cutOffRecords(calm);
+    await seconds(20);
+
+    const { clock } = second.context;
+    const beganMs = clock.nowMs();
+    expect(await read(second, TableName)).toBe('ok');
+    const requests = {
+      UpdateItem: { TableName, Key },
+      BatchGetItem: { RequestItems: { [TableName]: { Keys: [Key] } } },
+      ExecuteStatement: { Statement: `SELECT * FROM ${TableName}` },
+      TransactWriteItems: { TransactItems },
+      DescribeStream: { StreamArn },
+    };
+    for (const [operation, request] of Object.entries(requests))
+      expect([operation, (await second.ask(operation, request)).error]).toEqual([
+        operation,
+        undefined,
+      ]);
+    expect(Math.round((clock.nowMs() - beganMs) / 1_000)).toBe(1);
+    expect(await read(second, 'unknown')).toBe('ServiceUnavailable');
+  }));
+
+it('enforces the policies and deletions that it has read, and later ones after the outage', () =>
+  inCalmRegion(async (calm) => {
+    const { endpoints, first, second, seconds } = calm;
+    const deny = (name: string): Promise<unknown> => {
+      const request = { ResourceArn: arnOf(name), Policy: denyReads };
+      return endpoints.insist('PutResourcePolicy', request, { at: first });
+    };
+    const names = ['denied', 'deleted', 'late'];
+    for (const name of names) await create(calm, name);
+    for (const name of names) expect(await read(second, name)).toBe('ok');
+    await deny('denied');
+    await endpoints.insist('DeleteTable', { TableName: 'deleted' }, { at: first });
+    await seconds(2);
+    const resume = second.stop();
+    await deny('late');
+    const restore = cutOffRecords(calm);
+    resume();
+    await seconds(2);
+
+    const readAll = (at: SimulatedEndpoint) => Promise.all(names.map((name) => read(at, name)));
+    expect(await readAll(first)).toEqual(['AccessDenied', 'ServiceUnavailable', 'AccessDenied']);
+    expect(await readAll(second)).toEqual(['AccessDenied', 'ServiceUnavailable', 'ok']);
+    restore();
+    await seconds(6);
+    expect(await readAll(second)).toEqual(['AccessDenied', 'ResourceNotFound', 'AccessDenied']);
+  }));
+
+it('does not mistake its own pause for an outage', () =>
+  inCalmRegion(async (calm) => {
+    const { endpoints, first, second, seconds } = calm;
+    await create(calm, 'paused');
+    await seconds(2);
+    const before = read(second, 'paused');
+    const resume = second.stop();
+    const request = { ResourceArn: arnOf('paused'), Policy: denyReads };
+    await endpoints.insist('PutResourcePolicy', request, { at: first });
+    await seconds(3);
+    resume();
+    await before;
+    expect(second.context.tables.staleCount).toBe(0);
+    expect(await read(second, 'paused')).toBe('AccessDenied');
+  }));
