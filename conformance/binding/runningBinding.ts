@@ -79,6 +79,21 @@ export interface RunningBinding<S> {
   observe(subject: S): Awaitable<CodeView>;
   /** Releases an instance. Called once for each one started, even after a failure. */
   stop?(subject: S): Awaitable<unknown>;
+  /**
+   * Releases what all instances share, such as a child process. Called once at the end of a run, in
+   * each process or worker thread that used the binding.
+   */
+  close?(): Awaitable<unknown>;
+  /**
+   * How many instances may exist at once, across all threads. Default: 1. Raise it only if they
+   * share nothing: no module state, global clock, port or directory.
+   */
+  readonly subjects?: number;
+  /**
+   * The code refines the spec: it may refuse a step that the model allows, or always choose the same
+   * of several results. It must still do nothing that the model forbids. Default: false.
+   */
+  readonly refines?: boolean;
   /** Timeout in milliseconds for each start, action, observation and stop. Default: 5000. */
   readonly stepMs?: number;
   /** Returns the client calls and responses of this step, if any, for linearizability checking. */

@@ -70,7 +70,7 @@ export async function boundModel<B extends CodeBinding | RecordedSpec>(
   const root = projectRoot(dirname(path));
   const found = await modelFiles(binding, given, root);
   const files = isRecordedSpec(binding) ? found : { ...found, bound: namesOf(binding) };
-  const closure = isRunning(binding) ? running(codeClosure(path)) : codeClosure(path);
+  const closure = closureOf(binding, path);
   return { binding, path, files, closure, hash: hashFiles(root, closure.files) };
 }
 
@@ -101,6 +101,11 @@ export function isUnchanged(
   { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
 ): boolean {
   return isStill(hash, () => hashFiles(root, closure.files));
+}
+
+/** The sources of a binding, and whether they determine its results. */
+export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
+  return isRunning(binding) ? running(codeClosure(path)) : codeClosure(path);
 }
 
 /** Through a package, code that runs may reach a server that no import names. */

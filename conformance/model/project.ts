@@ -6,16 +6,15 @@ import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import type { LoadedConfig } from '../config.ts';
 import type { CodeClosure } from '../sources/codeClosure.ts';
-import { codeClosure } from '../sources/codeClosure.ts';
 import { hashFiles, hashParts } from '../sources/contentHash.ts';
 import type { SpecClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { loadBinding } from '../binding/loadBinding.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { nearBindings } from './nearBindings.ts';
 import type { ModelRow, MutantRow } from './tables.ts';
-import { namesOf } from './bindingFiles.ts';
+import { closureOf, namesOf } from './bindingFiles.ts';
 import { librariesIn } from './specFiles.ts';
 import { readModels, readMutants } from './tables.ts';
 
@@ -28,6 +27,8 @@ interface BindingFile {
   readonly hash: string;
   /** What it calls its actions. */
   readonly names: readonly string[];
+  /** Its subjects are live, so only one task may use it at a time. */
+  readonly isRunning?: boolean;
 }
 
 export interface Model {
@@ -99,15 +100,22 @@ async function readBinding(root: string, given: string, cache?: string): Promise
   if (!existsSync(path)) {
     throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
   }
-  const binding = await loadBinding(path, cache);
+  const binding = await loadAnyBinding(path, cache);
   const { spec } = binding;
-  const closure = codeClosure(path);
+  const closure = closureOf(binding, path);
   const absolute = isAbsolute(spec) ? spec : resolve(root, spec);
   if (!existsSync(absolute)) {
     throw new UsageError('no-spec', `${given} binds ${spec}, which is not there`, 'Correct spec.');
   }
   const hash = hashFiles(root, closure.files);
-  return { path, spec: absolute, closure, hash, names: namesOf(binding) };
+  return {
+    path,
+    spec: absolute,
+    closure,
+    hash,
+    names: namesOf(binding),
+    isRunning: isRunning(binding),
+  };
 }
 
 interface RoomContext {

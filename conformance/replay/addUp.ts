@@ -9,7 +9,14 @@ import { emptyFailure } from './running/replayRunning.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ModelFacts, ModelGraph } from '../model/modelGraph.ts';
 import { shellWord } from '../sources/shellWord.ts';
-import type { ShareAnswer, SharedFailure, Shard, ShareSettings } from './shares/share.ts';
+import type {
+  PhaseCount,
+  ShareAnswer,
+  SharedFailure,
+  Shard,
+  ShareSettings,
+} from './shares/share.ts';
+import { runningDefaults } from './shares/share.ts';
 
 interface Setting {
   readonly bound: BoundModel;
@@ -66,6 +73,7 @@ export function addUp(
     ignored: coverage?.ignoredEdges ?? 0,
     paths: sum((answer) => answer.paths),
     steps: sum((answer) => answer.steps),
+    ...(answers.some(({ phases }) => phases) && { phases: phasesOf(answers) }),
     diverged: sum((answer) => answer.diverged),
     actions: actionsOf(coverage, o),
     uncovered: coverage?.uncoveredLabels(uncoveredMax) ?? [],
@@ -92,10 +100,20 @@ function nothingRun(answers: readonly ShareAnswer[], o: Setting): string | undef
 
 /** A shard may hold only states without edges; it is empty where every shard is. */
 function nothingTaken(coverage: EdgeCoverage | undefined, o: Setting): string | undefined {
-  if (coverage === undefined || coverage.replayed > 0 || o.settings.mode !== 'edges')
-    return undefined;
+  if (coverage === undefined || coverage.replayed > 0) return undefined;
   const isAllIgnored = coverage.ignoredEdges === coverage.taken.length;
-  return o.shard.count === 1 || isAllIgnored ? onlyIgnored : undefined;
+  if (isAllIgnored) return onlyIgnored;
+  if (o.shard.count > 1) return undefined;
+  return o.settings.mode === 'edges' ? onlyIgnored : 'the code took no step of the model';
+}
+
+function phasesOf(answers: readonly ShareAnswer[]): PhaseCount[] {
+  const sums = new Map<string, PhaseCount>();
+  for (const { name, paths, steps } of answers.flatMap(({ phases = [] }) => phases)) {
+    const sum = sums.get(name) ?? { paths: 0, steps: 0 };
+    sums.set(name, { name, paths: sum.paths + paths, steps: sum.steps + steps });
+  }
+  return [...sums.values()];
 }
 
 const droppedOf = (answers: readonly ShareAnswer[]): number =>
@@ -156,7 +174,14 @@ function repeatOf({
     '--config',
     relativeTo(bound.files.cfg),
   ];
-  words.push('--mode', settings.mode, '--seed', String(settings.seed));
+  if (settings.allPhases !== true) words.push('--mode', settings.mode);
+  words.push('--seed', String(settings.seed));
+  const { steps, depth, coverage, inRow } = settings;
+  const walks = settings.mode === 'walk' || settings.allPhases === true;
+  if (walks && steps !== runningDefaults.steps) words.push('--steps', String(steps));
+  if (walks && depth !== runningDefaults.depth) words.push('--depth', String(depth));
+  if (coverage !== 'edge') words.push('--coverage', coverage);
+  if (coverage === 'path') words.push('--in-row', String(inRow));
   if (shard.count > 1) words.push('--shard', `${shard.index + 1}/${shard.count}`);
   return words.map(shellWord).join(' ');
 }

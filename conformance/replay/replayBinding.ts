@@ -26,11 +26,13 @@ import {
 } from '../model/modelGraph.ts';
 import { fileTraces, type ModelTraces, simulatedTraces } from './modelTraces.ts';
 import { keepFailures } from './keepFailures.ts';
-import { runShares, SharesEnded } from './shares/sharePool.ts';
+import { runShares, SharesEnded, unfinished } from './shares/sharePool.ts';
 import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
+import { runningDefaults } from './shares/share.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
+  /** Default: `edges` for a pure binding; tours and then walks for a running one. */
   readonly mode?: ReplayMode;
   readonly coverage?: ShareSettings['coverage'];
   readonly inRow?: number;
@@ -76,9 +78,6 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 2_048;
 const numDefault = 1_000;
 const simulationDepth = 100;
-const walkDepth = 200;
-const stepsDefault = 10_000;
-const maxFailuresDefault = 10;
 const form = 'replay-1';
 
 /** Runs model-based tests of a pure or running binding, like `bisim replay`. */
@@ -120,15 +119,18 @@ class Replay {
     this.mode = modeOf(bound, options);
     this.shard = options.shard ?? { index: 0, count: 1 };
     this.timeoutMs = options.timeoutMs ?? timeoutMsDefault;
+    const allPhases = options.mode === undefined && this.mode === 'tours';
     this.settings = {
       mode: this.mode,
       coverage: options.coverage ?? 'edge',
       inRow: options.inRow ?? 2,
       seed: options.seed ?? 1,
-      steps: options.steps ?? stepsDefault,
-      depth: options.depth ?? walkDepth,
+      steps: options.steps ?? runningDefaults.steps,
+      depth: options.depth ?? runningDefaults.depth,
       offers: options.offers ?? true,
-      maxFailures: options.maxFailures ?? maxFailuresDefault,
+      maxFailures: options.maxFailures ?? runningDefaults.maxFailures,
+      ...(allPhases && { allPhases }),
+      ...(allPhases && options.steps === undefined && { budgetMs: runningDefaults.budgetMs }),
     };
   }
 
@@ -223,9 +225,24 @@ class Replay {
     return this.mode === 'edges' && !isRunning(binding) && binding.decode === undefined;
   }
 
+  /** Threads share the subjects that a running binding allows at once. */
+  private threads(): { parallel: number; subjects?: number } {
+    const { binding } = this.bound;
+    const wanted = this.isOnePiece ? 1 : Math.max(1, this.options.parallel ?? 1);
+    if (!isRunning(binding)) return { parallel: wanted };
+    const { name, subjects = 1 } = binding;
+    const parallel = Math.min(wanted, subjects);
+    if (parallel < wanted) {
+      this.options.onWarning?.(
+        `--parallel ${wanted} is reduced to ${parallel}: raise \`subjects\` in binding ${name} if its instances are independent`,
+      );
+    }
+    return { parallel, subjects: Math.floor(subjects / parallel) };
+  }
+
   private async answers({ facts, model, traces }: Given): Promise<ShareAnswer[]> {
     const { bound, settings, shard, options } = this;
-    const parallel = this.isOnePiece ? 1 : Math.max(1, options.parallel ?? 1);
+    const { parallel, subjects } = this.threads();
     const graph = model === undefined ? undefined : encodeGraph(model.graph, { effort: 'fast' });
     const jobs = Array.from({ length: parallel }, (_, i): ShareJob => ({
       path: bound.path,
@@ -233,6 +250,7 @@ class Replay {
       settings,
       // Share i of this shard: together the shares take each `count`th, as one alone would.
       shard: { index: shard.index + i * shard.count, count: shard.count * parallel },
+      ...(subjects !== undefined && { subjects }),
       facts,
       ...(graph && { graph }),
       ...(traces && { traces: traces.traces }),
@@ -272,11 +290,6 @@ function modeOf({ binding }: BoundModel, { mode, traces }: ReplayBindingOptions)
     );
   }
   return mode ?? (isRunning(binding) ? 'tours' : 'edges');
-}
-
-function unfinished(reason: string): ShareAnswer {
-  const none = { paths: 0, steps: 0, diverged: 0, failureCount: 0, seconds: 0 };
-  return { verdict: 'unknown', reason, failures: [], knownBad: [], ...none };
 }
 
 /** Answers that passed, with their coverage as base64. */

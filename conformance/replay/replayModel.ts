@@ -11,6 +11,7 @@ import type { AnyBinding } from '../binding/loadBinding.ts';
 import type { Facts } from '../model/exploration.ts';
 import { verifyOnly } from '../report/verifyOnly.ts';
 import { byCause } from './causes.ts';
+import type { Failure } from './failure.ts';
 import { shownFailure } from './shownFailure.ts';
 import { spoil } from './spoiltGraph.ts';
 import type { KnownBadCase } from './knownBadCase.ts';
@@ -25,6 +26,7 @@ export interface Replayed {
   readonly seconds: number;
   readonly actions: ModelReport['actions'];
   readonly problems: readonly string[];
+  readonly warnings?: readonly string[];
   readonly knownBad: readonly KnownBadCase[];
   readonly shown: readonly ShownBehaviour[];
 }
@@ -46,7 +48,7 @@ export function constantsOf(
   return Object.fromEntries(parsed);
 }
 
-export function replayOptions({ graph, facts }: Setting): ReplayOptions {
+export function replayOptions({ graph, facts }: Omit<Setting, 'binding'>): ReplayOptions {
   return {
     constants: constantsOf(graph, facts),
     parameterNames: facts.parameterNames,
@@ -61,10 +63,7 @@ export function replay(model: string, setting: Setting, detail: (text: string) =
     ...options,
     onProgress: (done, total) => detail(`replay ${done} of ${total} states`),
   });
-  const causes = byCause(result.failures);
-  const problems = causes.map(({ first }) => first.text);
-  const more = result.failureCount - causes.length;
-  if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
+  const { problems, shown } = failuresOf(model, result.failures, result.failureCount);
   if (result.verdict === 'unknown') problems.push(`replay is inconclusive: ${result.reason ?? ''}`);
   const left = result.edges - result.replayed - result.ignored;
   if (result.verdict === 'ok' && left > 0) problems.push(`${left} edges were not replayed`);
@@ -75,12 +74,26 @@ export function replay(model: string, setting: Setting, detail: (text: string) =
     seconds: result.seconds,
     actions: result.perAction.map(({ action, edges, replayed }) => ({ action, edges, replayed })),
     problems,
-    shown: causes.slice(0, shownMax).map(({ first }) => {
-      const title = `${model}: ${first.summary}`;
-      return shownFailure(first, { title, repeat: verifyOnly(model) });
-    }),
+    shown,
     knownBad: result.verdict === 'ok' ? knownBadCases(model, setting, options) : [],
   };
+}
+
+/** The first failure of each cause, as text and for the HTML report. */
+export function failuresOf(
+  model: string,
+  failures: readonly Failure[],
+  count: number,
+): { problems: string[]; shown: ShownBehaviour[] } {
+  const causes = byCause(failures);
+  const problems = causes.map(({ first }) => first.text);
+  const more = count - causes.length;
+  if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
+  const shown = causes.slice(0, shownMax).map(({ first }) => {
+    const title = `${model}: ${first.summary}`;
+    return shownFailure(first, { title, repeat: verifyOnly(model) });
+  });
+  return { problems, shown };
 }
 
 export function knownBadCases(

@@ -102,11 +102,11 @@ function knownBadLines({ knownBad, verdict }: ReplayReport): string[] {
 }
 
 function closing(report: ReplayReport): string {
-  const { verdict, binding, model, mode, edges, replayed, paths, steps, cached } = report;
+  const { verdict, binding, model, mode, edges, replayed, steps, cached } = report;
   const ran =
     mode === 'edges'
       ? `${grouped(replayed)} of ${grouped(edges)} edges`
-      : `${grouped(paths)} ${nameOf(mode, paths)}, ${grouped(steps)} steps` +
+      : `${pathsText(report)}, ${grouped(steps)} steps` +
         (edges > 0 ? `, ${grouped(replayed)} of ${grouped(edges)} edges` : '');
   const parts = [
     report.shard === null ? '' : `shard ${report.shard}`,
@@ -119,7 +119,12 @@ function closing(report: ReplayReport): string {
   return `${said}: ${binding} on ${model}: ${[ran, ...parts.filter((part) => part !== '')].join(', ')}`;
 }
 
-function nameOf(mode: ReplayReport['mode'], count: number): string {
-  const name = mode === 'tours' ? 'tour' : mode === 'walk' ? 'walk' : 'trace';
-  return count === 1 ? name : `${name}s`;
+/** For example, "3 tours, 120 walks". */
+function pathsText(report: ReplayReport): string {
+  const { mode } = report;
+  const only = mode === 'tours' ? 'tour' : mode === 'walk' ? 'walk' : 'trace';
+  const { phases = [{ name: only, paths: report.paths }] } = report;
+  return phases
+    .map(({ name, paths }) => `${grouped(paths)} ${name}${paths === 1 ? '' : 's'}`)
+    .join(', ');
 }

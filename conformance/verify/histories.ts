@@ -11,15 +11,18 @@ import { checkLinearizable } from '../history/linearizability.ts';
 import { timelineHtml } from '../history/why/timeline.ts';
 import type { Operation } from '../history/operation.ts';
 import { historyOf } from '../history/operation.ts';
-import { BehaviourRunner, traceOf } from '../replay/pure/behaviours.ts';
+import { BehaviourRunner, lineOf, traceOf } from '../replay/pure/behaviours.ts';
 import type { BehaviourOptions } from '../replay/pure/behaviours.ts';
+import { closing } from '../replay/running/closing.ts';
+import { type PathResult, runPath } from '../replay/running/pathRun.ts';
+import { World } from '../replay/running/world.ts';
 import type { ShownHistory } from '../report/reportPage.ts';
 import { judgedSimulation } from '../model/simulation.ts';
 import { simulate } from '../spec/graphOf.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
-import type { AnyBinding } from '../binding/loadBinding.ts';
-import { loadBinding } from '../binding/loadBinding.ts';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { tlcOptions } from '../model/exploration.ts';
 import type { Model } from '../model/project.ts';
 import type { Setting } from '../replay/replayModel.ts';
@@ -58,7 +61,7 @@ const historyStepsMax = 5_000_000;
 
 export async function historiesOf(
   model: string,
-  setting: Setting,
+  setting: Omit<Setting, 'binding'> & { readonly binding: AnyBinding | AnyRunningBinding },
   options: HistoriesOptions,
 ): Promise<Histories> {
   const { graph, binding } = setting;
@@ -66,12 +69,14 @@ export async function historiesOf(
   const maxLength = Math.max(tourLengthMin, deepest + tourBeyondDepth);
   const tours = edgeTours(graph, { maxLength, seed: options.seed });
   const given = { ...replayOptions(setting), labels: graph.labels };
-  const runner = new BehaviourRunner(graph, binding, given);
-  const checking = new Checking(model, runner, options);
+  const checking = new Checking(model, options);
   const begun = performance.now();
-  for (const path of tours) {
-    if (!checking.take(traceOf(graph, path))) break;
-    if (checking.behaviours % 500 === 0) await pause();
+  if (isRunning(binding)) {
+    const world = new World(graph, binding, { ...given, offers: false });
+    await closing(binding, () => checking.takeAll(tours, (path) => runPath(world, path)));
+  } else {
+    const runner = new BehaviourRunner(graph, binding, given);
+    await checking.takeAll(tours, (path) => runner.run(traceOf(graph, path)));
   }
   return checking.result((performance.now() - begun) / 1_000);
 }
@@ -103,34 +108,47 @@ export async function simulatedHistories(o: {
     const what = tlc.message ?? `TLC made ${traces.length} behaviours`;
     throw new UsageError('simulation-failed', `${model.name}: ${what}`, next);
   }
-  const binding = await loadBinding(model.binding.path, context.transpiled);
+  const binding = await loadAnyBinding(model.binding.path, context.transpiled);
   const runner = runnerOf(first, binding, { constants, parameterNames: parameterNames ?? {} });
-  const checking = new Checking(model.name, runner, { seed: context.seed, tools });
-  for (const trace of traces) if (!checking.take(trace)) break;
+  const checking = new Checking(model.name, { seed: context.seed, tools });
+  await closing(binding, () => checking.takeAll(traces, runner));
   return { ...checking.result(tlc.seconds), warnings: tlc.warnings };
 }
 
 function runnerOf(
   first: Trace,
-  binding: AnyBinding,
+  binding: AnyBinding | AnyRunningBinding,
   given: {
     readonly constants: Readonly<Record<string, string>>;
     readonly parameterNames: BehaviourOptions['parameterNames'];
   },
-): BehaviourRunner<unknown> {
+): Run<Trace> {
   const { values } = first;
   const constants: Record<string, TlaValue> = {};
   for (const [name, text] of Object.entries(given.constants)) {
     constants[name] = values.value(values.parse(text));
   }
-  return new BehaviourRunner(first, binding, { ...given, constants });
+  if (isRunning(binding)) {
+    const world = new World(lineOf(first), binding, { ...given, constants });
+    return (trace) => {
+      const edges = Int32Array.from({ length: trace.length - 1 }, (_, i) => i);
+      return runPath(world.onTrace(trace), { start: 0, edges });
+    };
+  }
+  const runner = new BehaviourRunner(first, binding, { ...given, constants });
+  return (trace) => runner.run(trace);
 }
+
+type Ran = Pick<PathResult, 'events'> & {
+  readonly verdict?: string;
+  readonly failure?: { readonly text: string } | undefined;
+};
+type Run<Behaviour> = (behaviour: Behaviour) => Ran | Promise<Ran>;
 
 /** Runs and checks one behaviour after the other, and keeps what is to be reported. */
 class Checking {
   behaviours = 0;
   private readonly model: string;
-  private readonly runner: BehaviourRunner<unknown>;
   private readonly options: HistoriesOptions;
   private histories = 0;
   private operations = 0;
@@ -140,16 +158,22 @@ class Checking {
   private readonly shown: ShownHistory[] = [];
   private readable: readonly Operation[] | undefined;
 
-  constructor(model: string, runner: BehaviourRunner<unknown>, options: HistoriesOptions) {
+  constructor(model: string, options: HistoriesOptions) {
     this.model = model;
-    this.runner = runner;
     this.options = options;
   }
 
+  async takeAll<Behaviour>(behaviours: Iterable<Behaviour>, run: Run<Behaviour>): Promise<void> {
+    for (const behaviour of behaviours) {
+      if (!this.take(await run(behaviour))) return;
+      if (this.behaviours % 500 === 0) await pause();
+    }
+  }
+
   /** False: enough was seen. */
-  take(trace: Trace): boolean {
+  private take({ events, failure, verdict }: Ran): boolean {
     this.behaviours += 1;
-    const { events, failure } = this.runner.run(trace);
+    if (verdict === 'unknown') this.unknowns += 1;
     if (failure !== undefined) this.violated(failure.text);
     const operations = historyOf(events);
     if (operations.length > 0) this.check(operations);

@@ -13,7 +13,7 @@ import { verifyOnly } from '../report/verifyOnly.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { emptyReport } from './emptyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
-import { loadBinding } from '../binding/loadBinding.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import type { Exploration, Facts } from '../model/exploration.ts';
 import { explore, isRepeatable, isUnedited } from '../model/exploration.ts';
 import { examineModel, withObjection } from './examineModel.ts';
@@ -23,6 +23,7 @@ import type { Model } from '../model/project.ts';
 import { recordedStatesMax, writeRecording } from '../model/recordedGraph.ts';
 import type { Replayed } from '../replay/replayModel.ts';
 import { replay } from '../replay/replayModel.ts';
+import { replayRunningModel } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { ModelTask, TaskAnswer } from './task.ts';
 import type { KnownBadCase } from '../replay/knownBadCase.ts';
@@ -154,8 +155,19 @@ async function onCode(
   return kept(work, explored.key, async () => {
     const graph = await explored.graph();
     if (graph === undefined) return {};
-    const setting = { graph, facts, binding: await loadBinding(binding.path, context.transpiled) };
-    const replayed = model.row.replay ? replay(model.name, setting, tools.detail) : undefined;
+    const { path } = binding;
+    const { transpiled } = context;
+    const code = await loadAnyBinding(path, transpiled);
+    const setting = { graph, facts, binding: code };
+    const replayed = !model.row.replay
+      ? undefined
+      : isRunning(code)
+        ? await replayRunningModel(
+            model.name,
+            { ...setting, binding: code, path, transpiled },
+            work,
+          )
+        : replay(model.name, { ...setting, binding: code }, tools.detail);
     const histories = model.row.tours
       ? await historiesOf(model.name, setting, { seed: context.seed, tools })
       : undefined;
@@ -227,6 +239,7 @@ function reportOf(
 ): ModelReport {
   const { replayed, histories } = done ?? {};
   const problems = [...expected, ...(replayed?.problems ?? []), ...(histories?.problems ?? [])];
+  const warnings = [...(facts.warnings ?? []), ...(replayed?.warnings ?? [])];
   const unknown = replayed?.verdict === 'unknown' || histories?.verdict === 'unknown';
   const failed =
     expected.length > 0 || replayed?.verdict === 'violation' || histories?.verdict === 'violation';
@@ -249,7 +262,7 @@ function reportOf(
     behaviours: histories?.behaviours ?? 0,
     histories: histories?.histories ?? 0,
     problems: undecided ? [] : problems,
-    ...(facts.warnings && { warnings: [...facts.warnings] }),
+    ...((facts.warnings ?? replayed?.warnings) && { warnings }),
   };
 }
 

@@ -13,7 +13,7 @@ import type { MutantVerdict } from '../mutate/specMutant.ts';
 import { replayGraph, type Failure } from '../replay/pure/replayGraph.ts';
 import type { Breach, MutantReport } from '../report/schemas/verifyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
-import { loadBinding } from '../binding/loadBinding.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { unjudged } from './emptyReport.ts';
 import type { Exploration } from '../model/exploration.ts';
 import { explore, tlcOptions } from '../model/exploration.ts';
@@ -22,6 +22,7 @@ import { lineOf, remembered, reported, type Judged } from './judgedMutant.ts';
 import type { Model, Mutant } from '../model/project.ts';
 import type { Setting } from '../replay/replayModel.ts';
 import { replayOptions } from '../replay/replayModel.ts';
+import { runningAnswer } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { CodeMutantsTask, TaskAnswer } from './task.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
@@ -149,14 +150,8 @@ async function judgeStaged(
   { row }: Mutant,
   { entry, graph, facts }: GraphAndFacts & { readonly entry: string },
 ): Promise<MutantVerdict> {
-  const { context } = work;
   const begun = performance.now();
-  const setting: Setting = {
-    graph,
-    facts,
-    binding: await loadBinding(entry, join(context.temporary, 'transpiled')),
-  };
-  const failure = await firstFailure(work, setting, row.property);
+  const failure = await firstFailure(work, { entry, graph, facts }, row.property);
   const seconds = (performance.now() - begun) / 1_000;
   if (failure === undefined)
     return { verdict: 'survived', reason: `${row.property} found nothing`, seconds };
@@ -170,15 +165,23 @@ async function judgeStaged(
 /** Of a history there are words alone. */
 async function firstFailure(
   { model, context, tools }: CodeWork,
-  setting: Setting,
+  { entry: path, graph, facts }: GraphAndFacts & { readonly entry: string },
   property: string,
 ): Promise<Failure | string | undefined> {
+  const transpiled = join(context.temporary, 'transpiled');
+  const binding = await loadAnyBinding(path, transpiled);
   if (property === 'history') {
     const options = { seed: context.seed, tools, stopAtFirst: true };
-    return (await historiesOf(model.name, setting, options)).problems[0];
+    return (await historiesOf(model.name, { graph, facts, binding }, options)).problems[0];
   }
-  const options = { ...replayOptions(setting), stopAfter: 1 };
-  return replayGraph(setting.graph, setting.binding, options).failures[0];
+  if (isRunning(binding)) {
+    const setting = { graph, facts, binding, path, transpiled };
+    const answer = await runningAnswer(setting, { context, tools, maxFailures: 1 });
+    if (answer.verdict === 'unknown') throw new Error(`replay is inconclusive: ${answer.reason}`);
+    return answer.failures[0]?.failure;
+  }
+  const options = { ...replayOptions({ graph, facts }), stopAfter: 1 };
+  return replayGraph(graph, binding, options).failures[0];
 }
 
 function breachOf(work: CodeWork, failure: Failure): Promise<Breach | undefined> {

@@ -73,7 +73,12 @@ function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
   const hasSpecMutants = mutants.some((each) => isSpec(each) && each.model.name === model.name);
   const task: Task = { kind: 'model', name: model.name, model, hasSpecMutants };
   // Models go before mutants: what waits for their graphs then never waits long.
-  return { task, id: model.name, cost: 1_000 + costOf(model) };
+  return { task, id: model.name, cost: 1_000 + costOf(model), ...subjectsOf(model) };
+}
+
+/** One task already uses all the subjects that a running binding allows. */
+function subjectsOf({ binding }: Model): { uses?: string } {
+  return binding?.isRunning === true ? { uses: binding.path } : {};
 }
 
 /** They wait for their models, on which the engine must first agree with TLC. */
@@ -110,6 +115,7 @@ function codeMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled
       id: name,
       cost: list.length,
       after: model.name,
+      ...subjectsOf(model),
     };
   });
 }

@@ -11,6 +11,8 @@ export interface Scheduled<T> {
   readonly cost: number;
   /** The ids of the tasks that must have ended first. */
   readonly after?: string | readonly string[];
+  /** Tasks that name the same resource never run at the same time. */
+  readonly uses?: string;
 }
 
 export async function schedule<T>(
@@ -23,9 +25,12 @@ export async function schedule<T>(
   const ended = new Set<string>();
   const known = new Set(tasks.map(({ id }) => id));
   const running = new Set<Promise<void>>();
+  const used = new Set<string>();
   const takeReady = (): Scheduled<T> | undefined => {
-    const at = waiting.findIndex(({ after = [] }) =>
-      [after].flat().every((id) => ended.has(id) || !known.has(id)),
+    const at = waiting.findIndex(
+      ({ after = [], uses }) =>
+        (uses === undefined || !used.has(uses)) &&
+        [after].flat().every((id) => ended.has(id) || !known.has(id)),
     );
     return at < 0 ? undefined : waiting.splice(at, 1)[0];
   };
@@ -33,7 +38,9 @@ export async function schedule<T>(
     while (!signal.aborted && running.size < slots) {
       const next = takeReady();
       if (next === undefined) break;
+      if (next.uses !== undefined) used.add(next.uses);
       const work = run(next.task).finally(() => {
+        if (next.uses !== undefined) used.delete(next.uses);
         ended.add(next.id);
         running.delete(work);
       });

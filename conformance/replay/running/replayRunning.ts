@@ -1,7 +1,8 @@
 /**
- * Replay on subjects that run: many paths at once, each on a subject of its own. What must hold: no
+ * Replay on subjects that run: each path gets a subject of its own. What must hold: no
  * path at all is a failure, and a run that ended before its paths did is never a pass.
  */
+import { performance } from 'node:perf_hooks';
 import type { StateGraph } from '../../graph/graph.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import type { Path } from '../../graph/tour.ts';
@@ -15,7 +16,7 @@ import { type PathResult, runPath } from './pathRun.ts';
 import { type RunningOptions, World } from './world.ts';
 
 export interface ReplayRunningOptions extends RunningOptions {
-  /** Subjects side by side. Default 16. */
+  /** How many subjects may exist at once. Default: the binding's `subjects`, or 1. */
   readonly lanes?: number;
   /** Paths that fail before no other is begun. Default 10. */
   readonly maxFailures?: number;
@@ -47,7 +48,6 @@ export interface GraphRun extends RunningResult {
   readonly perAction: readonly ActionCoverage[];
 }
 
-const lanesDefault = 16;
 const maxFailuresDefault = 10;
 const historiesMax = 100_000;
 
@@ -113,6 +113,8 @@ export function emptyFailure(what: string): Failure {
 /** One run of a round. */
 interface Turn {
   run(): Promise<PathResult>;
+  /** If true when the turn is due, it and the rest of its round do not run. */
+  isSkipped?(): boolean;
   /** Called in the order of the round's turns, once all have run. */
   ended(): void;
 }
@@ -137,33 +139,57 @@ export class Lanes<S> {
     return this.steps;
   }
 
+  get lanes(): number {
+    return this.options.lanes ?? this.world.binding.subjects ?? 1;
+  }
+
+  /** A subject that timed out may still be running, so a sole lane cannot start another. */
+  private isOver(pending: readonly Failure[] = []): boolean {
+    const { maxFailures = maxFailuresDefault } = this.options;
+    const failures = [...this.failed.map(({ failure }) => failure), ...pending];
+    if (this.world.ended || failures.length >= maxFailures) return true;
+    return this.lanes === 1 && failures.some(({ kind }) => kind === 'no-answer');
+  }
+
   async all<P>(given: Iterable<P>, run: (path: P) => Promise<PathResult>): Promise<RunningResult> {
-    const { lanes = lanesDefault } = this.options;
     const queue = given[Symbol.iterator]();
     return this.within(async () => {
-      await Promise.all(Array.from({ length: lanes }, () => this.lane(queue, run)));
+      await Promise.all(Array.from({ length: this.lanes }, () => this.lane(queue, run)));
       queue.return?.();
     });
   }
 
   /** Rounds of runs side by side; a round begins when all of the last one have ended. */
-  async rounds(
-    lanes: number,
-    next: (round: number) => readonly Turn[] | undefined,
-  ): Promise<RunningResult> {
-    const { maxFailures = maxFailuresDefault } = this.options;
+  async rounds(next: (round: number) => readonly Turn[] | undefined): Promise<RunningResult> {
     return this.within(async () => {
-      for (let round = 0; !this.world.ended && this.failed.length < maxFailures; round += 1) {
+      for (let round = 0; !this.isOver(); round += 1) {
         const turns = next(round);
         if (turns === undefined) return;
-        this.paths += turns.length;
-        const results = await Promise.all(turns.map(({ run }) => run()));
-        for (const [i, result] of results.entries()) {
-          this.ended(round * lanes + i, result);
+        for (const [i, result] of (await this.round(turns)).entries()) {
+          this.paths += 1;
+          this.ended(this.paths - 1, result);
           turns[i]!.ended();
         }
       }
     });
+  }
+
+  /** The results of the turns that were begun, in their order. */
+  private async round(turns: readonly Turn[]): Promise<PathResult[]> {
+    const results: PathResult[] = [];
+    const failures: Failure[] = [];
+    let begun = 0;
+    const lane = async (): Promise<void> => {
+      while (begun < turns.length && !this.isOver(failures)) {
+        const at = begun++;
+        if (turns[at]!.isSkipped?.() === true) return void (begun = turns.length);
+        const result = await turns[at]!.run();
+        results[at] = result;
+        if (result.failure !== undefined) failures.push(result.failure);
+      }
+    };
+    await Promise.all(Array.from({ length: this.lanes }, lane));
+    return results;
   }
 
   private async within(work: () => Promise<void>): Promise<RunningResult> {
@@ -182,8 +208,7 @@ export class Lanes<S> {
   }
 
   private async lane<P>(queue: Iterator<P>, run: (path: P) => Promise<PathResult>): Promise<void> {
-    const { maxFailures = maxFailuresDefault } = this.options;
-    while (!this.world.ended && this.failed.length < maxFailures) {
+    while (!this.isOver()) {
       const next = queue.next();
       if (next.done === true) return;
       const number = this.paths;

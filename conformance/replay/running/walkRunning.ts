@@ -3,6 +3,7 @@
  * what the model forbids there is asked for too. What must hold: a seed gives the same walks, however
  * the answers come: walks of one round do not see each other.
  */
+import { performance } from 'node:perf_hooks';
 import type { StateGraph } from '../../graph/graph.ts';
 import { callText } from '../coverage.ts';
 import { Guide } from '../guide.ts';
@@ -10,7 +11,7 @@ import { Random } from '../random.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { RunEnded } from './answerLimit.ts';
 import type { PathResult } from './pathRun.ts';
-import { edgesOf } from './possible.ts';
+import { edgesOf, type Nodes } from './possible.ts';
 import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
 import { type GraphRun, Lanes, type ReplayRunningOptions } from './replayRunning.ts';
 import { runningFailure } from './runningFailure.ts';
@@ -24,13 +25,15 @@ interface WalkOptions extends ReplayRunningOptions {
   readonly steps?: number;
   /** The longest walk. Default 200. */
   readonly depth?: number;
+  /** No further walk starts after this many milliseconds. Default: no limit. */
+  readonly budgetMs?: number;
   /** Of several machines this one walks each `count`th walk. */
   readonly shard?: { readonly index: number; readonly count: number };
 }
 
 const walkSteps = 10_000;
 const walkDepth = 200;
-const lanesDefault = 16;
+const walksPerRound = 16;
 /** What was refused once at a node is asked for again in one visit of so many: paths differ. */
 const againEvery = 8;
 
@@ -44,16 +47,19 @@ export async function walkRunning<S>(
   const ignored = new Set(binding.ignored);
   const left = Uint8Array.from(graph.labels, ({ action }) => Number(ignored.has(action)));
   const guide = new Guide(graph, left);
-  const { lanes = lanesDefault, steps = walkSteps, shard = { index: 0, count: 1 } } = options;
+  const { steps = walkSteps, budgetMs = Infinity, shard = { index: 0, count: 1 } } = options;
   const run = new Lanes(world, options);
+  const until = performance.now() + budgetMs;
+  const isSkipped = (): boolean => performance.now() >= until;
+  const size = Math.max(walksPerRound, run.lanes);
   let before = -1;
-  const result = await run.rounds(lanes, (round) => {
+  const result = await run.rounds((round) => {
     if (run.stepsTaken >= steps || run.stepsTaken === before) return undefined;
     before = run.stepsTaken;
-    return Array.from({ length: lanes }, (_, lane) => {
-      const number = (round * lanes + lane) * shard.count + shard.index;
+    return Array.from({ length: size }, (_, turn) => {
+      const number = (round * size + turn) * shard.count + shard.index;
       const walk = new Walk(world, guide.copy(), { ...options, number });
-      return { run: () => walk.run(), ended: () => guide.merge(walk.guide) };
+      return { run: () => walk.run(), isSkipped, ended: () => guide.merge(walk.guide) };
     });
   });
   const { coverage } = world;
@@ -61,13 +67,23 @@ export async function walkRunning<S>(
   return { ...result, coverage, perAction };
 }
 
-class Walk<S> {
-  readonly guide: Guide;
+/** Chooses the steps of a walk. */
+export interface WalkGuide extends Pick<Guide, 'next' | 'take' | 'isDone'> {
+  /** Called before each step; may expand or narrow the nodes where the subject can be. */
+  arrive?(nodes: Nodes): Nodes;
+}
+
+export class Walk<S, G extends WalkGuide = Guide> {
+  readonly guide: G;
   private readonly world: World<S>;
   private readonly random: Random;
   private readonly depth: number;
 
-  constructor(world: World<S>, guide: Guide, o: WalkOptions & { readonly number: number }) {
+  constructor(
+    world: World<S>,
+    guide: G,
+    o: Pick<WalkOptions, 'seed' | 'depth'> & { readonly number: number },
+  ) {
     this.world = world;
     this.guide = guide;
     this.random = new Random(o.seed, o.number);
@@ -82,6 +98,7 @@ class Walk<S> {
       session = await Session.start(world, random.pick([...world.graph.initial]));
       await session.begin();
       for (let at = 0; at < this.depth && !world.ended; at += 1) {
+        session.nodes = this.guide.arrive?.(session.nodes) ?? session.nodes;
         await this.offer(session);
         if (!(await this.step(session))) break;
         if (this.guide.isDone(session.nodes[0]!, random)) break;

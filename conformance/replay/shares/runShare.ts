@@ -11,6 +11,7 @@ import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
 import type { ReplayOptions } from '../pure/replayGraph.ts';
 import { causesFirst } from '../causes.ts';
 import type { Failure } from '../failure.ts';
+import { closing } from '../running/closing.ts';
 import { constantsOf } from '../replayModel.ts';
 import { caseRunner, traceOfCase } from './failingCase.ts';
 import { failureFacts } from '../keptTrace.ts';
@@ -44,15 +45,25 @@ const shrunkMax = 3;
 /** The kinds that a path run alone can show again. */
 const repeatable: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
 
+/** Loads the job's binding and closes it afterwards, unless the caller passes one that it owns. */
 export async function runShare(
   job: ShareJob,
   tools: ShareTools,
   given?: AnyBinding | AnyRunningBinding,
 ): Promise<ShareAnswer> {
+  if (given !== undefined) return runLoaded(job, tools, given);
+  const loaded = await loadAnyBinding(job.path, job.transpiled);
+  return closing(loaded, () => runLoaded(job, tools, loaded));
+}
+
+async function runLoaded(
+  job: ShareJob,
+  tools: ShareTools,
+  loaded: AnyBinding | AnyRunningBinding,
+): Promise<ShareAnswer> {
   const begun = performance.now();
   // Every trace under way listens for the end of the run.
   setMaxListeners(0, tools.signal);
-  const loaded = given ?? (await loadAnyBinding(job.path, job.transpiled));
   const { noted } = tools;
   const binding = noted === undefined ? loaded : noting(loaded, noted.cells, noted.share);
   const answer = job.graph === undefined ? await runTraces(job, binding, tools) : undefined;

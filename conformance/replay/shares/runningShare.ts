@@ -1,13 +1,13 @@
-/** A share of a replay of subjects that run: tours or walks of a graph. */
+/** A share of a replay of subjects that run: its phases, then the negative controls. */
 import type { Path } from '../../graph/tour.ts';
 import { traceOf } from '../pure/behaviours.ts';
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { type GraphRun, replayRunning, replayRunningTraces } from '../running/replayRunning.ts';
+import { replayRunning, replayRunningTraces } from '../running/replayRunning.ts';
 import type { RunningOptions } from '../running/world.ts';
-import { walkRunning } from '../running/walkRunning.ts';
+import { runPhases } from '../running/phases.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { KnownBadCase } from '../knownBadCase.ts';
-import { shardOf, toursOf } from './paths.ts';
+import { toursOf } from './paths.ts';
 import type { Ground, RawAnswer, ShareTools } from './runShare.ts';
 import type { ShareJob } from './share.ts';
 import { lackingStep, spoiltTrace } from '../spoiltTrace.ts';
@@ -28,29 +28,32 @@ export async function runRunning(
       'Use --mode tours, which also covers every edge, or --mode walk.',
     );
   }
-  const { offers, maxFailures, seed, depth } = settings;
-  const common = {
+  const { offers, maxFailures } = settings;
+  const options = {
     ...modelOf(ground),
     offers,
     maxFailures,
+    ...(job.subjects !== undefined && { lanes: job.subjects }),
     signal: tools.signal,
     onProgress: (done: number) => tools.onProgress(done, undefined),
   };
-  let first: Path | undefined;
-  const paths = function* (): Generator<Path, void, void> {
-    for (const path of shardOf(toursOf(graph, binding.ignored, settings), shard)) {
-      first ??= path;
-      yield path;
-    }
+  const run = await runPhases({ graph, binding, options, settings, shard });
+  const { verdict, reason, coverage, counts, diverged, failures } = run;
+  const [first] = toursOf(graph, binding.ignored, settings);
+  const controls = verdict === 'ok' && first ? await spoiltCases(ground, first, offers) : [];
+  return {
+    verdict,
+    ...(reason !== undefined && { reason }),
+    warning: run.warnings,
+    taken: coverage.taken,
+    paths: counts.reduce((sum, { paths }) => sum + paths, 0),
+    steps: counts.reduce((sum, { steps }) => sum + steps, 0),
+    phases: counts,
+    diverged,
+    knownBad: [...controls, ...run.knownBad],
+    failures,
+    failureCount: failures.length,
   };
-  const steps = Math.ceil(settings.steps / shard.count);
-  const run =
-    settings.mode === 'walk'
-      ? await walkRunning(graph, binding, { ...common, seed, depth, steps, shard })
-      : await replayRunning(graph, binding, { ...common, paths: paths() });
-  first ??= toursOf(graph, binding.ignored, settings).next().value ?? undefined;
-  const knownBad = run.verdict === 'ok' && first ? await spoiltCases(ground, first, offers) : [];
-  return answerOf(run, knownBad);
 }
 
 function modelOf({
@@ -58,26 +61,6 @@ function modelOf({
 }: RunningGround): Pick<RunningOptions, 'constants' | 'parameterNames' | 'boundedLeaves'> {
   const { constants, parameterNames, boundedLeaves } = options;
   return { constants, parameterNames, boundedLeaves };
-}
-
-function answerOf(run: GraphRun, knownBad: readonly KnownBadCase[]): RawAnswer {
-  const { verdict, reason, coverage, paths, steps, diverged, failed } = run;
-  // That one share has no path is no failure: the shares are added up.
-  if (paths === 0 && verdict === 'violation') {
-    const none = { paths, steps, diverged, knownBad, failures: [], failureCount: 0 };
-    return { verdict: 'ok', taken: coverage.taken, ...none };
-  }
-  return {
-    verdict,
-    taken: coverage.taken,
-    paths,
-    steps,
-    diverged,
-    knownBad,
-    ...(reason !== undefined && { reason }),
-    failures: failed.map(({ failure }) => failure),
-    failureCount: failed.length,
-  };
 }
 
 /** One case for each direction: a state no code shows, and a step that the model is said to lack. */

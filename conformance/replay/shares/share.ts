@@ -28,6 +28,31 @@ export interface ShareSettings {
   /** Also ask subjects that run for what the model does not allow. */
   readonly offers: boolean;
   readonly maxFailures: number;
+  /** Run every phase of a running binding, not only that of `mode`. */
+  readonly allPhases?: boolean;
+  /** The longest that a random phase may take, if the user has not fixed its number of steps. */
+  readonly budgetMs?: number;
+}
+
+/** The settings for a running binding when the user gives none. */
+export const runningDefaults = {
+  mode: 'tours',
+  coverage: 'edge',
+  inRow: 2,
+  seed: 1,
+  steps: 10_000,
+  depth: 200,
+  offers: true,
+  maxFailures: 10,
+  allPhases: true,
+  budgetMs: 20_000,
+} as const satisfies ShareSettings;
+
+/** What one phase of a running binding's replay ran. */
+export interface PhaseCount {
+  readonly name: string;
+  readonly paths: number;
+  readonly steps: number;
 }
 
 /** What a kept trace of a forbidden step asks for at its end. */
@@ -42,6 +67,8 @@ export interface ShareJob {
   readonly transpiled: string;
   readonly settings: ShareSettings;
   readonly shard: Shard;
+  /** How many of the binding's `subjects` this share may use. Default: all. */
+  readonly subjects?: number;
   readonly facts: ModelFacts;
   /** As `encodeGraph` writes it; absent for traces. */
   readonly graph?: Uint8Array;
@@ -63,13 +90,14 @@ export interface ShareAnswer {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
   /** What the verdict does not cover. */
-  readonly warning?: string;
+  readonly warning?: string | readonly string[];
   /** By edge: 1 where the code took it. */
   readonly taken?: Uint8Array;
   /** Tours, walks, or traces; for edges, nodes. */
   readonly paths: number;
   readonly steps: number;
   readonly diverged: number;
+  readonly phases?: readonly PhaseCount[];
   /** Steps of traces that were not run: of ignored actions, and all after them. */
   readonly dropped?: number;
   readonly failures: readonly SharedFailure[];

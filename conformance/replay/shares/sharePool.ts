@@ -4,6 +4,7 @@
  */
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
+import { closing } from '../running/closing.ts';
 import { lastBegun, makeCells } from './lastBegun.ts';
 import type { ShareAnswer, ShareJob } from './share.ts';
 
@@ -34,6 +35,12 @@ export class SharesEnded extends Error {
   override readonly name = 'SharesEnded';
 }
 
+/** The answer of a run that was stopped before its shares answered. */
+export function unfinished(reason: string): ShareAnswer {
+  const none = { paths: 0, steps: 0, diverged: 0, failureCount: 0, seconds: 0 };
+  return { verdict: 'unknown', reason, failures: [], knownBad: [], ...none };
+}
+
 /** What code gets to stop its subjects once it was told to. */
 const graceMs = 1_500;
 
@@ -45,7 +52,7 @@ export async function runShares(jobs: readonly ShareJob[], o: PoolOptions): Prom
   const timer = setTimeout(end, o.timeoutMs);
   try {
     const path = o.here === true ? undefined : builtWorker('./shareWorker.js', import.meta.url);
-    if (path === undefined) return await here(jobs, o, ending.signal);
+    if (path === undefined) return await closing(o.binding, () => here(jobs, o, ending.signal));
     return await threads(jobs, o, { path, signal: ending.signal });
   } finally {
     clearTimeout(timer);

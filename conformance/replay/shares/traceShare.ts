@@ -64,7 +64,7 @@ export async function runTraces(
     if (ran.failure !== undefined) found.push(failed(item, ran.failure, { binding, job }));
     tools.onProgress(paths, traces.length);
   };
-  const lanes = isRunning(binding) ? 16 : 1;
+  const lanes = isRunning(binding) ? (job.subjects ?? binding.subjects ?? 1) : 1;
   const queue = shardOf(items, shard);
   const lane = async (): Promise<void> => {
     for (const item of queue) {

@@ -81,6 +81,8 @@ export const replayReportSchema = z.object({
   /** Tours, walks or traces that were run; for edges, states. */
   paths: count,
   steps: count,
+  /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
+  phases: z.array(z.object({ name: z.string(), paths: count, steps: count })).optional(),
   /** Paths that hidden variables kept from being followed to their ends. */
   diverged: count,
   actions: z.array(

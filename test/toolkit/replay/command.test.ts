@@ -124,19 +124,19 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   }
 
   it('splits tours into shards and threads that together take every edge', async () => {
-    const whole = (await replay('test/running.ts', '--parallel', '2')).report;
+    const whole = (await replay('test/running.ts', '--mode', 'tours', '--parallel', '2')).report;
     expect(whole).toMatchObject({ verdict: 'ok', replayed: whole.edges });
     const bound = await bindingFiles({ path: 'test/running.ts', from: toy.root });
     const taken = new Set<number>();
     let paths = 0;
     for (const index of [0, 1, 2]) {
       const shard = { index, count: 3 };
-      const part = await replayBinding(bound, { from: toy.root, here: true, shard });
+      const part = await replayBinding(bound, { from: toy.root, here: true, mode: 'tours', shard });
       part.taken!.forEach((one, edge) => one === 1 && taken.add(edge));
       paths += part.report.paths;
     }
     expect([paths, taken.size]).toEqual([whole.paths, whole.edges]);
-    const none = { shard: { index: 999, count: 1000 } };
+    const none = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
     expect(await inProcess('test/running.ts', none)).toMatchObject({
       verdict: 'violation',
       failures: [{ kind: 'empty' }],

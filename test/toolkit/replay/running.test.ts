@@ -199,7 +199,7 @@ describe('a running subject that is wrong', () => {
     const make = withBug({ vote });
     const stopped: VotingServer[] = [];
     const result = await replay(
-      runningVoting(make, { stepMs: 20, stop: (s) => void stopped.push(s) }),
+      runningVoting(make, { stepMs: 20, subjects: 16, stop: (s) => void stopped.push(s) }),
       { maxFailures: 1000 },
     );
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'no-answer', action: 'Vote' });
