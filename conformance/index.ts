@@ -11,6 +11,14 @@ export { outcome } from './binding/outcome.ts';
 export type { Outcome } from './binding/outcome.ts';
 export { defineRunningBinding } from './binding/runningBinding.ts';
 export type { RunningBinding } from './binding/runningBinding.ts';
+export type {
+  Network,
+  NetworkFaults,
+  Packet,
+  Receiver,
+  Runtime,
+  RuntimeOptions,
+} from './runtime/runtime.ts';
 export { replayGraph } from './replay/pure/replayGraph.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './replay/pure/replayGraph.ts';
 export { BehaviourRunner, runBehaviour, traceOf } from './replay/pure/behaviours.ts';

@@ -4,6 +4,7 @@
  * show the model's state. The same binding serves replay, lock-step walks and validation.
  */
 import type { HistoryEvent } from '../history/operation.ts';
+import type { Runtime, RuntimeOptions } from '../runtime/runtime.ts';
 import type { ActionArguments, CodeView, Constants, ModelState } from './binding.ts';
 
 type Awaitable<T> = T | Promise<T>;
@@ -63,9 +64,15 @@ export interface RunningBinding<S> {
    */
   readonly optional?: readonly string[];
   /**
-   * Creates a new instance. If the model has several initial states, it must start in `initial`.
+   * Runs each instance with virtual time and seeded randomness, and finishes all of its pending
+   * work before `observe`. Default: false, so timers are real.
    */
-  start(constants: Constants, initial: ModelState): Awaitable<S>;
+  readonly deterministic?: boolean | RuntimeOptions;
+  /**
+   * Creates a new instance. If the model has several initial states, it must start in `initial`.
+   * `runtime` can be used only if the binding is `deterministic`.
+   */
+  start(constants: Constants, initial: ModelState, runtime: Runtime): Awaitable<S>;
   /**
    * One function per spec action. A disabled action must return `false` and change nothing; any
    * other result, including `undefined`, means that the step was taken.

@@ -2,8 +2,9 @@
  * Bindings held to the types that `bisim types` makes of a spec. What must hold: an action that is
  * missing, or one too many arguments, does not compile; and a typed binding is a binding.
  */
-import type { Binding } from '../binding/binding.ts';
+import type { Binding, ModelState } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { z } from 'zod';
 
 /** The shape of the `Spec` type that `bisim types` generates. */
@@ -49,7 +50,11 @@ export type TypedRunningBinding<Subject, Spec extends TypedSpec> = Omit<
   RunningBinding<Subject>,
   'actions' | 'start' | 'observe' | 'hidden'
 > & {
-  start(constants: Spec['constants']): Subject | Promise<Subject>;
+  start(
+    constants: Spec['constants'],
+    initial: ModelState,
+    runtime: Runtime,
+  ): Subject | Promise<Subject>;
   readonly actions: {
     readonly [Name in keyof Spec['arguments']]: (
       subject: Subject,

@@ -7,7 +7,7 @@ import { importsOf, isCode } from './fileSet.ts';
 
 const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
   'conformance/': [
-    ['value', 'sources', 'history'],
+    ['value', 'sources', 'history', 'runtime'],
     ['graph', 'binding', 'tlc'],
     ['recording', 'report', 'spec'],
     ['engine'],

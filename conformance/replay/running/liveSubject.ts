@@ -8,11 +8,14 @@ import { type During, Thrown } from '../offers.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { type AnswerLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './answerLimit.ts';
 import type { Call } from './calls.ts';
+import { noRuntime, runtimeFor, type SubjectRuntime } from './runtimeFor.ts';
 
 export interface Housing<S> {
   readonly binding: RunningBinding<S>;
   readonly constants: Constants;
   readonly limit: AnswerLimit;
+  /** Seeds the runtime of a deterministic binding. */
+  readonly seed?: number | undefined;
 }
 
 const noChoice: readonly unknown[] = [undefined];
@@ -20,19 +23,31 @@ const noChoice: readonly unknown[] = [undefined];
 export class LiveSubject<S> {
   private readonly housing: Housing<S>;
   private readonly subject: S;
+  /** Present if the binding is deterministic. */
+  readonly runtime: SubjectRuntime | undefined;
 
-  private constructor(housing: Housing<S>, subject: S) {
+  private constructor(housing: Housing<S>, subject: S, runtime: SubjectRuntime | undefined) {
+    this.runtime = runtime;
     this.housing = housing;
     this.subject = subject;
   }
 
-  static async start<S>(housing: Housing<S>, initial: ModelState): Promise<LiveSubject<S>> {
+  static async start<S>(
+    housing: Housing<S>,
+    initial: ModelState,
+    seed = housing.seed,
+  ): Promise<LiveSubject<S>> {
     const { binding, constants, limit } = housing;
+    const runtime = binding.deterministic ? await runtimeFor(binding, seed) : undefined;
     let starting: Awaitable<S> | undefined;
     try {
-      starting = binding.start(constants, initial);
-      return new LiveSubject(housing, await limit.within('start', starting));
+      starting =
+        runtime === undefined
+          ? binding.start(constants, initial, noRuntime)
+          : runtime.run(() => binding.start(constants, initial, runtime.api));
+      return new LiveSubject(housing, await limit.within('start', starting), runtime);
     } catch (error) {
+      runtime?.close();
       const late = error instanceof NoAnswer || error instanceof RunEnded;
       if (late && isPromise(starting)) stopWhenStarted(housing, starting);
       throw asThrown('start', error);
@@ -40,7 +55,13 @@ export class LiveSubject<S> {
   }
 
   observe(): Awaitable<CodeView> {
-    return this.ask('observe', () => this.housing.binding.observe(this.subject));
+    const observe = (): Awaitable<CodeView> =>
+      this.ask('observe', () => this.housing.binding.observe(this.subject));
+    const { runtime } = this;
+    // Work that the last action left behind still belongs to that action.
+    return runtime === undefined
+      ? observe()
+      : Promise.resolve(this.limited('action', () => runtime.settle())).then(observe);
   }
 
   /** What the action quantifies over the state, in the binding's order. */
@@ -67,11 +88,19 @@ export class LiveSubject<S> {
 
   async stop(): Promise<void> {
     const { binding } = this.housing;
-    if (binding.stop === undefined) return;
-    await this.ask('stop', () => binding.stop?.(this.subject));
+    try {
+      if (binding.stop !== undefined) await this.ask('stop', () => binding.stop?.(this.subject));
+    } finally {
+      this.runtime?.close();
+    }
   }
 
   private ask<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+    const { runtime } = this;
+    return this.limited(during, runtime === undefined ? call : () => runtime.run(call), choice);
+  }
+
+  private limited<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
     let answer: Awaitable<T>;
     try {
       answer = this.housing.limit.within(during, call());

@@ -32,6 +32,8 @@ export interface RunningOptions {
   readonly labels?: readonly EdgeLabel[];
   /** Also ask for what the model does not allow. Default true; never on a trace alone. */
   readonly offers?: boolean;
+  /** Seeds the runtime of a deterministic binding. Default: 1. */
+  readonly seed?: number;
   /** Ends the run; subjects are stopped first. */
   readonly signal?: AbortSignal;
 }
@@ -67,7 +69,12 @@ export class World<S> {
     this.options = options;
     this.width = graph.variables.length;
     this.whole = like?.whole ?? true;
-    this.housing = like?.housing ?? { binding, constants, limit: new AnswerLimit(binding.stepMs) };
+    this.housing = like?.housing ?? {
+      binding,
+      constants,
+      limit: new AnswerLimit(binding.stepMs),
+      seed: options.seed,
+    };
     this.calls = like?.calls ?? new Calls({ binding, parameterNames, constants });
     this.coverage = new EdgeCoverage(graph, binding.ignored);
     this.reader = new RowReader(graph.values, graph.variables, binding.hidden);

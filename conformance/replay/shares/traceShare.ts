@@ -50,7 +50,7 @@ export async function runTraces(
   const dropped = [...shardOf(cutOff, shard)].reduce((sum, steps) => sum + steps, 0);
   const like = { variables, values };
   const run = isRunning(binding)
-    ? runningRun(like, binding, { ...options, signal: tools.signal })
+    ? runningRun(like, binding, { ...options, seed: settings.seed, signal: tools.signal })
     : pureRun(like, binding, options);
   const found: SharedFailure[] = [];
   let [paths, steps, undecided] = [0, 0, 0];
@@ -97,7 +97,7 @@ function pureRun(like: Like, binding: AnyBinding, options: BehaviourOptions): Ru
 function runningRun(
   like: Like,
   binding: AnyRunningBinding,
-  options: BehaviourOptions & { readonly signal: AbortSignal },
+  options: BehaviourOptions & { readonly seed: number; readonly signal: AbortSignal },
 ): Run {
   return async ({ trace, probe }) => {
     const given = { ...options, traces: [trace], ...(probe && { probe }) };

@@ -1,0 +1,198 @@
+/**
+ * Routes the global sources of time and randomness to the subject that is executing, which is found
+ * through AsyncLocalStorage. All other callers, including the toolkit's timeouts, get the originals.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers';
+import timerPromises from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+/** What the replaced globals need from a subject's runtime. */
+export interface Environment {
+  readonly now: number;
+  readonly uptimeMs: number;
+  setTimer(callback: () => void, ms: number, repeats: boolean): unknown;
+  clearTimer(handle: unknown): void;
+  setImmediate(callback: () => void): unknown;
+  clearImmediate(handle: unknown): void;
+  /** In [0, 1). */
+  random(): number;
+}
+
+export const current = new AsyncLocalStorage<Environment>();
+
+type Callable = (...args: unknown[]) => unknown;
+type Replacement = (environment: Environment, args: unknown[], original: Callable) => unknown;
+
+const installed = new WeakSet<object>();
+/** A timer may be cleared from outside its subject. */
+const owners = new WeakMap<object, Environment>();
+/** The IDs of fake-timers start here, far above those of real timers. */
+const firstVirtualId = 1e12;
+
+/** Idempotent. Call it again for each subject, since a test framework may have restored a global. */
+export function installGlobals(): void {
+  const changed = [...routeTimers(), ...routeClocks(), ...routeRandomness()];
+  if (changed.includes(true)) syncBuiltinESMExports();
+}
+
+function replace(holder: object, name: string, wrap: (original: Callable) => Callable): boolean {
+  const original = Reflect.get(holder, name) as Callable;
+  if (installed.has(original)) return false;
+  const value = wrap(original);
+  installed.add(value);
+  return Reflect.set(holder, name, value);
+}
+
+function route(holder: object, name: string, replacement: Replacement): boolean {
+  return replace(holder, name, (original) => {
+    function routed(this: unknown, ...args: unknown[]): unknown {
+      const environment = current.getStore();
+      if (environment === undefined) return original.apply(this, args);
+      return replacement(environment, args, original.bind(this));
+    }
+    Object.assign(routed, original);
+    if (promisify.custom in original) {
+      const value = (...args: unknown[]): unknown =>
+        (Reflect.get(timerPromises, name) as Callable)(...args);
+      Object.defineProperty(routed, promisify.custom, { value });
+    }
+    return routed;
+  });
+}
+
+function routeTimers(): boolean[] {
+  const changed = [globalThis, timers].flatMap((holder) => [
+    route(holder, 'setTimeout', startTimer(false)),
+    route(holder, 'setInterval', startTimer(true)),
+    replace(holder, 'clearTimeout', clearTimer),
+    replace(holder, 'clearInterval', clearTimer),
+    route(holder, 'setImmediate', (environment, [callback, ...args], original) =>
+      typeof callback === 'function'
+        ? environment.setImmediate(() => (callback as Callable)(...args))
+        : original(callback),
+    ),
+    route(holder, 'clearImmediate', (environment, [handle]) => environment.clearImmediate(handle)),
+  ]);
+  return [
+    ...changed,
+    route(timerPromises, 'setTimeout', (environment, [ms, value, options]) =>
+      sleep(environment, Number(ms), options as SleepOptions).then(() => value),
+    ),
+    route(timerPromises, 'setInterval', async function* (environment, [ms, value, options]) {
+      for (;;) {
+        await sleep(environment, Number(ms) || 1, options as SleepOptions);
+        yield value;
+      }
+    }),
+    route(timerPromises, 'setImmediate', async (environment, [value]) => {
+      await new Promise<void>((resolve) => environment.setImmediate(resolve));
+      return value;
+    }),
+    route(AbortSignal, 'timeout', (environment, [ms]) => {
+      const controller = new AbortController();
+      const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+      environment.setTimer(() => controller.abort(reason), Number(ms), false);
+      return controller.signal;
+    }),
+  ];
+}
+
+function startTimer(repeats: boolean): Replacement {
+  return (environment, [callback, ms, ...args], original) => {
+    // The original throws the appropriate error.
+    if (typeof callback !== 'function') return original(callback);
+    const fire = (): unknown => (callback as Callable).apply(handle, args);
+    const handle = environment.setTimer(fire, Number(ms), repeats) as object;
+    owners.set(handle, environment);
+    return handle;
+  };
+}
+
+function clearTimer(original: Callable): Callable {
+  return (handle) => {
+    const isVirtualId = typeof handle !== 'object' && Number(handle) >= firstVirtualId;
+    const owner = isVirtualId ? current.getStore() : owners.get(handle as object);
+    return owner === undefined ? original(handle) : owner.clearTimer(handle);
+  };
+}
+
+type SleepOptions = { readonly signal?: AbortSignal } | undefined;
+
+function sleep(environment: Environment, ms: number, options: SleepOptions): Promise<void> {
+  const signal = options?.signal;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      environment.clearTimer(handle);
+      const error = new Error('The operation was aborted', { cause: signal?.reason });
+      reject(Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' }));
+    };
+    const wake = (): void => {
+      signal?.removeEventListener('abort', abort);
+      resolve();
+    };
+    const handle = environment.setTimer(wake, ms, false);
+    if (signal?.aborted === true) abort();
+    else signal?.addEventListener('abort', abort, { once: true });
+  });
+}
+
+function routeClocks(): boolean[] {
+  return [
+    route(Date, 'now', ({ now }) => now),
+    replace(globalThis, 'Date', virtualDate),
+    route(performance, 'now', ({ uptimeMs }) => uptimeMs),
+    route(process, 'uptime', ({ uptimeMs }) => uptimeMs / 1e3),
+    route(process, 'hrtime', ({ uptimeMs }, [since]) => {
+      const [seconds = 0, nanos = 0] = (since ?? []) as number[];
+      const elapsed = uptimeMs * 1e6 - seconds * 1e9 - nanos;
+      return [Math.floor(elapsed / 1e9), elapsed % 1e9];
+    }),
+    route(process.hrtime, 'bigint', ({ uptimeMs }) => BigInt(uptimeMs) * 1_000_000n),
+  ];
+}
+
+/** A proxy keeps the prototype, so `instanceof Date` holds for dates created earlier. */
+function virtualDate(original: Callable): Callable {
+  const proxy = new Proxy(original, {
+    construct: (target, args, newTarget) => {
+      const now = args.length === 0 ? current.getStore()?.now : undefined;
+      return Reflect.construct(target, now === undefined ? args : [now], newTarget) as object;
+    },
+    apply: () => new Date().toString(),
+  });
+  Reflect.set(original.prototype as object, 'constructor', proxy);
+  return proxy;
+}
+
+function routeRandomness(): boolean[] {
+  return [
+    route(Math, 'random', (environment) => environment.random()),
+    route(crypto, 'randomUUID', uuid),
+    route(crypto.webcrypto, 'randomUUID', uuid),
+    route(crypto.webcrypto, 'getRandomValues', (environment, args, original) =>
+      fill(environment, original(...args) as ArrayBufferView),
+    ),
+    route(crypto, 'randomBytes', (environment, [size, callback], original) => {
+      const bytes = fill(environment, original(size) as Buffer);
+      if (typeof callback !== 'function') return bytes;
+      environment.setImmediate(() => (callback as Callable)(null, bytes));
+      return undefined;
+    }),
+  ];
+}
+
+function fill<T extends ArrayBufferView>(environment: Environment, view: T): T {
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+  for (let i = 0; i < bytes.length; i += 1) bytes[i] = environment.random() * 256;
+  return view;
+}
+
+function uuid(environment: Environment): string {
+  return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (kind) => {
+    const digit = Math.floor(environment.random() * 16);
+    return (kind === 'x' ? digit : 8 + (digit % 4)).toString(16);
+  });
+}

@@ -1,0 +1,69 @@
+/** The public interface of the deterministic runtime. Types only, so that it costs nothing to load. */
+
+/** Settings for the `deterministic` field of a running binding. */
+export interface RuntimeOptions {
+  /** The initial `Date.now()`. Default: 2030-01-01T00:00:00Z. */
+  readonly now?: number;
+  /**
+   * Whether time jumps to the next timer when a call is waiting and nothing else can run. Disable it
+   * if calls wait for real sockets or processes. Default: true.
+   */
+  readonly autoAdvance?: boolean;
+}
+
+/** Controls time, scheduling and messages for one instance of a deterministic binding. */
+export interface Runtime {
+  /** Advances virtual time. Timers fire in order, and the effects of each finish before the next. */
+  advance(ms: number): Promise<void>;
+  /** Advances to the next timer and fires it. Returns false if there is none. */
+  nextTimer(): boolean;
+  /** Suspends the caller. The seed decides the order in which suspended callers resume. */
+  pause(): Promise<void>;
+  /**
+   * Wraps an object with asynchronous methods, such as an in-memory store. Each method call pauses
+   * before it takes effect and again before it returns, so concurrent calls interleave.
+   */
+  interleave<T extends object>(target: T): T;
+  /** Creates an in-memory network. Without `faults`, packets wait until the binding delivers them. */
+  network<Body = unknown>(faults?: NetworkFaults): Network<Body>;
+}
+
+/** Makes a network deliver packets by itself, in a seeded order. */
+export interface NetworkFaults {
+  /** The probability that a packet is lost. Default: 0. */
+  readonly loss?: number;
+  /** The probability that a packet arrives twice. Default: 0. */
+  readonly duplication?: number;
+  /** The longest delay in virtual milliseconds. Default: 0, so packets arrive within the step. */
+  readonly maxDelayMs?: number;
+}
+
+/** A message in transit. The body is passed by reference. */
+export interface Packet<Body> {
+  readonly from: string;
+  readonly to: string;
+  readonly body: Body;
+}
+
+/** Handles a packet. `reply` sends a packet back to its sender. */
+export type Receiver<Body> = (body: Body, reply: (body: Body) => void, from: string) => unknown;
+
+/** An in-memory network that can lose, duplicate and reorder packets. */
+export interface Network<Body> {
+  /** The undelivered packets, oldest first. */
+  readonly inFlight: readonly Packet<Body>[];
+  /** Sets the receiver for an address. Packets for an address without one are lost. */
+  listen(address: string, receiver: Receiver<Body>): void;
+  /** Sends a packet. Replies go to `onReply` if it is given, and otherwise to the receiver of `from`. */
+  send(from: string, to: string, body: Body, onReply?: Receiver<Body>): void;
+  /** Delivers a packet. Returns false if it is not in flight or a partition blocks it. */
+  deliver(packet: Packet<Body>): boolean;
+  /** Loses a packet. Returns false if it is not in flight. */
+  drop(packet: Packet<Body>): boolean;
+  /** Adds a copy of a packet. Returns false if it is not in flight. */
+  duplicate(packet: Packet<Body>): boolean;
+  /** Blocks packets between `addresses` and all others, replacing any earlier partition. */
+  partition(addresses: Iterable<string>): void;
+  /** Removes the partition. */
+  heal(): void;
+}
