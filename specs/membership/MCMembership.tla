@@ -11,8 +11,15 @@ Original == {"a", "b", "c"}
 \* d and c keep the log alone.
 Leaders == {"a", "b", "e"}
 
+OwnZones == [r \in Replica |-> r]
+OneZone == [r \in Replica |-> "z1"]
+\* d shares the zone of a, and e that of c.
+ThreeZones == [r \in Replica |->
+  CASE r \in {"a", "d"} -> "z1" [] r = "b" -> "z2" [] OTHER -> "z3"]
+
 TwoThenOne == {11, 12, 21}
 OnlyOne == {11}
+OneEach == {11, 21}
 TwoInOne == {11, 12}
 TwoEach == {11, 12, 21, 22}
 OneThenTwo == {11, 21, 22}
@@ -46,6 +53,9 @@ NoPlan == [p \in {} |-> [epoch |-> 1, members |-> {}]]
 \* The third member is replaced, or the first is left out.
 SwapThird == [p \in {"swap"} |-> [epoch |-> 1, members |-> {"a", "b", "d"}]]
 DropFirst == [p \in {"swap"} |-> [epoch |-> 1, members |-> {"b", "c"}]]
+\* c is replaced by a log replica in the zone of a, or by one in its own.
+EitherZone == [p \in {"beside", "apart"} |->
+  [epoch |-> 1, members |-> {"a", "b", IF p = "beside" THEN "d" ELSE "e"}]]
 \* Two healers: one would replace c by d, one b by e; e replaces d later.
 Healing == [p \in {"swap", "other", "back"} |->
   CASE p = "swap" -> [epoch |-> 1, members |-> {"a", "b", "d"}]

@@ -18,6 +18,14 @@
 (* on, nor does a leader that inherits it.  So grants are forgotten when   *)
 (* an epoch is entered, and an inherited stop sign is committed at once.   *)
 (*                                                                         *)
+(* Quorums count members, not zones.  A write is durable in two zones      *)
+(* because no zone holds a quorum, and the leader refuses any change that  *)
+(* would give one a quorum.  Counting zones in Commit instead would allow a *)
+(* log replica beside another member, and the group would stop when their  *)
+(* zone, or the only member outside it, failed.  A group that starts with a *)
+(* quorum in one zone may change freely; the guarantee holds from its first *)
+(* configuration that is spread.                                           *)
+(*                                                                         *)
 (* A log is whole here; that its first slots were dropped is a number, and *)
 (* no message brings an entry that its sender has dropped.  What was       *)
 (* dropped stands in the archive (Wal.tla holds that rule for one log) and *)
@@ -51,6 +59,7 @@ EXTENDS Naturals, Sequences, FiniteSets, Quorum
 CONSTANTS
   Replica,     \* all that ever are members
   Storage,     \* those that apply the log and may lead; the rest keep the log
+  Zone,        \* [Replica -> zones]: replicas of one zone may be lost together
   First,       \* the members of the first epoch
   Ballot,      \* epoch * Rounds + round; in the code (epoch, round, replica)
   Rounds,      \* more than the rounds of an epoch
@@ -76,6 +85,7 @@ Base(e) == e * Rounds
 
 ASSUME
   /\ Storage \subseteq Replica
+  /\ DOMAIN Zone = Replica
   /\ First \subseteq Replica
   /\ Leader \in First \cap Storage
   /\ \A b \in Ballot : b \in Nat /\ b % Rounds > 0 /\ EpochOf(b) > 0
@@ -334,6 +344,11 @@ Init ==
 -------------------------------------------------------------------------------
 (* Changes of the members *)
 
+\* No zone holds a quorum of these members.
+Spread(S) == \A q \in S : ~IsQuorum({p \in S : Zone[p] = Zone[q]}, S)
+
+KeepsSpread(before, after) == Spread(before) => Spread(after)
+
 \* The serving leader proposes the plan that was made for its epoch, as the
 \* last entry of it.
 Reconfigure(r, p) ==
@@ -342,6 +357,7 @@ Reconfigure(r, p) ==
   /\ promised[r] = ballot[r]
   /\ Open(r)
   /\ Plan[p].epoch = epoch[r]
+  /\ KeepsSpread(members[r], Plan[p].members)
   /\ log' = [log EXCEPT ![r] = Append(@, p)]
   /\ UNCHANGED <<promised, logBallot, leaderVars, environmentVars, lin,
                  configVars, keptVars, commit, grants>>
@@ -790,6 +806,13 @@ AgreementInv ==
 \* What was seen is held by a quorum of those that chose it.
 DurableInv ==
   IsQuorum({r \in Replica : IsPrefix(lin, log[r])}, MembersFor(lin))
+
+\* Once a group has been spread, what was seen is held in two zones, by members
+\* that chose it.
+TwoZonesInv ==
+  LET holders == {r \in MembersFor(lin) : IsPrefix(lin, log[r])}
+  IN  (\E n \in 0 .. Len(lin) : Spread(MembersFor(SubSeq(lin, 1, n))))
+        => Cardinality({Zone[r] : r \in holders}) >= 2
 
 \* Logs of one ballot are one log, each as far as it goes, across epochs too.
 OneLogInv ==

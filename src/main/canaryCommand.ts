@@ -68,13 +68,14 @@ async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
   });
 }
 
-/** One for each zone, with the key of a region on one machine. */
+/** One for each zone that has storage nodes, with the key of a region on one machine. */
 export async function startCanariesOf(
   config: string,
   endpoint: string,
   atEnd: AtEnd,
 ): Promise<void> {
-  const zones = zonesOf(await readRegion(config));
+  const { nodes } = await readRegion(config);
+  const zones = zonesOf({ nodes: nodes.filter(({ role }) => role === 'storage') });
   const log = logger('canary');
   const started: Canary[] = [];
   atEnd(() => Promise.all(started.map((each) => each.close())));

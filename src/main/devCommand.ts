@@ -135,8 +135,8 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
   docs: {
     brief: 'Run a complete region (a three-zone cluster) on this machine',
     fullDescription:
-      'Starts a storage node in each of three zones, a node for log replicas and a control ' +
-      'plane, as separate processes on 127.0.0.1. Add --port to serve the DynamoDB API. Ctrl-C ' +
+      'Starts a storage node in each of three zones, a node for log replicas in a fourth, and a ' +
+      'control plane, as separate processes on 127.0.0.1. Add --port to serve the DynamoDB API. Ctrl-C ' +
       'stops everything. If the data folder already contains a region, it restarts with the ' +
       'groups, ports and archive in its region.json. Logs go to stderr as JSON lines; ' +
       `TRIAD_LOG sets the level: ${levels.join(', ')}.\n\n` +

@@ -39,8 +39,9 @@ function reconfigure(world: World, args: Args): World | undefined {
   if (plan === undefined) throw new Error(`no plan ${String(args['p'])}`);
   const { epoch: made, members } = plan;
   const storage = storageOf(world.model, members);
+  const zoneOf = (member: string): string => at(world.model.zones, member);
   return actions.perform(world, replica(args), (state, nowMs) =>
-    change.reconfigure(state, { epoch: made, members, storage, nowMs }),
+    change.reconfigure(state, { epoch: made, members, storage, nowMs, zoneOf }),
   );
 }
 

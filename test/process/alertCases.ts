@@ -75,6 +75,7 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
     harmless: { triad_nodes_up: `_x4 ${stays(4)}` },
   },
   TriadNodeDown: gauge('triad_nodes_up', 3, 4, 5),
+  TriadMajorityInOneZone: gauge('triad_group_majority_in_zone{group="1",zone="z3"}', 1, 0, 5),
   TriadNodeUnwell: gauge('triad_nodes_degraded', 1, 0, 15),
   TriadDiskFilling: gauge('triad_disk_free_bytes', 99, 101, 10),
   TriadDiskFull: gauge('triad_replicas_read_only', 1, 0),

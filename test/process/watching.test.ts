@@ -68,7 +68,7 @@ it('shows what canaries see, and their table', async () => {
 });
 
 it.each([
-  ['z9', 'http://127.0.0.1:1', 'The region has no zone z9: choose one of z1, z2, z3.'],
+  ['z9', 'http://127.0.0.1:1', 'The region has no zone z9: choose one of z1, z2, z3, z4.'],
   ['z1', 'localhost:8000', 'localhost:8000 is not an endpoint URL'],
 ])('refuses a canary in %s for %s', async (zone, endpoint, why) => {
   const ended = await triad('canary', '--config', config, '--zone', zone, '--endpoint', endpoint);

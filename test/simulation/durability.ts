@@ -1,11 +1,14 @@
 /**
  * What one group of a simulated region is sure to keep, as an observer of all its disks sees it:
- * `DurableInv` and `AcknowledgedInv` of specs/replication, `NeededInv` of specs/membership, and what the
- * specs' `Restart` does. What must hold: what was chosen is on the disks of a quorum; no write is chosen
+ * `DurableInv` and `AcknowledgedInv` of specs/replication, `NeededInv` and `TwoZonesInv` of
+ * specs/membership, and what the specs' `Restart` does.
+ * What must hold: what was chosen is on the disks of a quorum, in two zones; no write is chosen
  * twice; a replica that comes back has all that was durable when its process ended, and knows as much to
  * be chosen as its fellow members have dropped.
  */
 import type { State } from '../../src/protocol/membership/state.ts';
+import { spread } from '../../src/protocol/membership/zones.ts';
+import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
 import { sameBallot } from '../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
@@ -55,8 +58,11 @@ export class Durability {
   readonly #calls = new Set<string>();
   /** For the next slot. */
   #members: readonly string[];
+  readonly #zoneOf: ZoneOf;
+  #wasSpread = false;
 
-  constructor(first: readonly string[]) {
+  constructor(first: readonly string[], zoneOf: ZoneOf) {
+    this.#zoneOf = zoneOf;
     this.#members = first;
   }
 
@@ -112,7 +118,9 @@ export class Durability {
       const holds = slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
       if (holds && members.includes(state.group.id)) holding.add(state.group.id);
     }
-    if (isQuorum(holding.size, members.length)) return undefined;
+    this.#wasSpread ||= spread(members, this.#zoneOf);
+    const isInOneZone = this.#wasSpread && new Set([...holding].map(this.#zoneOf)).size < 2;
+    if (isQuorum(holding.size, members.length) && !isInOneZone) return undefined;
     return `slot ${slot} is chosen, and durable with ${[...holding].join(', ') || 'nobody'} alone`;
   }
 }

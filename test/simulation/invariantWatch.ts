@@ -6,9 +6,12 @@
 import { invariants } from '../../src/protocol/membership/invariants.ts';
 import type { Observed } from '../../src/protocol/membership/invariants.ts';
 import type { State } from '../../src/protocol/membership/state.ts';
+import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
 import { compareBallots, noBallot } from '../../src/protocol/replication/ballot.ts';
 import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
+import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
+import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import { Durability } from './durability.ts';
 import type { Restarted } from './durability.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
@@ -58,9 +61,9 @@ const replicaOn = ({ node }: Machine, group: number): Replica | undefined =>
 const earlier: Command = { kind: 'noop' };
 
 /** `base`: what was chosen before is in the log of another group. */
-function begun(number: number, first: readonly string[], base = 0): Group {
+function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 0): Group {
   const lin = Array.from({ length: base }, () => earlier);
-  const durability = new Durability(first);
+  const durability = new Durability(first, zoneOf);
   return { number, first, lin, durability, last: new Map(), ballot: noBallot };
 }
 
@@ -73,6 +76,7 @@ interface Told {
 export class InvariantWatch {
   readonly #region: SimulatedRegion;
   readonly #told: Told;
+  readonly #zoneOf: ZoneOf;
   readonly #groups: Group[];
   /** How many replicas a machine had when they were looked through. */
   readonly #known = new Map<Machine, number>();
@@ -86,6 +90,8 @@ export class InvariantWatch {
   constructor(region: SimulatedRegion, told: Told) {
     this.#region = region;
     this.#told = told;
+    const zoneOf = zoneOfNode(region.config.nodes);
+    this.#zoneOf = (member) => zoneOf(nodeOf(undefined, member));
     this.#seen = [...region.machines.values()].map((machine) => {
       return { machine, life: undefined, turns: 0 };
     });
@@ -93,6 +99,7 @@ export class InvariantWatch {
       begun(
         number,
         members.map(({ replica }) => replica),
+        this.#zoneOf,
       ),
     );
   }
@@ -106,7 +113,7 @@ export class InvariantWatch {
       for (const [number, { lasting }] of replicas) {
         const { epoch, log, group } = lasting;
         const isNew = epoch === 1 && this.#groups.every((each) => each.number !== number);
-        if (isNew) this.#groups.push(begun(number, group.members, log.base));
+        if (isNew) this.#groups.push(begun(number, group.members, this.#zoneOf, log.base));
       }
     }
   }
@@ -210,6 +217,6 @@ export class InvariantWatch {
       seen.alive = machine.isTrusted;
       seen.nowMs = machine.life!.clock.nowMs();
     }
-    return { replicas: [...last.values()], lin, first };
+    return { replicas: [...last.values()], lin, first, zoneOf: this.#zoneOf };
   }
 }

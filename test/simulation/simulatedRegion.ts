@@ -65,7 +65,7 @@ export function configOf(
     nodes: [...all, ...left].map((id, i) => ({
       id,
       ...(left.includes(id) && { leaving: true }),
-      zone: `z${(i % storageNodes.length) + 1}`,
+      zone: id === 'l1' ? 'z4' : `z${(i % storageNodes.length) + 1}`,
       role: id === 'l1' ? 'log' : 'storage',
       address: { host: id, port: 7 },
       http: { host: id, port: 80 },

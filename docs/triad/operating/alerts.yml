@@ -60,6 +60,13 @@ groups:
         annotations:
           summary: A node is down, and other nodes are replacing its replicas
           next: Check its log and restart it; exit code 5 means a disk failure
+      - alert: TriadMajorityInOneZone
+        expr: triad_group_majority_in_zone > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: Group {{ $labels.group }} can lose acknowledged writes with zone {{ $labels.zone }}
+          next: Start or add storage nodes until three zones have one; replicas then move
       - alert: TriadNodeUnwell
         expr: triad_nodes_degraded > 0
         for: 15m

@@ -6,20 +6,23 @@ import { hasLease, others, ownPromise, write } from '../replication/operators.ts
 import type { Accept } from '../replication/state.ts';
 import { enter, open, settled, within } from './operators.ts';
 import type { Configuration, EpochMessage, State, Step } from './state.ts';
+import { keepsSpread } from './zones.ts';
+import type { ZoneOf } from './zones.ts';
 
 /**
  * The serving leader proposes the next members as the last entry of its epoch.
  * `args.epoch` is the epoch that the change was made for: a healer that looked at
- * an older one must look again.
+ * an older one must look again. A change that would give one zone a quorum is refused.
  */
 export function reconfigure(
   state: State,
-  args: Configuration & { readonly nowMs: number },
+  args: Configuration & { readonly nowMs: number; readonly zoneOf: ZoneOf },
 ): Step | undefined {
   if (!settled(state, args.nowMs)) return undefined;
   if (state.group.leaseMs > 0 && !hasLease(state, args.nowMs)) return undefined;
   if (!ownPromise(state) || !open(state)) return undefined;
   if (args.epoch !== state.epoch) return undefined;
+  if (!keepsSpread(state.group.members, args.members, args.zoneOf)) return undefined;
   const { epoch, members, storage } = args;
   const command = { kind: 'reconfigure', epoch, members, storage } as const;
   const slot = state.log.length + 1;

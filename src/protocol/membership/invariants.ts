@@ -10,6 +10,8 @@ import type { Image } from '../replication/state.ts';
 import { serving } from './operators.ts';
 import { base } from './state.ts';
 import type { State } from './state.ts';
+import { spread } from './zones.ts';
+import type { ZoneOf } from './zones.ts';
 
 export interface Observed {
   readonly replicas: readonly {
@@ -23,6 +25,7 @@ export interface Observed {
   readonly lin: readonly Command[];
   /** The members of the first epoch. */
   readonly first: readonly string[];
+  readonly zoneOf: ZoneOf;
 }
 
 type Invariant = (group: Observed) => boolean;
@@ -54,6 +57,16 @@ function membersFor(lin: readonly Command[], first: readonly string[]): readonly
   return first;
 }
 
+/** The members that chose the last slot that was seen, and durably hold all slots. */
+function holders({ replicas, lin, first }: Observed): readonly string[] {
+  const members = membersFor(lin, first);
+  return replicas
+    .filter(
+      ({ state }) => members.includes(state.group.id) && agrees(durable(state), lin, lin.length),
+    )
+    .map(({ state }) => state.group.id);
+}
+
 function changes(commands: readonly Command[]): readonly number[] {
   return commands.flatMap((command, i) => (command.kind === 'reconfigure' ? [i + 1] : []));
 }
@@ -77,12 +90,15 @@ export const invariants: Readonly<Record<string, Invariant>> = {
   /** What a replica takes for chosen is what was seen, in the order it was seen. */
   AgreementInv: (group) => every(group, (state) => agrees(state, group.lin, state.commit)),
   /** What was seen is held by a quorum of those that chose it. */
-  DurableInv: ({ replicas, lin, first }) => {
-    const members = membersFor(lin, first);
-    const holding = replicas.filter(
-      ({ state }) => members.includes(state.group.id) && agrees(durable(state), lin, lin.length),
-    );
-    return isQuorum(holding.length, members.length);
+  DurableInv: (group) => isQuorum(holders(group).length, membersFor(group.lin, group.first).length),
+  /** Once a group has been spread, what was seen is held in two zones, by members that chose it. */
+  TwoZonesInv: (group) => {
+    const { lin, first, zoneOf } = group;
+    const later = lin
+      .slice(0, -1)
+      .flatMap((each) => (each.kind === 'reconfigure' ? [each.members] : []));
+    const wasSpread = [first, ...later].some((members) => spread(members, zoneOf));
+    return !wasSpread || new Set(holders(group).map(zoneOf)).size >= 2;
   },
   /** Logs of one ballot are one log, each as far as it goes. */
   OneLogInv: ({ replicas }) =>

@@ -164,6 +164,9 @@ Step ==
 
 RecordedSpec == NobodyLeads /\ [][Step]_vars
 
+\* Recordings do not name zones; within one zone every change is allowed.
+OneZone == [r \in Replica |-> "zone"]
+
 \* Stand in for what a recording brings.
 Nobody == {}
 NoFunction == <<>>

@@ -52,10 +52,20 @@ export function controlMetrics(): (status: RegionStatus) => Promise<string> {
   const all = Object.entries(gauges).map(([name, [help, valueOf]]) => {
     return { gauge: new Gauge({ name, help, registers: [registry] }), valueOf };
   });
+  const inOneZone = new Gauge({
+    name: 'triad_group_majority_in_zone',
+    help: '1 for each group with a majority of its members in one zone',
+    labelNames: ['group', 'zone'],
+    registers: [registry],
+  });
   const showAvailability = availabilityMetrics(registry);
   return (status) => {
     if (status.availability !== undefined) showAvailability(status.availability);
     for (const { gauge, valueOf } of all) gauge.set(valueOf(status));
+    inOneZone.reset();
+    for (const { group, majorityZone: zone } of status.groups) {
+      if (zone !== undefined) inOneZone.set({ group, zone }, 1);
+    }
     return registry.metrics();
   };
 }

@@ -4,12 +4,15 @@
  * it. Pure: nothing is remembered from one look to the next. What must hold: one member is replaced
  * at a time, by one that has the log, and for the epoch that was looked at; so two healers that do
  * not know of each other do no harm. A copy that was found damaged is given up here alone, and only
- * while most others are whole: see src/protocol/repair.ts.
+ * while most others are whole: see src/protocol/repair.ts. No replacement gives one zone a quorum:
+ * where every free node would, the group continues without the member.
  */
+import { keepsSpread, spread } from '../../protocol/membership/zones.ts';
 import { giveUp } from '../../protocol/repair.ts';
 import type { State as Copies } from '../../protocol/repair.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
+import { zoneOfNode } from '../region/nodeZones.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import type { Change } from '../requests/requestCodec.ts';
 import { moves } from './moves.ts';
@@ -55,10 +58,17 @@ interface Retiring {
   readonly status: Pick<GroupStatus, 'replica' | 'epoch'>;
 }
 
+/** A member, and the node for the replica that takes its place. */
+interface Replacement {
+  readonly out: string;
+  readonly target: NodeEntry;
+}
+
 export class Healing {
   readonly #region: RegionConfig;
   readonly #seen: ReadonlyMap<string, SeenNode>;
   readonly #afterMs: number;
+  readonly #zoneOf: (node: string) => string;
   readonly #replicas = new Map<number, Here[]>();
   /** What is damaged or in doubt on a node, and counts for nothing in its group. */
   readonly #remains = new Map<number, Retiring[]>();
@@ -73,6 +83,7 @@ export class Healing {
     this.#region = region;
     this.#seen = seen;
     this.#afterMs = afterMs;
+    this.#zoneOf = zoneOfNode(region.nodes);
     for (const [node, { status }] of seen) {
       for (const each of status?.groups ?? []) {
         const here = { node, status: each };
@@ -139,19 +150,18 @@ export class Healing {
     if (leader === undefined) return [];
     const { members, storage, epoch } = leader.status;
     const damaged = this.#givenUp(group, leader.status, all);
-    const failed =
-      members.find((member) => this.#isFailed(group, member)) ??
-      this.#replaceable(group, leader.status, damaged);
-    const lacking = failed ?? members.find((member) => !storage.includes(member));
+    const down = members.filter((member) => this.#isFailed(group, member));
+    const failed = down.length > 0 ? down : this.#replaceable(group, leader.status, damaged);
+    const logs = members.filter((member) => !storage.includes(member) && !failed.includes(member));
     const moved = members.find((member) => nodeOf(group, member) === move?.from);
-    const out = lacking ?? moved;
-    this.#whole &&= out === undefined;
-    const target =
-      lacking === undefined
-        ? moved === undefined
-          ? undefined
-          : move?.to
-        : this.#target(group, leader.status, lacking, failed !== undefined);
+    const isWhole = failed.length + logs.length === 0 && moved === undefined;
+    this.#whole &&= isWhole;
+    const replacement =
+      failed.length + logs.length > 0
+        ? this.#replacement(group, leader.status, failed, logs)
+        : move && moved !== undefined
+          ? { out: moved, target: move.to }
+          : undefined;
     // A member's may be all that is left of what it has promised.
     const remains = (this.#remains.get(group.number) ?? []).filter(({ node }) => {
       return !members.some((member) => nodeOf(group, member) === node);
@@ -160,19 +170,34 @@ export class Healing {
       if (members.includes(status.replica)) return false;
       if (status.epoch > 0) return status.epoch <= epoch;
       // What has copied items goes on while another member fails and comes back: it is needed then.
-      return node !== target?.id && (out === undefined || this.#roleOf(node) !== 'storage');
+      return node !== replacement?.target.id && (isWhole || this.#roleOf(node) !== 'storage');
     });
     // What cannot write keeps it until it can, and is then asked to end it.
     const ending = retired.filter(({ node }) => writes(this.#seen.get(node)?.status));
-    const ended = [...ending, ...(failed === undefined ? damaged : [])].map(
+    const ended = [...ending, ...(failed.length === 0 ? damaged : [])].map(
       ({ node, status: { replica, epoch: seen } }): Deed => {
         return { node, group: group.number, op: { kind: 'retire', replica, epoch: seen } };
       },
     );
-    if (out === undefined || target === undefined) return ended;
+    if (replacement === undefined) return ended;
+    const { out, target } = replacement;
     const waiting = all.find(({ node }) => node === target.id)?.status;
     const next = this.#next(group, leader, out, target, waiting);
     return next === undefined ? ended : [...ended, next];
+  }
+
+  /** Failed members go first. A node that one of them cannot use, for its zone, may suit another member. */
+  #replacement(
+    group: GroupConfig,
+    leader: GroupStatus,
+    failed: readonly string[],
+    logs: readonly string[],
+  ): Replacement | undefined {
+    for (const out of [...failed, ...logs]) {
+      const target = this.#target(group, leader, out, failed.includes(out));
+      if (target !== undefined) return { out, target };
+    }
+    return undefined;
   }
 
   /** The copy that is to be built again, of those that were found damaged: one at a time. */
@@ -206,11 +231,11 @@ export class Healing {
     group: GroupConfig,
     leader: GroupStatus,
     [damaged]: readonly Here[],
-  ): string | undefined {
-    if (damaged === undefined) return undefined;
+  ): readonly string[] {
+    if (damaged === undefined) return [];
     const { replica } = damaged.status;
     const target = this.#target(group, leader, replica, true);
-    return target === undefined || target.id === damaged.node ? undefined : replica;
+    return target === undefined || target.id === damaged.node ? [] : [replica];
   }
 
   #roleOf(node: string): NodeEntry['role'] | undefined {
@@ -230,7 +255,7 @@ export class Healing {
     });
   }
 
-  /** Where the replica that takes a member's place is to be: in a zone of its own, if one is left. */
+  /** Where the replica that takes a member's place is to be: never where one zone would gain a quorum. */
   #target(
     group: GroupConfig,
     { group: number, members, storage }: GroupStatus,
@@ -238,11 +263,13 @@ export class Healing {
     failed: boolean,
   ): NodeEntry | undefined {
     const kept = members.filter((member) => member !== out).map((each) => nodeOf(group, each));
-    const zoneOf = (node: string): string | undefined =>
-      this.#region.nodes.find(({ id }) => id === node)?.zone;
+    const zoneOf = this.#zoneOf;
+    const held = members.map((each) => nodeOf(group, each));
+    const spreads = (node: string): boolean => spread([...kept, node], zoneOf);
     const zones = new Set(kept.map(zoneOf));
     const free = this.#region.nodes.filter(({ id, leaving }) => {
       if (leaving === true || kept.includes(id)) return false;
+      if (!keepsSpread(held, [...kept, id], zoneOf)) return false;
       return writes(this.#seen.get(id)?.status) && this.#isKnown(id, kept);
     });
     // A log replica is there within seconds; but there is no leader without a storage replica.
@@ -251,8 +278,14 @@ export class Healing {
     const isDamaged = (node: string): boolean =>
       this.#seen.get(node)?.status?.damaged?.includes(number) === true;
     const rank = ({ id, role, zone }: NodeEntry): number =>
-      (role === first ? 0 : 4) + (zones.has(zone) ? 2 : 0) + (isDamaged(id) ? 0 : 1);
-    const usable = failed ? free : free.filter(({ role }) => role === 'storage');
+      (spreads(id) ? 0 : 8) +
+      (role === first ? 0 : 4) +
+      (zones.has(zone) ? 2 : 0) +
+      (isDamaged(id) ? 0 : 1);
+    // A working log replica gives way to another one only if that takes the quorum away from one zone.
+    const isGain = ({ id, role }: NodeEntry): boolean =>
+      role === 'storage' || (spreads(id) && !spread(held, zoneOf));
+    const usable = failed ? free : free.filter(isGain);
     return [...usable].sort((a, b) => rank(a) - rank(b))[0];
   }
 

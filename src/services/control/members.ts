@@ -1,10 +1,11 @@
 /**
  * On which disks the members of new groups begin. Pure. What must hold: no two on one node; as many zones
- * as there are; where most could not begin, none is asked to.
+ * as there are, even if one is down; where most could not begin, none is asked to.
  */
+import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
-import { noDisk, replicaOn } from '../region/replicaNames.ts';
+import { canBegin, noDisk, replicaOn } from '../region/replicaNames.ts';
 
 export const membersOfGroup = 3;
 
@@ -39,13 +40,14 @@ export function newMembers(
 ): readonly (readonly string[])[] | undefined {
   const places = placesOf(nodes, seen);
   const isUp = ({ disk }: Place): boolean => disk !== noDisk;
-  if (2 * places.filter(isUp).length <= Math.min(membersOfGroup, places.length)) return undefined;
-  return Array.from({ length: count }, () => {
+  if (places.length === 0) return undefined;
+  const groups = Array.from({ length: count }, () => {
     const chosen: Place[] = [];
     while (chosen.length < Math.min(membersOfGroup, places.length)) {
       const zones = new Set(chosen.map(({ node }) => node.zone));
+      // A second member in one zone would let that zone acknowledge writes alone.
       const rank = (place: Place): number =>
-        (isUp(place) ? 0 : 2) + (zones.has(place.node.zone) ? 1 : 0);
+        (zones.has(place.node.zone) ? 2 : 0) + (isUp(place) ? 0 : 1);
       const [next] = places
         .filter((place) => !chosen.includes(place))
         .sort((a, b) => rank(a) - rank(b) || a.replicas - b.replicas);
@@ -56,4 +58,7 @@ export function newMembers(
     chosen[0]!.leads += 1;
     return chosen.map(({ node, disk }) => replicaOn(node.id, disk));
   });
+  const canElect = (members: readonly string[]): boolean =>
+    isQuorum(members.filter(canBegin).length, members.length);
+  return groups.every(canElect) ? groups : undefined;
 }

@@ -3,8 +3,11 @@
  * the end, and one that is written to too much is relieved. Pure, and the same for what looks the same: what is
  * under way goes on at the next look. What must hold: but to empty a node, no move takes another one over its
  * threshold, so that moves come to an end; no group has fewer zones after it than before, unless a
- * node is emptied and nothing else can be had; and then it gets them back as soon as it can.
+ * node is emptied and nothing else can be had; and then it gets them back as soon as it can. No move
+ * gives one zone a quorum of a group, not even to empty a node.
  */
+import { keepsSpread } from '../../protocol/membership/zones.ts';
+import { zoneOfNode } from '../region/nodeZones.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 
 /** A group with the nodes of its members. */
@@ -64,8 +67,8 @@ export function moves(
   // The first node of a new zone has no room for all groups.
   const staying = storage.filter(({ leaving }) => leaving !== true).length;
   const shareMax = (2 * [...shares.values()].reduce((sum, share) => sum + share, 0)) / staying;
-  const zoneOf = new Map(nodes.map(({ id, zone }) => [id, zone]));
-  const zonesOf = (ids: readonly string[]): number => new Set(ids.map((id) => zoneOf.get(id))).size;
+  const zoneOf = zoneOfNode(nodes);
+  const zonesOf = (ids: readonly string[]): number => new Set(ids.map(zoneOf)).size;
   const choices = ({ nodes: held, writes = 0 }: Placed): Choice[] =>
     storage
       .filter(({ id }) => held.includes(id))
@@ -84,6 +87,7 @@ export function moves(
             })
             // With one more here and one less there nothing would be gained.
             .filter(({ to, gain }) => gain >= 2 && takes(to, kept))
+            .filter(({ to }) => keepsSpread(held, [...kept, to.id], zoneOf))
             .filter(({ zones }) => from.leaving === true || zones >= zonesOf(held))
             .filter(({ to }) => from.leaving === true || loads.get(to.id)! + writes <= writesMax)
         );

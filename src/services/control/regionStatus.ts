@@ -1,15 +1,18 @@
 /** How a region stands, from what its nodes say, and how it is shown to a person. */
+import { majorityZone } from '../../protocol/membership/zones.ts';
 import type { LogMode } from '../../storage/log/log.ts';
 import type { AvailabilityStatus } from '../availability/availability.ts';
 import { alarmLines, availabilityLines } from '../availability/availabilityText.ts';
 import type { GroupConfig, Member, RegionConfig } from '../region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { certificateEnds } from '../region/certificates.ts';
+import { zoneOfNode } from '../region/nodeZones.ts';
 import { misjudged } from '../region/terms.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import { instanceLines, tableLines } from './tableStatus.ts';
 import type { InstanceStatus, TableStatus } from './tableStatus.ts';
 import type { ScrubStatus } from '../scrub/scrubbing.ts';
+import { zoneWarnings } from './zoneWarnings.ts';
 
 export interface RegionStatus {
   readonly region: string;
@@ -29,6 +32,8 @@ export interface RegionStatus {
     /** The node whose replica leads and serves, or ''. */
     readonly leader: string;
     readonly commit: number;
+    /** Set if one zone holds a quorum of the members, and so can acknowledge writes alone. */
+    readonly majorityZone?: string;
     readonly members: readonly {
       readonly node: string;
       readonly replica: string;
@@ -48,6 +53,8 @@ export interface RegionStatus {
       readonly copied: number;
     }[];
   }[];
+  /** See zoneWarnings.ts; absent if there are none. */
+  readonly zoneWarnings?: readonly string[];
   /** Those that have groups for themselves. */
   readonly tables?: readonly TableStatus[];
   /** Instances of the metadata service. */
@@ -73,6 +80,7 @@ export function regionStatus(
     const up = at(id) !== undefined;
     return { node: id, zone, up, mode, replicas: groups.length, leads, reasons };
   });
+  const zoneOf = zoneOfNode(region.nodes);
   const groups = region.groups.map((config) => {
     const { number } = config;
     const all = seen.flatMap((each) => each?.groups.filter(({ group }) => group === number) ?? []);
@@ -90,10 +98,15 @@ export function regionStatus(
       if (each === undefined || waiting === undefined) return [];
       return [{ node: each.node, replica: waiting.replica, copied: waiting.copied }];
     });
+    const zone = majorityZone(
+      members.map(({ node }) => node),
+      zoneOf,
+    );
     return {
       group: number,
       leader,
       commit,
+      ...(zone !== undefined && { majorityZone: zone }),
       members: members.map(({ node, replica, role }, i) => ({
         node,
         replica,
@@ -105,7 +118,13 @@ export function regionStatus(
       copying,
     };
   });
-  return { region: region.region, nodes, groups };
+  const warnings = zoneWarnings(region.nodes, groups);
+  return {
+    region: region.region,
+    nodes,
+    groups,
+    ...(warnings.length > 0 && { zoneWarnings: warnings }),
+  };
 }
 
 /** The members of the newest epoch that anybody tells of. */
@@ -160,6 +179,7 @@ export function statusText(status: RegionStatus): string {
     const groupsOf = short.length === 1 ? 'a group' : `${short.length} groups`;
     unwell.push(`  a replica of ${groupsOf} is missing: do not wipe any node until it is rebuilt`);
   }
+  unwell.push(...(status.zoneWarnings ?? []).map((warning) => `  ${warning}`));
   const ends = certificateEnds(status.certificateLeftMs);
   if (ends !== undefined) unwell.push(`  the control plane: ${ends}`);
   if (unwell.length > 0) lines.push('', ...unwell);

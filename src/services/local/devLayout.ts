@@ -19,7 +19,8 @@ export type Host = Pick<NodeEntry, 'id' | 'zone' | 'rack' | 'role'>;
 
 const usualHosts: readonly Host[] = [
   ...zones.map((zone, i): Host => ({ id: `n${i + 1}`, zone, role: 'storage' })),
-  { id: 'l1', zone: 'z3', role: 'log' },
+  // In a zone of its own it can replace any node without giving one zone a quorum.
+  { id: 'l1', zone: 'z4', role: 'log' },
 ];
 
 export interface DevLayout {

@@ -405,9 +405,10 @@ export class Replica {
     return this.#act('Force', actions.Force, args);
   }
 
-  /** Proposes other members; false where this replica does not lead the epoch it was made for. */
+  /** Proposes other members; false if this replica does not lead their epoch, or one zone would gain a quorum. */
   reconfigure(next: Configuration): boolean {
-    return this.#act('Reconfigure', actions.Reconfigure, { ...next, nowMs: this.#o.nowMs() });
+    const { nowMs, zoneOf } = this.#o;
+    return this.#act('Reconfigure', actions.Reconfigure, { ...next, nowMs: nowMs(), zoneOf });
   }
 }
 

@@ -52,6 +52,7 @@ export interface ReplicaOptions {
   readonly send: (to: readonly string[], message: GroupMessage) => void;
   readonly sendTo: (node: string, message: GroupMessage) => void;
   readonly nodeOf: (replica: string) => string;
+  readonly zoneOf: (replica: string) => string;
   /** Whether another node answers this one. */
   readonly reaches?: ((node: string) => boolean) | undefined;
   /** Of the node, where the replica writes its records: kept once they are durable. */

@@ -22,6 +22,7 @@ export interface Plan {
 export interface Model {
   readonly replicas: readonly string[];
   readonly storage: readonly string[];
+  readonly zones: ByReplica<string>;
   readonly first: readonly string[];
   readonly owners: ReadonlyMap<number, string>;
   readonly rounds: number;
@@ -92,6 +93,7 @@ function readModel(constants: Constants): Model {
   return {
     replicas: sorted(constants['Replica']),
     storage: sorted(constants['Storage']),
+    zones: constants['Zone'] as ByReplica<string>,
     first: sorted(constants['First']),
     owners: constants['Owner'] as unknown as ReadonlyMap<number, string>,
     rounds: constants['Rounds'] as number,

@@ -20,9 +20,24 @@ import {
   write,
 } from './group.ts';
 
-const change = { epoch: 1, members: swap.members, storage: swap.storage, nowMs: 0 };
+const ownZone = (id: string): string => id;
+const change = {
+  epoch: 1,
+  members: swap.members,
+  storage: swap.storage,
+  nowMs: 0,
+  zoneOf: ownZone,
+};
 
 describe('Reconfigure', () => {
+  it('is refused if it gives one zone a quorum, unless a zone has one already', () => {
+    const isTaken = (zones: Record<string, string>): boolean =>
+      reconfigure(leader([]), { ...change, zoneOf: (id) => zones[id]! }) !== undefined;
+    expect(isTaken({ a: 'z1', b: 'z2', c: 'z3', d: 'z1' })).toBe(false);
+    expect(isTaken({ a: 'z1', b: 'z2', c: 'z3', d: 'z3' })).toBe(true);
+    expect(isTaken({ a: 'z1', b: 'z2', c: 'z2', d: 'z1' })).toBe(true);
+  });
+
   it('appends the change as the last entry of the epoch, and sends it to the old members', () => {
     const step = done(reconfigure(leader([write('x')]), change));
     expect(step.state.log.slice(1)).toEqual([write('x'), swap]);

@@ -46,6 +46,7 @@ export function modelOfBounds(bounds: Bounds): Model {
   return {
     replicas,
     storage,
+    zones: Object.fromEntries(replicas.map((r, i) => [r, `z${i % 3}`])),
     first: membersOf(1),
     owners,
     rounds,
@@ -155,7 +156,7 @@ export function observed(world: World): Observed {
     nowMs: now,
     kept: keptOf(world, r),
   }));
-  return { replicas, lin, first: model.first };
+  return { replicas, lin, first: model.first, zoneOf: (r) => at(model.zones, r) };
 }
 
 export interface Outcome {

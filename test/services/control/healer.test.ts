@@ -20,7 +20,7 @@ const region: RegionConfig = {
   control: { host, port: 20 },
   nodes: names.map((id, i) => ({
     id,
-    zone: id === 'l1' ? 'z1' : `z${i + 1}`,
+    zone: `z${i + 1}`,
     role: id === 'l1' ? 'log' : 'storage',
     address: { host, port: 1 + i },
     http: { host, port: 11 + i },

@@ -11,7 +11,7 @@ const afterMs = 1_000;
 const host = '127.0.0.1';
 const nodes = ['n1', 'n2', 'n3', 'l1'].map((id, i) => ({
   id,
-  zone: id === 'l1' ? 'z1' : `z${i + 1}`,
+  zone: `z${i + 1}`,
   role: id === 'l1' ? ('log' as const) : ('storage' as const),
   address: { host, port: 1 + i },
   http: { host, port: 11 + i },
@@ -306,7 +306,7 @@ describe('a group with a log replica', () => {
   });
 
   it('keeps a copy of items that goes on while another member fails', () => {
-    const another = { ...nodes[3]!, id: 'l2' };
+    const another = { ...nodes[3]!, id: 'l2', zone: 'z3' };
     const within = { ...region, nodes: [...nodes, another] };
     const waiting = { epoch: 0, members: [], storage: [], copied: 0 };
     const n2 = [replica('n2-x', waiting)];
@@ -332,6 +332,54 @@ describe('a group with a log replica', () => {
       found: [['l1', { kind: 'retire', replica: 'l1-b', epoch: 0 }]],
       whole: true,
     });
+  });
+});
+
+describe('zones', () => {
+  const host = (id: string, zone: string) => {
+    return { ...nodes[id.startsWith('l') ? 3 : 0]!, id, zone };
+  };
+  const beside = (...more: ReturnType<typeof host>[]): RegionConfig => {
+    return { ...region, nodes: [...nodes.slice(0, 3), ...more] };
+  };
+  const builds = (node: string) => ({ found: [[node, { kind: 'build', source: 'n1' }]] });
+  const failed = { n1: [leader], n2: afterMs, n3: [follower] };
+
+  it('leave a member unreplaced rather than give one zone a quorum', () => {
+    const crowded = beside(host('l1', 'z3'), host('n4', 'z1'));
+    expect(deeds(failed, {}, crowded)).toEqual({ found: [], whole: false });
+    expect(deeds({ ...failed, n2: [] }, {}, crowded)).toMatchObject(builds('n2'));
+  });
+
+  it('choose the log host in the zone of the failed member', () => {
+    const each = beside(host('l1', 'z1'), host('l2', 'z2'), host('l3', 'z3'));
+    expect(deeds(failed, {}, each)).toMatchObject(builds('l2'));
+  });
+
+  const members = ['n1-1', 'l1-a', 'n3-1'];
+  const now = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
+  const standIn = {
+    n1: [replica('n1-1', { ...now, serving: true })],
+    n2: afterMs,
+    n3: [replica('n3-1', now)],
+    l1: [replica('l1-a', { ...now, role: 'log' })],
+  };
+
+  it('move a log replica out of the zone of another member, and no other one', () => {
+    const [near, far] = [host('l1', 'z3'), host('l1', 'z2')];
+    expect(deeds(standIn, {}, beside(near, host('l2', 'z2')))).toMatchObject(builds('l2'));
+    expect(deeds(standIn, {}, beside(near, host('l2', 'z1')))).toMatchObject({ found: [] });
+    expect(deeds(standIn, {}, beside(far, host('l2', 'z4')))).toMatchObject({ found: [] });
+  });
+
+  it('replace the log replica while a failed member cannot be', () => {
+    const seen = { ...standIn, n2: [], n3: afterMs };
+    expect(deeds(seen, {}, beside(host('l1', 'z2')))).toMatchObject(builds('n2'));
+  });
+
+  it('do not stop a region of one zone from healing', () => {
+    const one = { ...region, nodes: nodes.map((node) => ({ ...node, zone: 'z1' })) };
+    expect(deeds(failed, {}, one)).toMatchObject(builds('l1'));
   });
 });
 

@@ -40,6 +40,13 @@ describe('the members of new groups', () => {
     expect(members!.map(canBegin)).toEqual([true, true, false]);
   });
 
+  it('do not share a zone because another one is down', () => {
+    const [members] = newMembers(nodes, ['n1', 'n4', 'n2', 'n5'].map(up), 1)!;
+    expect(members).toEqual(['n1-dn1', 'n2-dn2', 'n3-none']);
+    const more = [...nodes, node('n6', 'z1')];
+    expect(newMembers(more, ['n1', 'n4', 'n6'].map(up), 1)).toBeUndefined();
+  });
+
   it('are none where most could not begin', () => {
     expect(newMembers(nodes.slice(0, 3), [up('n1'), undefined, undefined], 1)).toBeUndefined();
   });

@@ -80,11 +80,18 @@ describe('moves', () => {
     expect(nodes.map(({ id }) => shareOf(hot, id))).toEqual([5, 8, 8, 3]);
   });
 
-  it('empty a node that leaves, whatever its zone', () => {
-    const nodes = [...three.map((id) => nodeOf(id, id)), nodeOf('n4', 'n1')];
-    const leaves = nodes.map((node) => (node.id === 'n3' ? { ...node, leaving: true } : node));
-    const { groups } = settled(leaves, placed);
-    expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual([20, 20, 0, 20]);
+  it.each([
+    ['a new zone', ['n1', 'n2', 'n3', 'n4'], [20, 20, 0, 20]],
+    [
+      'a zone with another member, if that has no effect on the guarantee',
+      ['a', 'a', 'b', 'a'],
+      [20, 20, 0, 20],
+    ],
+    ['no zone that would gain a quorum', ['n1', 'n2', 'n3', 'n1'], [10, 20, 20, 10]],
+  ])('empty a node that leaves into %s', (_, zones, shares) => {
+    const nodes = zones.map((zone, i) => nodeOf(`n${i + 1}`, zone, { leaving: i === 2 }));
+    const { groups } = settled(nodes, placed);
+    expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual(shares);
   });
 
   it('begin none to where nobody can speak, nor between three nodes', () => {

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { regionSchema } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import { controlMetrics } from '../../../src/services/control/controlMetrics.ts';
 import { tableStatuses } from '../../../src/services/control/tableStatus.ts';
 import { regionStatus, statusText } from '../../../src/services/control/regionStatus.ts';
 
@@ -67,6 +68,38 @@ describe('the status of a region', () => {
     expect(statusText(status)).toContain(
       'a replica of a group is missing: do not wipe any node until',
     );
+  });
+
+  const crowded = { ...region, nodes: region.nodes.with(3, { ...region.nodes[3]!, zone: 'n3' }) };
+
+  it('names a group with a majority in one zone, in text and metrics, while that lasts', async () => {
+    const next = { epoch: 2, members: ['n4-a', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
+    const status = regionStatus(crowded, [node('n2', { groups: [{ ...group, ...next }] })]);
+    expect(statusText(status)).toContain('zone n3 holds a majority of group 1, so acknowledged');
+    const metrics = controlMetrics();
+    const series = 'triad_group_majority_in_zone{group="1",zone="n3"} 1';
+    expect(await metrics(status)).toContain(series);
+    const whole = regionStatus(
+      crowded,
+      ['n1', 'n2', 'n3'].map((id) => node(id, {})),
+    );
+    expect(whole.zoneWarnings).toBeUndefined();
+    expect(await metrics(whole)).not.toContain(series);
+  });
+
+  it('says why a member that is down or leaving is not replaced', () => {
+    const warnings = (within: typeof region, ...up: string[]) =>
+      regionStatus(
+        within,
+        up.map((id) => node(id, {})),
+      ).zoneWarnings;
+    const blocked = [
+      expect.stringMatching(/^no node can replace n1 in group 1 .* add a node in n1/),
+    ];
+    expect(warnings(crowded, 'n2', 'n3')).toEqual(blocked);
+    expect(warnings(crowded, 'n1', 'n2')).toBeUndefined();
+    const nodes = crowded.nodes.with(0, { ...crowded.nodes[0]!, leaving: true });
+    expect(warnings({ ...crowded, nodes }, 'n1', 'n2', 'n3')).toEqual(blocked);
   });
 
   it('of nodes that say less, or nothing, is told all the same', () => {

@@ -27,6 +27,7 @@ function noticesOf(overview: Overview): readonly string[] {
     ...[...nodes, ...metadata].map(({ node, up }) => !up && `${node} does not answer`),
     short > 0 &&
       `A replica of ${counted(short, 'group')} is missing: do not wipe any node until it is rebuilt`,
+    ...(overview.zoneWarnings ?? []).map(capital),
     ...nodes.flatMap(({ node, reasons }) => reasons.map((why) => `${node}: ${why}`)),
     ends !== undefined && `The control plane: ${ends}`,
   ].filter((notice) => notice !== false);

@@ -13,6 +13,7 @@ import { Elections } from '../../replica/elections.ts';
 import { bornRecord, entryOf, replicaRecord } from '../../replica/groupRecords.ts';
 import type { GroupRecord } from '../../replica/groupRecords.ts';
 import { LeaseRounds } from '../../replica/leaseShares.ts';
+import { zoneOfNode } from '../../region/nodeZones.ts';
 import type { GroupConfig, RegionConfig } from '../../region/regionConfig.ts';
 import type { Limits } from '../../replica/limits.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
@@ -82,6 +83,7 @@ export class Hosting {
   /** Of the damaged: their logs may be all that any node has left of them. */
   readonly #itemless = new Set<number>();
   readonly #nodeOf: ReturnType<typeof nodesOf>;
+  readonly #zoneOf: (node: string) => string;
 
   readonly #leases: LeaseRounds;
   readonly #short: () => readonly number[];
@@ -96,6 +98,7 @@ export class Hosting {
     this.#leases = o.leases ?? new LeaseRounds();
     this.#short = shortGroupsOf(replicas, () => this.#leases.changes);
     this.#nodeOf = nodesOf(o.region.groups);
+    this.#zoneOf = zoneOfNode(o.region.nodes);
     this.#groups = new KnownGroups(o.region.groups, o.storage);
     this.doubts = new Doubts({
       replicas,
@@ -221,6 +224,7 @@ export class Hosting {
           ? undefined
           : doubts.standing(number, next),
       nodeOf: (member) => this.#nodeOf(group, member),
+      zoneOf: (member) => this.#zoneOf(this.#nodeOf(group, member)),
       reaches,
       log: storage.log,
       dirty,

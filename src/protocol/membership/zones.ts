@@ -1,0 +1,29 @@
+/**
+ * Where members may be placed so that every quorum spans two zones. Quorums count members only;
+ * the placement is what makes a chosen write survive the loss of a zone. Spec:
+ * specs/membership/Membership.tla, `Spread` and `KeepsSpread`.
+ */
+import { isQuorum } from '../replication/operators.ts';
+
+export type ZoneOf = (member: string) => string;
+
+/** The zone whose members form a quorum on their own, if there is one. */
+export function majorityZone(members: readonly string[], zoneOf: ZoneOf): string | undefined {
+  const zones = members.map(zoneOf);
+  const count = (zone: string): number => zones.filter((each) => each === zone).length;
+  return zones.find((zone) => isQuorum(count(zone), members.length));
+}
+
+/** Whether no zone holds a quorum of these members. */
+export function spread(members: readonly string[], zoneOf: ZoneOf): boolean {
+  return majorityZone(members, zoneOf) === undefined;
+}
+
+/** A group that is spread must stay so. Any other may change freely, so that it can still heal. */
+export function keepsSpread(
+  before: readonly string[],
+  after: readonly string[],
+  zoneOf: ZoneOf,
+): boolean {
+  return !spread(before, zoneOf) || spread(after, zoneOf);
+}

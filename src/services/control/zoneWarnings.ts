@@ -1,0 +1,63 @@
+/** What operators must know about zones: groups that one zone could lose, and members that cannot be replaced. */
+import { keepsSpread } from '../../protocol/membership/zones.ts';
+import { zoneOfNode } from '../region/nodeZones.ts';
+import type { NodeEntry } from '../region/regionConfig.ts';
+
+interface Group {
+  readonly group: number;
+  readonly majorityZone?: string;
+  readonly members: readonly { readonly node: string; readonly phase: string }[];
+}
+
+const namedMax = 20;
+
+function groupsText(numbers: readonly number[]): string {
+  const more = numbers.length > namedMax ? ` and ${numbers.length - namedMax} more` : '';
+  return `${numbers.length === 1 ? 'group' : 'groups'} ${numbers.slice(0, namedMax).join(', ')}${more}`;
+}
+
+/** The numbers of the groups under each key that `keysOf` gives them. */
+function byKey(
+  groups: readonly Group[],
+  keysOf: (group: Group) => readonly string[],
+): readonly (readonly [string, readonly number[]])[] {
+  const numbers = new Map<string, number[]>();
+  for (const group of groups) {
+    for (const key of keysOf(group)) {
+      if (!numbers.has(key)) numbers.set(key, []);
+      numbers.get(key)!.push(group.group);
+    }
+  }
+  return [...numbers];
+}
+
+export function zoneWarnings(nodes: readonly NodeEntry[], groups: readonly Group[]): string[] {
+  const zoneOf = zoneOfNode(nodes);
+  const staying = nodes.filter(({ leaving }) => leaving !== true);
+  /** Nodes whose member has to go, while every node that could take it is in the wrong zone. */
+  const blocked = ({ members }: Group): readonly string[] => {
+    const held = members.map(({ node }) => node);
+    return members.flatMap(({ node, phase }) => {
+      const isDown = phase === 'down';
+      if (!isDown && staying.some(({ id }) => id === node)) return [];
+      const free = staying.filter(({ id, role }) => {
+        return !held.includes(id) && (isDown || role === 'storage');
+      });
+      const kept = held.filter((each) => each !== node);
+      const fits = ({ id }: NodeEntry): boolean => keepsSpread(held, [...kept, id], zoneOf);
+      return free.length > 0 && !free.some(fits) ? [node] : [];
+    });
+  };
+  return [
+    ...byKey(groups, ({ majorityZone }) => (majorityZone === undefined ? [] : [majorityZone])).map(
+      ([zone, numbers]) =>
+        `zone ${zone} holds a majority of ${groupsText(numbers)}, so acknowledged writes can be ` +
+        'lost with that zone: start or add storage nodes until three zones have one',
+    ),
+    ...byKey(groups, blocked).map(
+      ([node, numbers]) =>
+        `no node can replace ${node} in ${groupsText(numbers)} without giving one zone a ` +
+        `majority: add a node in ${zoneOf(node)} or in a new zone`,
+    ),
+  ];
+}
