@@ -7,16 +7,10 @@ import { isQuorum } from '../replication/operators.ts';
 
 export type ZoneOf = (member: string) => string;
 
-/** The zone whose members form a quorum on their own, if there is one. */
-export function majorityZone(members: readonly string[], zoneOf: ZoneOf): string | undefined {
-  const zones = members.map(zoneOf);
-  const count = (zone: string): number => zones.filter((each) => each === zone).length;
-  return zones.find((zone) => isQuorum(count(zone), members.length));
-}
-
 /** Whether no zone holds a quorum of these members. */
 export function spread(members: readonly string[], zoneOf: ZoneOf): boolean {
-  return majorityZone(members, zoneOf) === undefined;
+  const zones = members.map(zoneOf);
+  return zones.every((zone) => !isQuorum(zones.filter((z) => z === zone).length, zones.length));
 }
 
 /** A group that is spread must stay so. Any other may change freely, so that it can still heal. */

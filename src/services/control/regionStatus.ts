@@ -1,12 +1,11 @@
 /** How a region stands, from what its nodes say, and how it is shown to a person. */
-import { majorityZone } from '../../protocol/membership/zones.ts';
 import type { LogMode } from '../../storage/log/log.ts';
 import type { AvailabilityStatus } from '../availability/availability.ts';
 import { alarmLines, availabilityLines } from '../availability/availabilityText.ts';
 import type { GroupConfig, Member, RegionConfig } from '../region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { certificateEnds } from '../region/certificates.ts';
-import { zoneOfNode } from '../region/nodeZones.ts';
+import { majorityZone, zoneOfNode } from '../region/nodeZones.ts';
 import { misjudged } from '../region/terms.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import { instanceLines, tableLines } from './tableStatus.ts';
