@@ -52,11 +52,12 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       },
       mode: {
         kind: 'enum',
-        values: ['edges', 'tours', 'simulation', 'walk', 'trace'],
+        values: ['edges', 'tours', 'simulation', 'walk', 'trace', 'guided'],
         brief:
           'What to run: edges (each transition; default for a pure binding), tours (covering ' +
           'paths; default for a running binding), simulation (random behaviours from TLC), walk' +
-          ' (random walks of the graph) or trace (the --trace files)',
+          ' (random walks of the graph), trace (the --trace files) or guided (walks of a model too ' +
+          'large to enumerate, steered towards what they have not seen)',
         optional: true,
       },
       coverage: {
@@ -84,7 +85,14 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
         'Maximum steps per simulated behaviour (default: 100) or walk (default: 200)',
         1e6,
       ),
-      steps: number('Total number of steps across all random walks (default: 10000)', 1e9),
+      steps: number(
+        'Total number of steps across all walks (default: 10000; no limit in guided mode)',
+        1e9,
+      ),
+      budget: number(
+        'With --mode guided: seconds to spend on walks (default: 10, or no limit with --steps)',
+        1e6,
+      ),
       seed: {
         kind: 'parsed',
         parse: wholeNumber(0, 2 ** 31 - 1),

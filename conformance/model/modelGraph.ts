@@ -144,7 +144,7 @@ function refused({ name, module, cfg }: SpecFiles, { verdict, kind, message }: F
   if (verdict === 'unknown' || kind === 'timeout' || kind === 'memory') {
     return new ModelUndecided(
       `${name}: TLC did not finish the model's graph (${what})`,
-      'Replay random behaviours, which need no graph: bisim replay BINDING --mode simulation. Or raise --timeout or --memory, or take a smaller model.',
+      'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulation. Or raise --timeout or --memory, or take a smaller model.',
     );
   }
   const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));

@@ -126,7 +126,7 @@ interface RoomContext {
 }
 
 const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
-  replay || tours || mode === 'simulate';
+  replay || tours || mode === 'simulate' || mode === 'guided';
 
 /** A model that no named binding fits may have one beside them. */
 async function addNearBinding(
@@ -206,5 +206,10 @@ function tieMutant(root: string, table: string, row: MutantRow, models: readonly
     );
   };
   const kind = row.file.endsWith('.tla') ? 'spec' : 'code';
-  return { row, kind, model: find(row.killedBy), control: find(row.control) };
+  const model = find(row.killedBy);
+  if (model.row.mode === 'guided') {
+    const what = `${relative(root, table)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
+    throw new UsageError('guided-mutant', what, 'Set killedBy to a model that TLC can finish.');
+  }
+  return { row, kind, model, control: find(row.control) };
 }

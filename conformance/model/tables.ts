@@ -15,12 +15,12 @@ const expectation = z.strictObject({
   depth: z.number().int().nonnegative().optional(),
 });
 
-export const modelRow = z.strictObject({
+const anyRow = z.strictObject({
   model: z.string().min(1),
   /** The root module's name, where it is not the model's. */
   module: z.string().min(1).optional(),
   cfg: z.string().endsWith('.cfg'),
-  mode: z.enum(['check', 'simulate', 'liveness']),
+  mode: z.enum(['check', 'simulate', 'liveness', 'guided']),
   replay: z.boolean().default(false),
   /** Are histories of tours over the graph checked for linearizability? */
   tours: z.boolean().default(false),
@@ -36,7 +36,28 @@ export const modelRow = z.strictObject({
       seed: z.number().int(),
     })
     .optional(),
+  /** The budget of guided mode. */
+  guided: z
+    .strictObject({
+      steps: z.number().int().positive().optional(),
+      seconds: z.number().positive().optional(),
+      depth: z.number().int().positive().optional(),
+    })
+    .optional(),
 });
+
+export const modelRow = anyRow
+  .refine(({ mode, guided }) => guided === undefined || mode === 'guided', {
+    path: ['guided'],
+    error: 'this budget requires "mode": "guided"',
+  })
+  .refine(
+    ({ mode, tours, expect: { verdict, ...counts } }) =>
+      mode !== 'guided' || (!tours && verdict === 'ok' && Object.keys(counts).length === 0),
+    {
+      error: '`tours` and `expect` need a whole state graph, which is not available in guided mode',
+    },
+  );
 
 const modelsSchema = z.strictObject({
   models: z.array(modelRow).min(1),

@@ -4,6 +4,7 @@ import type { BoundModel } from '../model/bindingFiles.ts';
 import { isRunning } from '../binding/loadBinding.ts';
 import { EdgeCoverage } from './coverage.ts';
 import type { FailureCount } from './failure.ts';
+import { mergeCoverage } from './guided/walkCoverage.ts';
 import { onlyIgnored } from './pure/replayGraph.ts';
 import { emptyFailure } from './running/replayRunning.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
@@ -55,6 +56,7 @@ export function addUp(
   const failed = failures.length > 0 || answers.some(({ verdict }) => verdict === 'violation');
   const isUnproved = !failed && !undecided && knownBad.length === 0;
   const violated = failed || isUnproved || accepted.length > 0;
+  const guided = answers.flatMap((answer) => answer.guided ?? []);
   const report: ReplayReport = {
     schema: 'bisim.replay.1',
     verdict: violated ? 'violation' : undecided ? 'unknown' : 'ok',
@@ -74,10 +76,11 @@ export function addUp(
     paths: sum((answer) => answer.paths),
     steps: sum((answer) => answer.steps),
     ...(answers.some(({ phases }) => phases) && { phases: phasesOf(answers) }),
+    ...(guided.length > 0 && { guided: guided.reduce(mergeCoverage) }),
     diverged: sum((answer) => answer.diverged),
     actions: actionsOf(coverage, o),
     uncovered: coverage?.uncoveredLabels(uncoveredMax) ?? [],
-    failures: failures.map((failure) => reported(failure, repeatOf(o))),
+    failures: failures.map((failure) => reported(failure, repeatOf(upTo(failure, answers, o)))),
     failureCount: Math.max(failureCount, failures.length),
     failureCounts: answers.flatMap(({ counts, failures: own }) => [...(counts ?? counted(own))]),
     knownBad: [...knownBad],
@@ -161,6 +164,19 @@ function actionsOf(coverage: EdgeCoverage | undefined, o: Setting): ReplayReport
   }));
 }
 
+/** Guided walks are repeated by the share that failed, with enough steps in place of a time budget. */
+function upTo(failure: SharedFailure, answers: readonly ShareAnswer[], o: Setting): Setting {
+  if (o.settings.mode !== 'guided') return o;
+  const share = Math.max(
+    0,
+    answers.findIndex(({ failures }) => failures.includes(failure)),
+  );
+  const { index, count } = o.shard;
+  const shard = { index: index + share * count, count: count * answers.length };
+  const steps = (answers[share]!.steps + 1) * shard.count;
+  return { ...o, shard, settings: { ...o.settings, steps } };
+}
+
 /** The run again, as the user would type it. */
 function repeatOf({
   bound,
@@ -177,9 +193,11 @@ function repeatOf({
   if (settings.allPhases !== true) words.push('--mode', settings.mode);
   words.push('--seed', String(settings.seed));
   const { steps, depth, coverage, inRow } = settings;
-  const walks = settings.mode === 'walk' || settings.allPhases === true;
-  if (walks && steps !== runningDefaults.steps) words.push('--steps', String(steps));
+  const isGuided = settings.mode === 'guided';
+  const walks = isGuided || settings.mode === 'walk' || settings.allPhases === true;
+  if (isGuided || (walks && steps !== runningDefaults.steps)) words.push('--steps', String(steps));
   if (walks && depth !== runningDefaults.depth) words.push('--depth', String(depth));
+  if (!settings.offers) words.push('--no-offers');
   if (coverage !== 'edge') words.push('--coverage', coverage);
   if (coverage === 'path') words.push('--in-row', String(inRow));
   if (shard.count > 1) words.push('--shard', `${shard.index + 1}/${shard.count}`);

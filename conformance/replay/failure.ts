@@ -22,6 +22,8 @@ export type FailureKind =
   | 'unstable'
   /** A subject that runs did not answer in time. */
   | 'no-answer'
+  /** A guided walk reached a state in which the model violates its own cfg. */
+  | 'model'
   /** There was nothing to replay. */
   | 'empty';
 

@@ -25,6 +25,8 @@ import {
   modelGraph,
 } from '../model/modelGraph.ts';
 import { fileTraces, type ModelTraces, simulatedTraces } from './modelTraces.ts';
+import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
+import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';
 import { keepFailures } from './keepFailures.ts';
 import { runShares, SharesEnded, unfinished } from './shares/sharePool.ts';
 import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
@@ -42,8 +44,10 @@ export interface ReplayBindingOptions {
   readonly num?: number;
   /** Maximum steps per simulated behaviour (default: 100) or walk (default: 200). */
   readonly depth?: number;
-  /** Total steps across all walks. Default: 10,000. */
+  /** Total steps across all walks. Default: 10,000; unlimited in guided mode. */
   readonly steps?: number;
+  /** The time budget of guided mode. Default: 10,000, unless `steps` is given. */
+  readonly budgetMs?: number;
   readonly seed?: number;
   readonly shard?: Shard;
   readonly parallel?: number;
@@ -94,12 +98,13 @@ export async function replayBinding(
   }
 }
 
-/** What is replayed: a graph, or traces. */
+/** What is replayed: a graph, traces, or a model that is evaluated during the walks. */
 interface Given {
   readonly facts: ModelFacts;
   readonly key: string;
   readonly model?: ModelGraph;
   readonly traces?: ModelTraces;
+  readonly guided?: GuidedModel;
 }
 
 class Replay {
@@ -118,7 +123,10 @@ class Replay {
     this.signal = options.signal ?? new AbortController().signal;
     this.mode = modeOf(bound, options);
     this.shard = options.shard ?? { index: 0, count: 1 };
-    this.timeoutMs = options.timeoutMs ?? timeoutMsDefault;
+    const { steps, budgetMs, depth } = options;
+    const seconds = budgetMs === undefined ? undefined : budgetMs / 1000;
+    const limits = this.mode === 'guided' ? walkLimits({ steps, seconds, depth }) : {};
+    this.timeoutMs = timeoutBeyond(limits, options.timeoutMs ?? timeoutMsDefault);
     const allPhases = options.mode === undefined && this.mode === 'tours';
     this.settings = {
       mode: this.mode,
@@ -131,6 +139,7 @@ class Replay {
       maxFailures: options.maxFailures ?? runningDefaults.maxFailures,
       ...(allPhases && { allPhases }),
       ...(allPhases && options.steps === undefined && { budgetMs: runningDefaults.budgetMs }),
+      ...limits,
     };
   }
 
@@ -139,7 +148,8 @@ class Replay {
     const { bound } = this;
     const cache = new Cache({ folder: this.cache, ...this.warning() });
     const cachable = bound.closure.opaque === undefined && hasLockfile(bound.files.root);
-    const key = cachable ? this.key(given) : undefined;
+    // How far guided walks get can depend on the clock.
+    const key = cachable && this.mode !== 'guided' ? this.key(given) : undefined;
     const known = key === undefined ? undefined : await this.known(cache, key);
     const answers = known ?? (await this.answers(given));
     const { report, taken } = addUp(answers, {
@@ -194,6 +204,10 @@ class Replay {
       const traces = await simulatedTraces(files, { ...common, num, depth });
       return { facts: traces.facts, key: traces.key, traces };
     }
+    if (mode === 'guided') {
+      const guided = await guidedModel(files, common);
+      return { facts: guided.facts, key: '', guided };
+    }
     const model = await modelGraph(files, common);
     return { facts: model.facts, key: model.key, model };
   }
@@ -240,7 +254,7 @@ class Replay {
     return { parallel, subjects: Math.floor(subjects / parallel) };
   }
 
-  private async answers({ facts, model, traces }: Given): Promise<ShareAnswer[]> {
+  private async answers({ facts, model, traces, guided }: Given): Promise<ShareAnswer[]> {
     const { bound, settings, shard, options } = this;
     const { parallel, subjects } = this.threads();
     const graph = model === undefined ? undefined : encodeGraph(model.graph, { effort: 'fast' });
@@ -253,6 +267,7 @@ class Replay {
       ...(subjects !== undefined && { subjects }),
       facts,
       ...(graph && { graph }),
+      ...(guided && { guided }),
       ...(traces && { traces: traces.traces }),
       ...(traces?.probes && { probes: traces.probes }),
     }));
@@ -262,7 +277,9 @@ class Replay {
     const onProgress = (share: number, now: number, total: number | undefined): void => {
       done[share] = now;
       const all = done.reduce((a, b) => a + b, 0);
-      options.onDetail?.(total === undefined ? `${all} paths` : `${all} of ${total}`);
+      options.onDetail?.(
+        total === undefined ? `${all} ${guided ? 'steps' : 'paths'}` : `${all} of ${total}`,
+      );
     };
     try {
       const pool = { signal, timeoutMs: left, onProgress, binding: bound.binding };
@@ -277,7 +294,16 @@ class Replay {
   }
 }
 
-function modeOf({ binding }: BoundModel, { mode, traces }: ReplayBindingOptions): ReplayMode {
+function modeOf(
+  { binding }: BoundModel,
+  { mode, traces, budgetMs }: ReplayBindingOptions,
+): ReplayMode {
+  if (budgetMs !== undefined && mode !== 'guided')
+    throw new UsageError(
+      'budget-mode',
+      '--budget applies only to guided walks',
+      'Add --mode guided.',
+    );
   if (mode === 'trace' && (traces ?? []).length === 0) {
     throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
   }

@@ -1,5 +1,6 @@
 /** A replay as a page of plain text: what ran, what failed and how to see it again, what was left out. */
 import { columns, grouped, seconds } from '../report/columns.ts';
+import { guidedLines } from '../report/guidedText.ts';
 import { byCause, type Cause } from './causes.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 
@@ -11,6 +12,7 @@ export function replayText(report: ReplayReport): string {
     ...moreLines(report),
     ...actionLines(report),
     ...uncoveredLines(report),
+    ...(report.guided === undefined ? [] : guidedLines(report.guided)),
     ...knownBadLines(report),
     ...(report.reason === null ? [] : [report.reason]),
     closing(report),
@@ -53,7 +55,9 @@ function failureLines(failure: ReplayFailure, title: string, others: number): st
 
 function moreLines({ failures, failureCounts = [], mode }: ReplayReport): string[] {
   const lines = unseen(failures, failureCounts);
-  const keepable = failures.some(({ saved, steps }) => saved === undefined && steps !== undefined);
+  const keepable = failures.some(
+    ({ saved, steps, kind }) => saved === undefined && steps !== undefined && kind !== 'model',
+  );
   if (keepable && mode !== 'trace')
     lines.push('use --save FOLDER to save each failure as a replayable trace');
   return lines.length === 0 ? [] : [...lines, ''];
@@ -114,15 +118,15 @@ function closing(report: ReplayReport): string {
     report.source === 'recording' ? 'on the recorded graph' : '',
     cached ? 'cached' : `${seconds(report.seconds)} s`,
   ];
-  const said =
-    verdict === 'ok' ? 'conforms' : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
+  const passed = mode === 'guided' ? 'no mismatch found (not exhaustive)' : 'conforms';
+  const said = verdict === 'ok' ? passed : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
   return `${said}: ${binding} on ${model}: ${[ran, ...parts.filter((part) => part !== '')].join(', ')}`;
 }
 
 /** For example, "3 tours, 120 walks". */
 function pathsText(report: ReplayReport): string {
   const { mode } = report;
-  const only = mode === 'tours' ? 'tour' : mode === 'walk' ? 'walk' : 'trace';
+  const only = mode === 'tours' ? 'tour' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
   const { phases = [{ name: only, paths: report.paths }] } = report;
   return phases
     .map(({ name, paths }) => `${grouped(paths)} ${name}${paths === 1 ? '' : 's'}`)

@@ -1,6 +1,7 @@
 /** The body of `bisim replay`: from flags to options, and from the report to an outcome. */
 import { bindingFiles } from '../model/bindingFiles.ts';
 import { exitCodes } from '../report/exitCodes.ts';
+import { guidedSummary } from '../report/guidedText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress, type ProgressSink } from '../report/progress.ts';
 import { warningText } from '../report/warningText.ts';
@@ -22,6 +23,7 @@ export interface ReplayFlags {
   readonly num?: number;
   readonly depth?: number;
   readonly steps?: number;
+  readonly budget?: number;
   readonly seed: number;
   readonly shard?: Shard;
   readonly parallel: number;
@@ -45,7 +47,7 @@ export async function replayVerb(
   flags: ReplayFlags,
   around: VerbSurroundings,
 ): Promise<Outcome> {
-  const { config, trace, timeout, memory, ...rest } = flags;
+  const { config, trace, timeout, memory, budget, ...rest } = flags;
   const { signal, cwd: from, environment } = around;
   const bound = await bindingFiles({ path, from, ...(config !== undefined && { cfg: config }) });
   const progress = makeProgress({ sink: around.progress, environment, total: 1 });
@@ -58,6 +60,7 @@ export async function replayVerb(
       signal,
       ...(trace !== undefined && { traces: trace }),
       ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
+      ...(budget !== undefined && { budgetMs: budget * 1000 }),
       ...(memory !== undefined && { memoryMb: memory }),
       onDetail: (text) => progress.detail(task, text),
       onWarning: (text) => progress.note(text),
@@ -96,7 +99,7 @@ function casesOf(report: ReplayReport, path: string): ReportCase[] {
     group,
     file,
     seconds,
-    name: `${report.model} ${report.mode}`,
+    name: `${report.model} ${report.mode}${report.guided ? ' (not exhaustive)' : ''}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
     ...(reason !== null && { message: reason }),
   };
@@ -113,7 +116,9 @@ function pageOf(report: ReplayReport): ReportPage {
     facts: [
       ['model', model],
       ['mode', mode],
-      ['edges taken', `${replayed} of ${edges}`],
+      report.guided === undefined
+        ? ['edges taken', `${replayed} of ${edges}`]
+        : ['coverage', guidedSummary(report.guided)],
       ['paths', String(paths)],
       ['steps', String(steps)],
       ['seed', String(seed)],

@@ -3,6 +3,7 @@
  * what was skipped and why, and every failure in full.
  */
 import { columns, grouped, seconds } from './columns.ts';
+import { guidedSummary } from './guidedText.ts';
 import { protocolTable } from './protocolTable.ts';
 import type { MutantReport, VerifyReport } from './schemas/verifyReport.ts';
 import { secondOpinionSummary } from './secondOpinionText.ts';
@@ -64,7 +65,10 @@ function modelTable({ models }: VerifyReport): string {
 function verdictText(model: VerifyReport['models'][number]): string {
   const recorded = model.source === 'recording';
   const word = recorded && model.verdict === 'ok' ? 'replayed, not checked' : model.verdict;
-  const notes = [recorded ? 'recorded graph' : '', model.cached ? 'cached' : ''];
+  const notes = [
+    recorded ? 'recorded graph' : model.mode === 'guided' ? 'sampled' : '',
+    model.cached ? 'cached' : '',
+  ];
   const shown = notes.filter((note) => note !== '').join(', ');
   return shown === '' ? word : `${word} (${shown})`;
 }
@@ -87,6 +91,11 @@ function totals(report: VerifyReport): string[] {
       'Edges',
       `${grouped(edges)} of ${grouped(edgesTotal)} replayed (${share}), both directions${leastReplayed(report)}`,
     ],
+    ...report.models.flatMap(({ name, guided }) =>
+      guided
+        ? [['Guided walks', `${name}: ${grouped(guided.steps)} steps, ${guidedSummary(guided)}`]]
+        : [],
+    ),
     ['Behaviours', `${grouped(report.behaviours)} run on the code`],
     ['Histories', `${grouped(report.histories)} checked for linearizability`],
     [

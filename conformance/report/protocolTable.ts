@@ -37,7 +37,8 @@ function verdictOf(models: readonly ModelReport[], mutants: readonly MutantRepor
   const skipped = verdicts.filter((verdict) => verdict === 'skipped').length;
   if (skipped === verdicts.length) return 'skipped';
   const isRecorded = models.some(({ source }) => source === 'recording');
-  const word = isRecorded ? 'replayed, not checked' : 'ok';
+  const isSampled = models.every(({ mode }) => mode === 'guided');
+  const word = isRecorded ? 'replayed, not checked' : isSampled ? 'ok, sampled' : 'ok';
   if (skipped > 0) return `${word} (${skipped} skipped)`;
   return [...models, ...mutants].every(({ cached }) => cached) ? `${word} (cached)` : word;
 }

@@ -3,6 +3,7 @@
  * and the sections of the HTML page.
  */
 import { grouped, seconds } from './columns.ts';
+import { guidedSummary } from './guidedText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { verifyPage, type PageOptions } from './page.ts';
 import type { DrawnGraph, ReportPage, ShownBehaviour, ShownHistory } from './reportPage.ts';
@@ -138,7 +139,9 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
       verdict:
         model.source === 'recording' && model.verdict === 'ok'
           ? 'replayed, not checked'
-          : model.verdict,
+          : model.mode === 'guided' && model.verdict === 'ok'
+            ? 'ok, sampled'
+            : model.verdict,
       distinct: model.distinct,
       depth: model.depth,
       edges: model.edges,
@@ -172,6 +175,9 @@ function factsOf(report: VerifyReport): ReportPage['facts'] {
     ['Java', environment.java ?? 'none'],
     ['Node', environment.node],
     ['Edges replayed', `${grouped(report.edges)} of ${grouped(report.edgesTotal)}`],
+    ...report.models.flatMap(({ name, guided }) =>
+      guided ? [[`Guided walks of ${name}`, guidedSummary(guided)] as const] : [],
+    ),
     ['Behaviours', grouped(report.behaviours)],
     ['Histories', grouped(report.histories)],
     ['Mutants killed', `${mutants.killed} of ${mutants.total}`],

@@ -17,6 +17,7 @@ import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import type { Exploration, Facts } from '../model/exploration.ts';
 import { explore, isRepeatable, isUnedited } from '../model/exploration.ts';
 import { examineModel, withObjection } from './examineModel.ts';
+import { type Walked, walkedAnswer, walkModel } from './guidedTask.ts';
 import type { Histories } from './histories.ts';
 import { historiesOf, simulatedHistories } from './histories.ts';
 import type { Model } from '../model/project.ts';
@@ -52,6 +53,7 @@ export async function runModel(
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const work: Work = { model: task.model, context, cache, tools };
   if (task.model.row.mode === 'simulate') return simulated(work);
+  if (task.model.row.mode === 'guided') return guided(work);
   const explored = await explore(work);
   if (explored.facts === undefined) return notExplored(task.model, explored.missing ?? '');
   const examined = await examineModel(work, explored, task.hasSpecMutants === true);
@@ -275,6 +277,16 @@ function lineOf(report: ModelReport): string {
     cached ? 'cached' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
+}
+
+async function guided(work: Work): Promise<TaskAnswer> {
+  const { model, context } = work;
+  if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
+  const key = hashParts(['guided', model.hash, context.tlc.sha256]);
+  const { result, cached } = await kept(work, key, async () => ({
+    replayed: await walkModel(work),
+  }));
+  return walkedAnswer(model, result.replayed as Walked, cached);
 }
 
 /** Behaviours of a model too large to be explored: TLC's random walks, on the code. */

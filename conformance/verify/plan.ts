@@ -61,7 +61,8 @@ function isChosen({ name, room, row }: Model, { tier, only }: PlanOptions): bool
 
 // Seconds where the table says them, else a guess from the states TLC generates.
 function costOf({ row }: Model): number {
-  const { expect, simulate } = row;
+  const { expect, simulate, guided } = row;
+  if (row.mode === 'guided') return 1 + (row.seconds ?? guided?.seconds ?? 10);
   const guess =
     row.mode === 'simulate'
       ? ((simulate?.num ?? 0) * (simulate?.depth ?? 0)) / 20_000

@@ -13,6 +13,7 @@ import { traceOf } from '../replay/pure/behaviours.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
 import { isRunning, type AnyBinding, type AnyRunningBinding } from '../binding/loadBinding.ts';
+import type { GuidedBudget } from '../replay/guided/walkLimits.ts';
 import type { ReplayOptions, ReplayResult } from '../replay/pure/replayGraph.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import { staleOf, typesOfSpec } from '../types/staleTypes.ts';
@@ -21,6 +22,7 @@ import { checkPath, pureRunner, toursOf, type RunPath } from './behaviourChecks.
 import { checkFacts, modelTitle } from './checkedModel.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { actionTitle, checkAction, checkCoverage, checkStates, replayEdges } from './edgeChecks.ts';
+import { guidedTests } from './guidedTests.ts';
 import { historyModelOf } from './historyModelOf.ts';
 import { type SpoiltGraph, spoiltGraphs } from './knownBad.ts';
 import { modelGraph, replayFacts, type ModelGraph } from './modelGraph.ts';
@@ -35,10 +37,13 @@ export interface SuiteOptions {
   readonly model?: string;
   /**
    * `edges` checks every transition, with one test per action (pure bindings only, and their
-   * default). `tours` runs paths that together cover every edge, with one test per path.
+   * default). `tours` runs paths that together cover every edge, with one test per path. `guided`
+   * samples a model that is too large to enumerate.
    */
-  readonly mode?: 'edges' | 'tours';
-  /** Random seed for tours. */
+  readonly mode?: 'edges' | 'tours' | 'guided';
+  /** The budget of guided mode. Default: 10 seconds. */
+  readonly guided?: GuidedBudget;
+  /** Random seed for tours and walks. */
   readonly seed?: number;
   /** Checks each tour's client history for linearizability under this model, such as `kv`. */
   readonly histories?: string | HistoryModel;
@@ -76,6 +81,8 @@ export function conformanceSuite<S>(
   const from = options.from ?? testFile();
   describe(`${binding.name} conforms to ${binding.spec}`, async () => {
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
+    if (options.mode === 'guided')
+      return guidedTests(binding, { ...options, from, timeoutMs: timeout });
     const { model: cfg } = options;
     let model: ModelGraph;
     try {

@@ -24,8 +24,8 @@ export class Expansion<S> {
   private readonly graph: StateGraph;
   /** The first edge of each label at this node, and the next edge of the same label; -1 ends. */
   private readonly head: Int32Array;
-  private readonly next: Int32Array;
-  private readonly hit: Uint8Array;
+  private next = new Int32Array(0);
+  private hit = new Uint8Array(0);
   private readonly threwAt: Int32Array;
   private readonly repeated: Uint8Array;
   /** Labels of actions that the binding ignores: not run, and not missed. */
@@ -43,17 +43,12 @@ export class Expansion<S> {
 
   constructor(subject: Subject<S>, onMatch?: OnMatch<S>) {
     const { graph } = subject;
-    let widest = 0;
-    for (let node = 0; node < graph.nodeCount; node += 1)
-      widest = Math.max(widest, graph.edgeOffset[node + 1]! - graph.edgeOffset[node]!);
     this.subject = subject;
     this.graph = graph;
     this.head = new Int32Array(graph.labels.length).fill(-1);
     this.threwAt = new Int32Array(graph.labels.length).fill(-1);
     this.repeated = new Uint8Array(graph.labels.length);
     this.ignored = subject.ignored;
-    this.next = new Int32Array(widest);
-    this.hit = new Uint8Array(widest);
     this.row = new Int32Array(subject.width).fill(-1);
     this.onMatch = onMatch;
     this.onResult = (result, choice) => this.result(result, choice);
@@ -90,6 +85,10 @@ export class Expansion<S> {
     const { edgeOffset, edgeLabel } = this.graph;
     this.first = edgeOffset[this.node]!;
     const end = edgeOffset[this.node + 1]!;
+    if (end - this.first > this.next.length) {
+      this.next = new Int32Array(2 * (end - this.first));
+      this.hit = new Uint8Array(this.next.length);
+    }
     for (let edge = end - 1; edge >= this.first; edge -= 1) {
       const label = edgeLabel[edge]!;
       this.next[edge - this.first] = this.head[label]!;

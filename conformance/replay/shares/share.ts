@@ -4,11 +4,13 @@
  */
 import type { TourCoverage } from '../../graph/coverTours.ts';
 import type { Failure, FailureCount } from '../failure.ts';
+import type { GuidedModel } from '../guided/guidedModel.ts';
+import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import type { KnownBadCase } from '../knownBadCase.ts';
 import type { ModelFacts } from '../../model/modelGraph.ts';
 import type { PackedLabel, PackedTraces } from './packedTraces.ts';
 
-export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'trace';
+export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'trace' | 'guided';
 
 export interface Shard {
   /** From 0. */
@@ -73,6 +75,8 @@ export interface ShareJob {
   /** As `encodeGraph` writes it; absent for traces. */
   readonly graph?: Uint8Array;
   readonly traces?: PackedTraces;
+  /** In guided mode, which has neither a graph nor traces. */
+  readonly guided?: GuidedModel;
   /** By trace: what is asked for at its end. */
   readonly probes?: readonly (PackedProbe | undefined)[];
 }
@@ -97,6 +101,7 @@ export interface ShareAnswer {
   readonly paths: number;
   readonly steps: number;
   readonly diverged: number;
+  readonly guided?: GuidedCoverage;
   readonly phases?: readonly PhaseCount[];
   /** Steps of traces that were not run: of ignored actions, and all after them. */
   readonly dropped?: number;

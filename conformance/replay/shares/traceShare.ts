@@ -7,6 +7,7 @@ import { writeItf } from '../../graph/traces/itf.ts';
 import { BehaviourRunner, type BehaviourOptions, type Probe } from '../pure/behaviours.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../binding/loadBinding.ts';
 import type { Failure } from '../failure.ts';
+import { runGuided } from '../guided/guidedShare.ts';
 import type { ValueTable } from '../../value/table.ts';
 import { replayRunningTraces } from '../running/replayRunning.ts';
 import { constantsOf } from '../replayModel.ts';
@@ -36,6 +37,7 @@ export async function runTraces(
   binding: AnyBinding | AnyRunningBinding,
   tools: ShareTools,
 ): Promise<Omit<ShareAnswer, 'seconds'>> {
+  if (job.guided !== undefined) return runGuided(job, binding, tools);
   const { traces, values, variables, labels } = unpackTraces(job.traces!);
   const { facts, shard, settings } = job;
   const { parameterNames, boundedLeaves } = facts;

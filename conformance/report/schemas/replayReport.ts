@@ -3,6 +3,7 @@
  * `schema`, a change of meaning raises it.
  */
 import { z } from 'zod';
+import { guidedCoverageSchema } from './guidedCoverage.ts';
 
 const count = z.number().int().nonnegative();
 const state = z.record(z.string(), z.string());
@@ -14,7 +15,7 @@ const part = z.object({
 });
 
 const failure = z.object({
-  /** missing, forbidden, init, threw, view, mutated, unstable, no-answer, empty. */
+  /** missing, forbidden, init, threw, view, mutated, unstable, no-answer, model, empty. */
   kind: z.string(),
   /** One sentence. */
   summary: z.string(),
@@ -66,7 +67,7 @@ export const replayReportSchema = z.object({
   binding: z.string(),
   subject: z.enum(['pure', 'running']),
   model: z.string(),
-  mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'trace']),
+  mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'trace', 'guided']),
   seed: count,
   /** `2/4`: the second of four shares of the whole. */
   shard: z.string().nullable(),
@@ -83,6 +84,8 @@ export const replayReportSchema = z.object({
   steps: count,
   /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
   phases: z.array(z.object({ name: z.string(), paths: count, steps: count })).optional(),
+  /** In guided mode, which has no graph: what the walks covered. */
+  guided: guidedCoverageSchema.optional(),
   /** Paths that hidden variables kept from being followed to their ends. */
   diverged: count,
   actions: z.array(

@@ -3,6 +3,7 @@
  * came to. What must hold: additions keep `schema`, a change of meaning raises it.
  */
 import { z } from 'zod';
+import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 
 const count = z.number().int().nonnegative();
@@ -11,7 +12,7 @@ const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 const modelReport = z.object({
   name: z.string(),
   room: z.string(),
-  mode: z.enum(['check', 'simulate', 'liveness']),
+  mode: z.enum(['check', 'simulate', 'liveness', 'guided']),
   /** Of the model as a whole: TLC's verdict and all that was replayed from it. */
   verdict,
   /** Where states and verdict come from. */
@@ -31,6 +32,8 @@ const modelReport = z.object({
   replayed: count,
   replaySeconds: z.number(),
   actions: z.array(z.object({ action: z.string(), edges: count, replayed: count })),
+  /** In guided mode: what the walks covered, and in how many steps. */
+  guided: guidedCoverageSchema.extend({ steps: count }).optional(),
   behaviours: count,
   histories: count,
   /** In the words shown to people; empty where all is well. */

@@ -1,0 +1,46 @@
+// Interns the engine's values in a ValueTable, where they can be compared with the views of code.
+
+import type { ValueId, ValueTable } from '../value/table.ts';
+import { modelValue } from '../value/value.ts';
+import { asFunction } from './value/functions.ts';
+import { elements } from './value/sets.ts';
+import { Atom, FcnLike, type Composite, type Value } from './value/value.ts';
+
+/** A value remembers its ID, so a successor state costs only as much as the step changed. */
+export class ValueIds {
+  readonly #table: ValueTable;
+  /** Not the table itself, which constants of the program would then keep alive. */
+  readonly #mark = {};
+
+  constructor(table: ValueTable) {
+    this.#table = table;
+  }
+
+  of(value: Value): ValueId {
+    const { store } = this.#table;
+    if (typeof value === 'number') return store.integer(value);
+    if (typeof value === 'boolean') return value ? store.trueId : store.falseId;
+    if (value instanceof Atom)
+      return value.isModel ? store.model(modelValue(value.text)) : store.string(value.text);
+    if (value.owner !== this.#mark) {
+      value.id = this.#composite(value);
+      value.owner = this.#mark;
+    }
+    return value.id;
+  }
+
+  #composite(value: Composite): ValueId {
+    const { store } = this.#table;
+    const base = store.stackTop;
+    if (!(value instanceof FcnLike)) {
+      for (const element of elements(value)) store.push(this.of(element));
+      return store.finishSet(base);
+    }
+    const { domain, values } = asFunction(value);
+    for (let i = 0; i < values.length; i++) {
+      if (!domain.isSequence) store.push(this.of(domain.keys[i]!));
+      store.push(this.of(values[i]!));
+    }
+    return domain.isSequence ? store.finishSequence(base) : store.finishFunction(base);
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The part of a state graph that one walk has seen: its path, and the successors of the states on
+ * it. It is a valid `StateGraph` at every moment, so walks share the comparison and the failure
+ * reports of ordinary replay. A node that was not entered has no edges.
+ */
+import { ValueIds } from '../../engine/valueIds.ts';
+import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
+import { ValueTable } from '../../value/table.ts';
+import { isSameState, type SteppedModel, type Visit } from './steppedModel.ts';
+
+function withCapacity(array: Int32Array, length: number): Int32Array {
+  if (length <= array.length) return array;
+  const grown = new Int32Array(2 * length);
+  grown.set(array);
+  return grown;
+}
+
+export class GrowingGraph implements StateGraph {
+  readonly variables: readonly string[];
+  readonly values = new ValueTable();
+  readonly labels: readonly EdgeLabel[];
+  /** Node i is `starts[i]`. */
+  readonly starts: readonly Visit[];
+  readonly initial: Int32Array;
+  nodeCount = 0;
+  edgeCount = 0;
+  states: Int32Array = new Int32Array(0);
+  edgeOffset: Int32Array = new Int32Array(1);
+  edgeTarget: Int32Array = new Int32Array(0);
+  edgeLabel: Int32Array = new Int32Array(0);
+  readonly #ids = new ValueIds(this.values);
+  readonly #nodes: Visit[] = [];
+  readonly #edges: Visit[] = [];
+  readonly #begun: number[] = [];
+
+  constructor({ variables, labels }: SteppedModel, starts: readonly Visit[]) {
+    const { values } = this;
+    this.variables = variables;
+    this.labels = labels.map(({ action, args }) => ({
+      action,
+      args: args.map((text) => values.value(values.parse(text))),
+    }));
+    this.starts = starts;
+    this.initial = Int32Array.from(starts, (start) => this.#addNode(start));
+  }
+
+  get rawEdgeCount(): number {
+    return this.edgeCount;
+  }
+
+  visitAt(node: number): Visit {
+    return this.#nodes[node]!;
+  }
+
+  stepOf(edge: number): Visit {
+    return this.#edges[edge]!;
+  }
+
+  edgesOf(node: number): number[] {
+    const first = this.edgeOffset[node]!;
+    return Array.from({ length: this.edgeOffset[node + 1]! - first }, (_, i) => first + i);
+  }
+
+  /** Forgets everything but the initial states. */
+  reset(): void {
+    for (const start of this.#begun.splice(0)) this.initial[start] = start;
+    this.nodeCount = this.#nodes.length = this.starts.length;
+    this.edgeCount = this.#edges.length = 0;
+  }
+
+  /** Enters initial state number `start`, which has these steps. Returns its node. */
+  begin(start: number, steps: readonly Visit[]): number {
+    this.#begun.push(start);
+    return (this.initial[start] = this.#open(this.starts[start]!, steps));
+  }
+
+  /** Enters the target of `edge`, which has these steps. Returns its node. */
+  enter(edge: number, steps: readonly Visit[]): number {
+    const node = this.#open(this.stepOf(edge), steps);
+    return (this.edgeTarget[edge] = node);
+  }
+
+  /** The same for several edges that lead to one state. */
+  enterAll(edges: readonly number[], steps: readonly Visit[]): number {
+    const node = this.enter(edges[0]!, steps);
+    for (const edge of edges) this.edgeTarget[edge] = node;
+    return node;
+  }
+
+  /** Edges are stored in the order of their sources, so an entered state becomes a new last node. */
+  #open(visit: Visit, steps: readonly Visit[]): number {
+    const first = this.edgeCount;
+    const node = this.#addNode(visit);
+    this.edgeOffset[node + 1] = this.edgeCount += steps.length;
+    this.edgeTarget = withCapacity(this.edgeTarget, this.edgeCount);
+    this.edgeLabel = withCapacity(this.edgeLabel, this.edgeCount);
+    steps.forEach((step, i) => {
+      this.#edges.push(step);
+      this.edgeLabel[first + i] = step.label;
+      this.edgeTarget[first + i] = isSameState(step, visit) ? node : this.#addNode(step);
+    });
+    return node;
+  }
+
+  #addNode(visit: Visit): number {
+    const node = this.nodeCount++;
+    const width = this.variables.length;
+    this.#nodes.push(visit);
+    this.states = withCapacity(this.states, this.nodeCount * width);
+    for (let i = 0; i < width; i++) this.states[node * width + i] = this.#ids.of(visit.state[i]!);
+    this.edgeOffset = withCapacity(this.edgeOffset, this.nodeCount + 1);
+    this.edgeOffset[node + 1] = this.edgeCount;
+    return node;
+  }
+}

@@ -1,0 +1,206 @@
+/**
+ * Shrinks what a walk found, by dropping steps and letting the model take the rest from wherever it
+ * then is. Every result is a behaviour of the model, and did fail when it was run on its own.
+ */
+import { performance } from 'node:perf_hooks';
+import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
+import { isRunning } from '../../binding/loadBinding.ts';
+import { hashOf } from '../../engine/value/value.ts';
+import { writeItf } from '../../graph/traces/itf.ts';
+import type { Failure, FailingCase } from '../failure.ts';
+import { failureText } from '../failureText.ts';
+import { failureFacts } from '../keptTrace.ts';
+import type { ReplayOptions } from '../pure/subject.ts';
+import { RowReader } from '../rows.ts';
+import { caseRunner, traceOfCase } from '../shares/failingCase.ts';
+import type { SharedFailure } from '../shares/share.ts';
+import { Whereabouts } from '../whereabouts.ts';
+import { GrowingGraph } from './growingGraph.ts';
+import { isSameState, pathOf, type SteppedModel, type Visit } from './steppedModel.ts';
+import type { Mismatch, ModelViolation } from './walkRun.ts';
+
+export interface ShrinkSetting {
+  readonly model: SteppedModel;
+  readonly starts: readonly Visit[];
+  readonly binding: AnyBinding | AnyRunningBinding;
+  readonly options: ReplayOptions;
+  readonly signal: AbortSignal;
+}
+
+type Path = readonly Visit[];
+
+/** Runs a path. If it fails like the original, returns the part of it that is needed for that. */
+type Fails = (path: Path) => Promise<Path | undefined> | Path | undefined;
+
+const runsMax = 2_000;
+const millisecondsMax = 10_000;
+
+const likeness = (a: Visit, b: Visit): number =>
+  a.state.filter((value, i) => hashOf(value) === hashOf(b.state[i]!)).length;
+
+/** Continues `prefix` with steps like these, and skips those that are not enabled. */
+function continued(model: SteppedModel, prefix: Path, steps: Path): Path {
+  const path = [...prefix];
+  for (const like of steps) {
+    const from = path.at(-1)!;
+    if (!from.isInside) break;
+    const options = model.successors(from, like.label).steps;
+    const score = (each: Visit): number =>
+      likeness(each, like) + (each.branch === like.branch ? like.state.length : 0);
+    if (options.length > 0) path.push(options.reduce((a, b) => (score(b) > score(a) ? b : a)));
+  }
+  return path;
+}
+
+/** Delta debugging: drops runs of steps, from half of the path down to single ones. */
+async function shortest(o: ShrinkSetting, found: Path, fails: Fails): Promise<Path> {
+  const deadline = performance.now() + millisecondsMax;
+  let [best, runs, before] = [found, 0, Infinity];
+  while (best.length < before) {
+    before = best.length;
+    for (let size = best.length >> 1; size >= 1; size = size > 4 ? size >> 1 : size - 1) {
+      for (let from = 1; from < best.length;) {
+        if (++runs > runsMax || performance.now() > deadline || o.signal.aborted) return best;
+        const shorter = await fails(
+          continued(o.model, best.slice(0, from), best.slice(from + size)),
+        );
+        if (shorter !== undefined) best = shorter;
+        else from += size > 4 ? size : 1;
+      }
+    }
+  }
+  return best;
+}
+
+interface PathGraph {
+  readonly graph: GrowingGraph;
+  readonly failing: FailingCase;
+}
+
+/**
+ * A graph in which the path can be replayed. Running code may take other steps than it is asked for,
+ * and with hidden variables it may be in any state that looks the same: `isWide` includes all those.
+ */
+function graphOf(o: ShrinkSetting, path: Path, isWide: boolean): PathGraph {
+  const { model, binding } = o;
+  const [first, ...steps] = path as [Visit, ...Visit[]];
+  const { hidden = [] } = binding;
+  const looksLike = (a: Visit, b: Visit): boolean =>
+    model.variables.every(
+      (name, i) => hidden.includes(name) || hashOf(a.state[i]!) === hashOf(b.state[i]!),
+    );
+  /** `wanted`, followed by the other distinct states that the code might be in. */
+  const possible = (wanted: Visit, all: Path): Path =>
+    (isWide ? all.filter((each) => looksLike(each, wanted)) : []).reduce<Path>(
+      (kept, each) => (kept.some((other) => isSameState(other, each)) ? kept : [...kept, each]),
+      [wanted],
+    );
+  // The report lists what is enabled where it fails: before the last step, or after it.
+  const stepsFrom = (visit: Visit, i: number): Path =>
+    isWide || i >= steps.length - 1 ? model.successors(visit).steps : [steps[i]!];
+  const graph = new GrowingGraph(model, possible(first, o.starts));
+  let nodes = graph.starts.map((start, number) => graph.begin(number, stepsFrom(start, 0)));
+  const start = nodes[0]!;
+  const edges = steps.map((step, i) => {
+    const alike = nodes
+      .flatMap((node) => graph.edgesOf(node))
+      .filter((edge) => graph.stepOf(edge).label === step.label);
+    const targets = possible(
+      step,
+      alike.map((edge) => graph.stepOf(edge)),
+    );
+    const entering = targets.map((target) =>
+      alike.filter((edge) => isSameState(graph.stepOf(edge), target)),
+    );
+    nodes = entering.map((same, n) => graph.enterAll(same, stepsFrom(targets[n]!, i + 1)));
+    return entering[0]![0]!;
+  });
+  return { graph, failing: { start, edges } };
+}
+
+const notReproduced =
+  'the failure did not reproduce in isolation: it depends on timing, randomness or other instances';
+const reproducible: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
+
+/** A probe of pure code that throws does not name its action. */
+function withCall(failure: Failure, { action, args }: Failure): Failure {
+  if (failure.action !== undefined || action === undefined) return failure;
+  const named = { ...failure, action, args: args ?? [] };
+  return { ...named, text: failureText(named) };
+}
+
+export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise<SharedFailure> {
+  const { failure: original, path, probe } = found;
+  if (path === undefined || o.signal.aborted) return { failure: original };
+  const { binding, options } = o;
+  let last: (PathGraph & { readonly failure: Failure }) | undefined;
+  const fails: Fails = async (candidate) => {
+    const end = candidate.at(-1)!;
+    if (probe !== undefined && (!end.isInside || o.model.successors(end).isBound)) return undefined;
+    const made = graphOf(o, candidate, isRunning(binding));
+    const failing = { ...made.failing, ...(probe !== undefined && { probe }) };
+    const result = await caseRunner(made.graph, binding, options)(failing);
+    if (result?.kind !== original.kind) return undefined;
+    const { step = Infinity } = result;
+    if (probe !== undefined && step < candidate.length) return undefined;
+    const failure = probe === undefined ? result : withCall(result, original);
+    if (failure.action !== original.action) return undefined;
+    if (step < failing.edges.length) return fails(candidate.slice(0, step + 1));
+    last = { graph: made.graph, failing, failure };
+    return candidate;
+  };
+  const confirmed = await fails(path);
+  if (confirmed === undefined) {
+    const text = reproducible.has(original.kind)
+      ? `${original.text}\n${notReproduced}`
+      : original.text;
+    return { failure: { ...original, text } };
+  }
+  await shortest(o, confirmed, fails);
+  const { graph, failing, failure } = last!;
+  const facts = failureFacts({ graph, binding: binding.name, failure, failing });
+  const { parameterNames } = options;
+  return {
+    failure,
+    trace: writeItf(traceOfCase(graph, failing), { parameterNames, facts }),
+    steps: failing.edges.length,
+    foundSteps: path.length - 1,
+  };
+}
+
+/** The code plays no part here, so the report shows hidden variables too. */
+export async function shrinkViolation(
+  o: ShrinkSetting,
+  found: ModelViolation,
+): Promise<SharedFailure> {
+  const { model } = o;
+  const { property, visit } = found;
+  const fails: Fails = (path) => {
+    const end = path.at(-1)!;
+    if (property === undefined)
+      return end.isInside && model.successors(end).isDeadlock ? path : undefined;
+    const at = path.findIndex((each) => model.violation(each) !== undefined);
+    return at >= 0 && model.violation(path[at]!) === property ? path.slice(0, at + 1) : undefined;
+  };
+  const [first, ...steps] = await shortest(o, pathOf(visit), fails);
+  const graph = new GrowingGraph(model, [first!]);
+  let node = graph.begin(0, steps.slice(0, 1));
+  const edges = steps.map((_, i) => {
+    const edge = graph.edgeOffset[node]!;
+    node = graph.enter(edge, steps.slice(i + 1, i + 2));
+    return { edge };
+  });
+  const { columns } = new RowReader(graph.values, graph.variables);
+  const where = new Whereabouts(graph, o.options.parameterNames, columns);
+  const { enabled: _, failing: __, ...place } = where.of(node, edges);
+  const summary =
+    property === undefined
+      ? 'the model deadlocks; add CHECK_DEADLOCK FALSE to the cfg if it is meant to stop there'
+      : `the model violates ${property}`;
+  const report = { kind: 'model' as const, summary, differences: [], ...place };
+  return {
+    failure: { ...report, text: failureText(report) },
+    steps: steps.length,
+    foundSteps: visit.depth,
+  };
+}

@@ -1,0 +1,249 @@
+/**
+ * A model that the built-in engine evaluates one state at a time, without a state graph. The steps
+ * of a state are exactly the edges that TLC's graph would have there.
+ */
+import { loadProgram } from '../../engine/loadProgram.ts';
+import type { Program } from '../../engine/program.ts';
+import { LimitReached, Refused } from '../../engine/refused.ts';
+import { parseValue } from '../../engine/tlaValues.ts';
+import { type Allowance, withinLate } from '../../engine/value/budget.ts';
+import { mix } from '../../engine/value/hash.ts';
+import { hashOf, order, setOf, type Value } from '../../engine/value/value.ts';
+import { withPlace } from '../../engine/whereFailed.ts';
+import { type Cfg, formatCfg } from '../../spec/cfg.ts';
+import { contentKey } from '../../spec/contentKey.ts';
+import { leavesOf } from '../../spec/declarations.ts';
+import type { ActionInstance } from '../../spec/instances.ts';
+import { loadSyntax } from '../../spec/loadSpec.ts';
+import type { Span } from '../../spec/syntax.ts';
+import type { GuidedModel } from './guidedModel.ts';
+
+export type State = readonly Value[];
+
+/** A state, and the path by which a walk can reach it. */
+export interface Visit {
+  readonly state: State;
+  /** Identifies the state for guidance and counting. Checks never rely on it. */
+  readonly fingerprint: number;
+  readonly parent: Visit | undefined;
+  /** The last step's index in `SteppedModel.labels`; -1 for an initial state. */
+  readonly label: number;
+  /** A hash of the guard outcomes that led to the last step. */
+  readonly branch: number;
+  readonly depth: number;
+  /** False beyond a CONSTRAINT or an ACTION_CONSTRAINT: the step is compared, but not followed. */
+  readonly isInside: boolean;
+  /** Set once the code has taken the last step: its choice, and the resulting state of pure code. */
+  taken?: { readonly code?: unknown; readonly choice?: unknown; readonly choiceIndex?: number };
+}
+
+export interface Successors {
+  readonly steps: readonly Visit[];
+  /** An ACTION_CONSTRAINT forbids every step, so the model says nothing about the code here. */
+  readonly isBound: boolean;
+  readonly isDeadlock: boolean;
+  /** The guard outcomes in this state, each once: twice the guard's number, plus 1 if it held. */
+  readonly outcomes: readonly number[];
+}
+
+/** Where a walk gets its steps from. The negative controls substitute a corrupted source. */
+export type StepSource = (from: Visit) => Successors;
+
+/** One action with its arguments. */
+interface Label {
+  /** The disjuncts of Next that it appears in. */
+  readonly disjuncts: readonly number[];
+  readonly given: readonly Value[];
+}
+
+const initialStatesMax = 1_000_000;
+
+export function fingerprintOf(state: State): number {
+  let [low, high] = [0, 1];
+  for (const value of state) {
+    low = mix(low, hashOf(value));
+    high = mix(hashOf(value), high);
+  }
+  return (high >>> 11) * 2 ** 32 + (low >>> 0);
+}
+
+export const isSameState = (a: Visit, b: Visit): boolean =>
+  a.fingerprint === b.fingerprint && a.state.every((value, i) => order(value, b.state[i]!) === 0);
+
+/** From the initial state to `visit`. */
+export function pathOf(visit: Visit): Visit[] {
+  const path: Visit[] = [];
+  for (let at: Visit | undefined = visit; at !== undefined; at = at.parent) path.push(at);
+  return path.reverse();
+}
+
+/** A SYMMETRY or a VIEW only merges the states of a search, which a walk does not store. */
+function walkedCfg({ cfgText, prepared: { cfg } }: GuidedModel): string {
+  const { symmetry, view, postcondition, ...rest } = cfg;
+  return (symmetry ?? view ?? postcondition) === undefined
+    ? cfgText
+    : formatCfg(rest satisfies Cfg);
+}
+
+/** Throws `Refused` for a spec that the engine does not support. */
+export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel> {
+  const { source, bound, prepared } = model;
+  const syntax = await loadSyntax(source, await contentKey(source));
+  const leaves = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
+    const names = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
+    return { leaf, given: prepared.spec.disjuncts[i]!.params.map((name) => names.indexOf(name)) };
+  });
+  const cfgText = walkedCfg(model);
+  const program = await loadProgram({ ...source, cfgText, leaves, reportsGuards: true });
+  const [beyond] = program.behaviour.beyond;
+  if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
+  return new SteppedModel(program, model);
+}
+
+export class SteppedModel {
+  readonly variables: readonly string[];
+  /** Every action that a binding implements, with every combination of constant arguments. */
+  readonly labels: readonly ActionInstance[];
+  readonly guards: readonly Span[];
+  readonly #program: Program;
+  /** `labels`, followed by those that only keep a finished model from deadlocking. */
+  readonly #calls: readonly Label[];
+  readonly #checksDeadlock: boolean;
+  readonly #allowance: Allowance;
+  /** The guard outcomes that lead to the current point of the evaluation. */
+  readonly #trail: number[] = [];
+  readonly #trailIndex: Int32Array;
+  #outcomes = new Set<number>();
+
+  constructor(program: Program, { prepared, allowance }: GuidedModel) {
+    const { spec, cfg, arguments: run } = prepared;
+    const isBound = ({ action }: ActionInstance): boolean =>
+      spec.actions.some(({ name }) => name === action);
+    this.variables = program.variables;
+    this.labels = run.instances.filter(isBound);
+    this.guards = program.guards;
+    this.#program = program;
+    this.#calls = [...this.labels, ...run.instances.filter((each) => !isBound(each))].map(
+      ({ action, args }) => ({
+        disjuncts: spec.disjuncts.flatMap((each, i) => (each.action === action ? [i] : [])),
+        given: args.map((text) => setOf([parseValue(text)])),
+      }),
+    );
+    this.#checksDeadlock = cfg.checkDeadlock !== false;
+    this.#allowance = allowance;
+    this.#trailIndex = new Int32Array(program.guards.length);
+    program.watchGuards((guard, holds) => this.#evaluated(guard, holds));
+  }
+
+  /** The names of the cfg's invariants and properties that `violation` checks. */
+  get checked(): string[] {
+    const { invariants, beginnings, steps } = this.#program;
+    const names = new Set([...invariants, ...beginnings, ...steps].map(({ name }) => name));
+    return [...names].filter((name) => !this.unchecked.includes(name));
+  }
+
+  /** Temporal properties, which no finite walk can decide. */
+  get unchecked(): string[] {
+    return [...new Set(this.#program.behaviour.temporal)];
+  }
+
+  falseAssumption(): Span | undefined {
+    return this.#evaluate([], () => this.#program.assumptions.find(({ holds }) => !holds())?.span);
+  }
+
+  initialStates(): Visit[] {
+    const program = this.#program;
+    const found: Visit[] = [];
+    const alike = new Map<number, Visit>();
+    const add = (): void => {
+      const state = [...program.next];
+      const fingerprint = fingerprintOf(state);
+      const isInside = program.constraints.every(({ holds }) => holds());
+      const visit = {
+        state,
+        fingerprint,
+        parent: undefined,
+        label: -1,
+        branch: 0,
+        depth: 0,
+        isInside,
+      };
+      if (alike.has(fingerprint) && isSameState(alike.get(fingerprint)!, visit)) return;
+      alike.set(fingerprint, visit);
+      if (found.push(visit) > initialStatesMax)
+        throw new LimitReached(`the model has more than ${initialStatesMax} initial states`);
+    };
+    this.#evaluate([], () => program.init(add));
+    return found;
+  }
+
+  /** All steps from a state, or those of the label `only`. */
+  successors(from: Visit, only?: number): Successors {
+    const { constraints, stepConstraints } = this.#program;
+    const steps: Visit[] = [];
+    let [label, first, found, allowed] = [0, 0, 0, 0];
+    const add = (): void => {
+      found += 1;
+      const isAllowed = stepConstraints.every(({ holds }) => holds());
+      if (isAllowed) allowed += 1;
+      if (label >= this.labels.length) return;
+      const step = this.#step(from, label, isAllowed && constraints.every(({ holds }) => holds()));
+      for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
+      steps.push(step);
+    };
+    this.#outcomes = new Set();
+    this.#evaluate(from.state, () => {
+      const end = only === undefined ? this.#calls.length : only + 1;
+      for (label = only ?? 0; label < end; label++) {
+        const { disjuncts, given } = this.#calls[label]!;
+        first = steps.length;
+        for (const disjunct of disjuncts) {
+          this.#trail.length = 0;
+          this.#program.act(disjunct, from.state, given, add);
+        }
+      }
+    });
+    return {
+      steps,
+      isBound: stepConstraints.length > 0 && allowed === 0,
+      isDeadlock: this.#checksDeadlock && found === 0,
+      outcomes: [...this.#outcomes],
+    };
+  }
+
+  /** The name of an invariant or action property that the state or its last step violates. */
+  violation({ state, parent }: Visit): string | undefined {
+    const program = this.#program;
+    const claims = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
+    return this.#evaluate(parent?.state ?? [], () => {
+      program.setStep(parent?.state ?? state, state);
+      return claims.find(({ holds }) => !holds())?.name;
+    });
+  }
+
+  #step(parent: Visit, label: number, isInside: boolean): Visit {
+    const state = [...this.#program.next];
+    let branch = 0;
+    for (const outcome of this.#trail) branch = mix(outcome, branch);
+    const depth = parent.depth + 1;
+    return { state, fingerprint: fingerprintOf(state), parent, label, branch, depth, isInside };
+  }
+
+  #evaluated(guard: number, holds: boolean): void {
+    const trail = this.#trail;
+    const outcome = 2 * guard + Number(holds);
+    const index = this.#trailIndex[guard]!;
+    // The same guard again: the search has backtracked to it, for the next element of a set.
+    if (index < trail.length && trail[index]! >> 1 === guard) trail.length = index;
+    this.#trailIndex[guard] = trail.push(outcome) - 1;
+    this.#outcomes.add(outcome);
+  }
+
+  #evaluate<T>(now: State, work: () => T): T {
+    try {
+      return withinLate(this.#allowance, work);
+    } catch (error) {
+      throw withPlace(error, this.#program, now);
+    }
+  }
+}

@@ -1,0 +1,16 @@
+/** How a walk chooses its steps. A strategy decides only where to look, never what counts as a failure. */
+import type { Random } from '../random.ts';
+import type { Successors, Visit } from './steppedModel.ts';
+
+export interface Strategy {
+  /** Where the next walk continues an earlier one; undefined to start from an initial state. */
+  resume(): Visit | undefined;
+  /** Called once `at` has been checked. Returns one of `options`, or undefined to end the walk. */
+  next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined;
+}
+
+/** Takes each enabled step with equal probability: the baseline for guidance. */
+export const uniformStrategy = (random: Random): Strategy => ({
+  resume: () => undefined,
+  next: (_at, _successors, options) => (options.length === 0 ? undefined : random.pick(options)),
+});

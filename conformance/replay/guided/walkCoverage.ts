@@ -1,0 +1,75 @@
+/** Counts what guided walks have covered. The size of the model is unknown, so nothing is a share of its states. */
+import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
+import { placeOf } from '../../spec/syntax.ts';
+import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
+
+/** Limits memory: further states are not counted. */
+const statesMax = 4_000_000;
+
+export class WalkCoverage {
+  readonly #model: SteppedModel;
+  readonly #states = new Set<number>();
+  /** By label. */
+  readonly #taken: Float64Array;
+  /** By guard outcome: see `Successors.outcomes`. */
+  readonly #outcomes: Uint8Array;
+  #depth = 0;
+
+  constructor(model: SteppedModel) {
+    this.#model = model;
+    this.#taken = new Float64Array(model.labels.length);
+    this.#outcomes = new Uint8Array(2 * model.guards.length);
+  }
+
+  reached({ fingerprint, depth }: Visit, { outcomes }: Successors): void {
+    if (this.#states.size < statesMax) this.#states.add(fingerprint);
+    this.#depth = Math.max(this.#depth, depth);
+    for (const outcome of outcomes) this.#outcomes[outcome] = 1;
+  }
+
+  /** The code took a step with this label, and the result matched the model's. */
+  took(label: number): void {
+    this.#taken[label]! += 1;
+  }
+
+  report(ignored: readonly string[] = []): Omit<GuidedCoverage, 'endedBy'> {
+    const { labels, guards, checked, unchecked } = this.#model;
+    const taken = new Map<string, number>();
+    labels.forEach(({ action }, i) =>
+      taken.set(action, (taken.get(action) ?? 0) + this.#taken[i]!),
+    );
+    return {
+      exhaustive: false,
+      states: this.#states.size,
+      depth: this.#depth,
+      actions: [...taken].map(([action, count]) => ({
+        action,
+        taken: count,
+        ignored: ignored.includes(action),
+      })),
+      guards: guards.map((span, i) => {
+        const { file, line, column } = placeOf(span);
+        const [wasFalse, wasTrue] = [this.#outcomes[2 * i] === 1, this.#outcomes[2 * i + 1] === 1];
+        return { file, line, column, wasTrue, wasFalse };
+      }),
+      checked,
+      unchecked,
+    };
+  }
+}
+
+/** Combines the coverage of parallel runs. They may have seen the same states, so the largest count stands. */
+export function mergeCoverage(a: GuidedCoverage, b: GuidedCoverage): GuidedCoverage {
+  return {
+    ...a,
+    endedBy: b.endedBy === 'failure' ? b.endedBy : a.endedBy,
+    states: Math.max(a.states, b.states),
+    depth: Math.max(a.depth, b.depth),
+    actions: a.actions.map((each, i) => ({ ...each, taken: each.taken + b.actions[i]!.taken })),
+    guards: a.guards.map((each, i) => ({
+      ...each,
+      wasTrue: each.wasTrue || b.guards[i]!.wasTrue,
+      wasFalse: each.wasFalse || b.guards[i]!.wasFalse,
+    })),
+  };
+}

@@ -1,0 +1,36 @@
+/** When guided walks end. */
+
+/** The walks end at whichever of `steps` and `seconds` comes first. With neither, they take 10 seconds. */
+export interface GuidedBudget {
+  /** Total steps of all walks. With the same seed, every run then checks the same states. */
+  readonly steps?: number | undefined;
+  /** Wall-clock time. */
+  readonly seconds?: number | undefined;
+  /** Maximum steps from an initial state. Default: 200. */
+  readonly depth?: number | undefined;
+}
+
+export interface WalkLimits {
+  readonly steps: number;
+  readonly budgetMs: number;
+  readonly depth: number;
+}
+
+const secondsDefault = 10;
+const depthDefault = 200;
+
+export function walkLimits({ steps, seconds, depth = depthDefault }: GuidedBudget): WalkLimits {
+  const budgetMs = 1000 * (seconds ?? (steps === undefined ? secondsDefault : Infinity));
+  return { steps: steps ?? Infinity, budgetMs, depth };
+}
+
+/** The longest delay that `setTimeout` accepts. */
+const timerMsMax = 2 ** 31 - 1;
+
+/** A time limit is there for code that hangs, so it starts counting once the time budget is spent. */
+export function timeoutBeyond(
+  { budgetMs = Infinity }: Partial<WalkLimits>,
+  timeoutMs: number,
+): number {
+  return Math.min(timerMsMax, timeoutMs + (Number.isFinite(budgetMs) ? budgetMs : 0));
+}

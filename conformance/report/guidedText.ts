@@ -1,0 +1,53 @@
+/** What guided walks covered, in words. The text always says that they are a sample. */
+import { columns, grouped } from './columns.ts';
+import type { GuidedCoverage } from './schemas/guidedCoverage.ts';
+
+const guardsShownMax = 10;
+
+/** The actions that the code implements, but that no walk took. */
+export const untakenActions = ({ actions }: GuidedCoverage): string[] =>
+  actions.filter(({ taken, ignored }) => taken === 0 && !ignored).map(({ action }) => action);
+
+/** For example, "not exhaustive: 9,412 states, 27 of 28 actions, 101 of 120 guards both true and false". */
+export function guidedSummary({ states, actions, guards }: GuidedCoverage): string {
+  const taken = actions.filter((each) => each.taken > 0).length;
+  const both = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
+  return (
+    `not exhaustive: ${grouped(states)} states, ${taken} of ${actions.length} actions, ` +
+    `${both} of ${guards.length} guards both true and false`
+  );
+}
+
+export function guidedLines(coverage: GuidedCoverage): string[] {
+  const { actions, guards, depth, checked, unchecked, endedBy } = coverage;
+  // Walks end at their first failure, so their gaps mean nothing.
+  if (endedBy === 'failure') return [];
+  const rows = actions.map(({ action, taken, ignored }) => [
+    action,
+    grouped(taken),
+    ignored ? 'ignored: not implemented by the code' : taken === 0 ? 'never taken' : '',
+  ]);
+  const gaps = guards
+    .filter(({ wasTrue, wasFalse }) => !(wasTrue && wasFalse))
+    .map(({ file, line, column, wasTrue, wasFalse }) => [
+      `${file}:${line}:${column}`,
+      wasTrue ? 'never false' : wasFalse ? 'never true' : 'never evaluated',
+    ]);
+  const more =
+    gaps.length > guardsShownMax
+      ? [`  and ${gaps.length - guardsShownMax} more; --json lists all`]
+      : [];
+  return [
+    'transitions checked, by action',
+    ...columns(rows, { right: [1] }),
+    '',
+    ...(gaps.length === 0
+      ? []
+      : ['guards not fully covered', ...columns(gaps.slice(0, guardsShownMax), {}), ...more, '']),
+    `checked at every step: ${checked.join(', ') || 'no invariant; the cfg names none'}`,
+    ...(unchecked.length === 0
+      ? []
+      : [`not checked, since walks are finite: ${unchecked.join(', ')}`]),
+    `${guidedSummary(coverage)}; longest path ${grouped(depth)} steps`,
+  ];
+}

@@ -1,0 +1,32 @@
+/** What guided walks covered, as it appears in the reports of `bisim replay` and `bisim verify`. */
+import { z } from 'zod';
+
+const count = z.number().int().nonnegative();
+
+export const guidedCoverageSchema = z.object({
+  /** Walks sample the model; they never show that all of it conforms. */
+  exhaustive: z.literal(false),
+  endedBy: z.enum(['steps', 'time', 'failure', 'interruption']),
+  /** A lower bound on the distinct states that were checked. */
+  states: count,
+  /** The longest path from an initial state. */
+  depth: count,
+  /** `taken` counts the transitions on which the code matched the model. */
+  actions: z.array(z.object({ action: z.string(), taken: count, ignored: z.boolean() })),
+  /** The conditions in the spec's actions, and the values that they had. */
+  guards: z.array(
+    z.object({
+      file: z.string(),
+      line: count,
+      column: count,
+      wasTrue: z.boolean(),
+      wasFalse: z.boolean(),
+    }),
+  ),
+  /** The cfg's invariants and properties that were checked at every step. */
+  checked: z.array(z.string()),
+  /** Its temporal properties, which walks cannot decide. */
+  unchecked: z.array(z.string()),
+});
+
+export type GuidedCoverage = z.output<typeof guidedCoverageSchema>;

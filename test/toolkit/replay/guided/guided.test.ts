@@ -1,0 +1,201 @@
+/** Guided walks of a model that has infinitely many states, on pure and on running code. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { AnyBinding, AnyRunningBinding } from '../../../../conformance/binding/loadBinding.ts';
+import { boundModel } from '../../../../conformance/model/bindingFiles.ts';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../../conformance/replay/replayBinding.ts';
+import { replayText } from '../../../../conformance/replay/replayText.ts';
+import {
+  type ReplayReport,
+  replayReportSchema,
+} from '../../../../conformance/report/schemas/replayReport.ts';
+import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { commandHere } from '../../commandHere.ts';
+import { hasJava, presentJar } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
+import { type Bug, type Mail, mailFiles, pureMail, runningMail } from './mail.ts';
+
+const mail = JSON.stringify(join(import.meta.dirname, 'mail.ts'));
+const bindingFile = (call: string): string =>
+  `import { pureMail, runningMail } from ${mail};\nexport const binding = ${call};\n`;
+const row = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 300 } };
+
+let toy: ToyProject;
+beforeAll(async () => {
+  toy = new ToyProject({
+    ...mailFiles,
+    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
+    'specs/models.json': { models: [row] },
+    'test/mail.ts': bindingFile('pureMail()'),
+    'test/empty.ts': '',
+  });
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  vi.stubEnv('BISIM_CACHE', toy.cache);
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+  toy.remove();
+});
+
+async function walk(
+  binding: object,
+  { cfg = 'Mail', ...options }: ReplayBindingOptions & { cfg?: string } = {},
+): Promise<ReplayReport> {
+  const given = { path: join(toy.root, 'test/empty.ts'), cfg: `specs/${cfg}.cfg`, from: toy.root };
+  const bound = await boundModel(binding as AnyBinding | AnyRunningBinding, given);
+  const defaults = { mode: 'guided', steps: 250, from: toy.root, here: true } as const;
+  return replayReportSchema.parse((await replayBinding(bound, { ...defaults, ...options })).report);
+}
+
+describe.skipIf(!hasJava).each([
+  ['pure', pureMail],
+  ['running', runningMail],
+] as const)('guided walks of %s code', (_kind, mailWith) => {
+  it('pass correct code, say what they covered, and reject a corrupted model', async () => {
+    const report = await walk(mailWith());
+    expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250, cached: false });
+    expect(report.guided).toMatchObject({
+      exhaustive: false,
+      endedBy: 'steps',
+      checked: ['Ordered', 'Grows'],
+      unchecked: ['Drains'],
+    });
+    expect(report.guided!.guards.map(({ line }) => line)).toEqual([9, 15, 16]);
+    expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
+    const text = replayText(report);
+    expect(text).toMatch(/not exhaustive: [\d,]+ states, 3 of 3 actions, 3 of 3 guards/);
+    expect(text).toMatch(/^no mismatch found \(not exhaustive\): mail on Mail/m);
+    expect(text).not.toContain('conforms');
+  });
+
+  // Six messages take six sends, and three or four drops to make room for them.
+  it.each<[Bug, string, number]>([
+    ['overflows', 'forbidden', 9],
+    ['stalls', 'missing', 10],
+    ['miscounts', 'forbidden', 10],
+    ['throws', 'threw', 9],
+  ])('find code that %s, and shrink the failure', async (bug, kind, length) => {
+    const { verdict, failures } = await walk(mailWith(bug), { steps: 20_000 });
+    expect(verdict).toBe('violation');
+    expect(failures).toMatchObject([{ kind, action: 'Send' }]);
+    expect(failures[0]!.path).toHaveLength(length);
+  });
+
+  it.each([
+    ['Few', 5],
+    ['Stays', 2],
+  ])('report a violation of %s with a shortest path', async (cfg, length) => {
+    const { verdict, failures } = await walk(mailWith(), { cfg, steps: 20_000 });
+    expect(verdict).toBe('violation');
+    expect(failures).toMatchObject([{ kind: 'model', summary: `the model violates ${cfg}` }]);
+    expect(failures[0]!.path).toHaveLength(length);
+  });
+
+  it.each(['Constrained', 'Bounded'])('stay within the bounds of %s.cfg', async (cfg) => {
+    expect(await walk(mailWith('throws'), { cfg })).toMatchObject({ verdict: 'ok', steps: 250 });
+  });
+
+  it('repeat from their seed', async () => {
+    const calls = async (seed: number): Promise<unknown[]> => {
+      const binding = mailWith();
+      const Send = vi.fn(binding.actions['Send'] as (...args: unknown[]) => unknown);
+      const counted = { ...binding, actions: { ...binding.actions, Send } };
+      await walk(counted, { seed, steps: 30 });
+      return Send.mock.calls.map(([state]) => JSON.stringify(state));
+    };
+    const first = await calls(7);
+    expect(await calls(7)).toEqual(first);
+    expect(await calls(8)).not.toEqual(first);
+  });
+
+  it('fail if they check nothing', async () => {
+    const ignored = {
+      ...mailWith(),
+      actions: {},
+      choices: {},
+      ignored: ['Send', 'Receive', 'Drop'],
+    };
+    expect((await walk(ignored)).failures).toMatchObject([{ kind: 'empty' }]);
+    const blind = {
+      ...mailWith(),
+      hidden: ['sent', 'msgs', 'last', 'coin'],
+      view: () => ({}),
+      observe: () => ({}),
+    };
+    expect((await walk(blind, { steps: 50 })).verdict).toBe('violation');
+  });
+});
+
+describe.skipIf(!hasJava)('guided walks', () => {
+  it('end with their time budget, and are inconclusive if stopped before it', async () => {
+    const timed = await walk(pureMail(), { steps: 1e9, budgetMs: 100 });
+    expect(timed).toMatchObject({ verdict: 'ok', guided: { endedBy: 'time' } });
+    const stop = new AbortController();
+    const view = (state: Mail) => (state.sent > 2 && stop.abort(), pureMail().view(state));
+    const stopped = await walk({ ...pureMail(), view }, { steps: 1e9, signal: stop.signal });
+    expect(stopped).toMatchObject({ verdict: 'unknown', guided: { endedBy: 'interruption' } });
+  });
+
+  it('let code that refines the spec refuse a step, but not add one', async () => {
+    expect((await walk({ ...runningMail('stalls'), refines: true })).verdict).toBe('ok');
+    const { failures } = await walk(
+      { ...runningMail('overflows'), refines: true },
+      { steps: 20_000 },
+    );
+    expect(failures).toMatchObject([{ kind: 'forbidden' }]);
+  });
+
+  it('refuse a model that cannot be evaluated, and say where', async () => {
+    await expect(walk(pureMail(), { cfg: 'Undefined' })).rejects.toThrow(
+      /cannot be evaluated.*Mail\.tla:28/,
+    );
+    await expect(walk(pureMail(), { cfg: 'Nobody' })).rejects.toThrow('ASSUME at Mail.tla:4');
+  });
+
+  it('save a failure that replays alone, and show it in every reporter', async () => {
+    toy.write({ 'test/overflows.ts': bindingFile("pureMail('overflows')") });
+    const reporters = ['junit=out.xml', 'html=out.html'].flatMap((each) => ['--reporter', each]);
+    const args = ['replay', 'test/overflows.ts', '--json'];
+    const found = await commandHere(toy, [
+      ...args,
+      '--mode',
+      'guided',
+      '--save',
+      'saved',
+      ...reporters,
+    ]);
+    expect(found.exitCode).toBe(1);
+    const [failure] = replayReportSchema.parse(JSON.parse(found.stdout)).failures;
+    expect(failure!.falseGuards).toEqual(['Cardinality(msgs) < 3']);
+    for (const file of ['out.xml', 'out.html'])
+      expect(readFileSync(join(toy.root, file), 'utf8')).toContain('the code can do Send');
+    const again = await commandHere(toy, [...args, '--trace', failure!.saved!]);
+    expect(JSON.parse(again.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
+  });
+
+  it('run in verify, where the model never counts as checked', async () => {
+    const passed = await commandHere(toy, ['verify']);
+    expect(passed.stdout).toMatch(/Mail .* ok \(sampled\)/);
+    expect(passed.stdout).toMatch(/Guided walks +Mail: 300 steps, not exhaustive/);
+    expect(passed.exitCode).toBe(0);
+    toy.write({ 'test/mail.ts': bindingFile("runningMail('stalls')") });
+    toy.write({ 'specs/models.json': { models: [{ ...row, guided: { steps: 20_000 } }] } });
+    const failed = await commandHere(toy, ['verify', '--json']);
+    const { models, problems } = verifyReportSchema.parse(JSON.parse(failed.stdout));
+    expect(models).toMatchObject([{ verdict: 'violation', modelChecked: false }]);
+    expect(problems).toEqual([expect.stringContaining('missing: the model can do Send')]);
+  });
+
+  it.each([
+    [{ mode: 'check' }, 'requires "mode": "guided"'],
+    [{ expect: { distinct: 5 } }, 'not available in guided mode'],
+  ])('refuse a row with %j', async (change, message) => {
+    toy.write({ 'specs/models.json': { models: [{ ...row, ...change }] } });
+    const { exitCode, stdout, stderr } = await commandHere(toy, ['verify']);
+    expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining(message)]);
+  });
+});

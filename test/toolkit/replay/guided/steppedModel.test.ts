@@ -1,0 +1,82 @@
+/** Guided walks rely on the engine for a state's steps. They must be exactly the edges that TLC finds there. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { findConfig, loadConfig } from '../../../../conformance/config.ts';
+import { modelGraph } from '../../../../conformance/model/modelGraph.ts';
+import { loadProject, type Model } from '../../../../conformance/model/project.ts';
+import type { StateGraph } from '../../../../conformance/graph/graph.ts';
+import { labelText } from '../../../../conformance/replay/coverage.ts';
+import { GrowingGraph } from '../../../../conformance/replay/guided/growingGraph.ts';
+import { guidedModel } from '../../../../conformance/replay/guided/guidedModel.ts';
+import { loadSteppedModel } from '../../../../conformance/replay/guided/steppedModel.ts';
+import { cacheFolder } from '../../../../conformance/sources/cacheFolder.ts';
+import { hasJava } from '../../tlcPresent.ts';
+
+const isLong = process.env['BISIM_LONG'] === '1';
+const root = join(import.meta.dirname, '../../../..');
+const transpiled = cacheFolder('transpiled');
+const statesMax = 20_000;
+
+function stateText({ variables, values, states }: StateGraph, node: number): string {
+  const texts = variables.map(
+    (name, i) => `${name} = ${values.format(states[node * variables.length + i]!)}`,
+  );
+  return texts.sort().join();
+}
+
+function edgeTexts(graph: StateGraph, node: number): string[] {
+  const texts: string[] = [];
+  for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge++)
+    texts.push(
+      `${labelText(graph, graph.edgeLabel[edge]!)} ${stateText(graph, graph.edgeTarget[edge]!)}`,
+    );
+  return texts.sort();
+}
+
+async function compare(model: Model, libraryPaths: readonly string[]): Promise<void> {
+  const files = { ...model, libraryPaths, root };
+  const { signal } = new AbortController();
+  const settings = {
+    cache: cacheFolder('results'),
+    signal,
+    seed: 1,
+    timeoutMs: 600_000,
+    memoryMb: 2_048,
+  };
+  const { graph: whole } = await modelGraph(files, settings);
+  const stepped = await loadSteppedModel(await guidedModel(files, settings));
+  const unseen = new Map(
+    Array.from({ length: whole.nodeCount }, (_, node) => [stateText(whole, node), node]),
+  );
+  const queue = stepped.initialStates();
+  const graph = new GrowingGraph(stepped, queue.slice(0, 1));
+  for (const visit of queue) {
+    const { steps, isBound } = stepped.successors(visit);
+    graph.reset();
+    graph.begin(0, [visit]);
+    const node = graph.enter(0, isBound ? [] : steps);
+    const text = stateText(graph, node);
+    if (!unseen.has(text)) continue;
+    expect(edgeTexts(graph, node), model.name).toEqual(edgeTexts(whole, unseen.get(text)!));
+    unseen.delete(text);
+    if (!isBound) queue.push(...steps);
+  }
+  expect(unseen.size, model.name).toBe(0);
+}
+
+describe.skipIf(!hasJava)('a model that is evaluated state by state', () => {
+  it('has the edges of TLC’s graph', { timeout: isLong ? 3_600_000 : 300_000 }, async () => {
+    const loaded = await loadConfig(findConfig(root), transpiled);
+    const rooms = loaded.config.rooms.filter(({ specs }) => isLong || specs === 'specs/deployment');
+    const project = await loadProject(
+      { ...loaded, config: { ...loaded.config, rooms } },
+      transpiled,
+    );
+    const models = project.models
+      .filter(({ row }) => row.replay && (row.expect.distinct ?? Infinity) <= statesMax)
+      .sort((a, b) => a.row.expect.distinct! - b.row.expect.distinct!);
+    expect(models.length).toBeGreaterThan(0);
+    for (const model of isLong ? models : models.slice(0, 1))
+      await compare(model, project.libraries);
+  });
+});
