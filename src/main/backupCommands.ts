@@ -3,6 +3,8 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { backUp } from '../services/backup/backup.ts';
 import { restore } from '../services/backup/restore.ts';
+import { listText, timeText } from '../services/backup/restoreFindings.ts';
+import { archivedMs } from '../services/backup/restorePlan.ts';
 import { restoreTo } from '../services/backup/restoreTo.ts';
 import { besides } from '../services/local/besides.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
@@ -66,51 +68,48 @@ interface RestoreFlags {
   readonly data: string;
   readonly to?: number;
   readonly group?: number;
+  readonly allowPartial?: boolean;
 }
 
 /** With its zone, or nobody would know which hour is meant. */
 function time(input: string): number {
+  if (input === 'latest') return Infinity;
   const atMs = /(Z|[+-]\d\d:?\d\d)$/.test(input) ? Date.parse(input) : NaN;
   if (Number.isNaN(atMs)) {
     throw new SyntaxError(
-      `${input} is not a timestamp with a time zone, such as 2026-03-01T09:30:00Z`,
+      `${input} is not a timestamp with a time zone, such as 2026-03-01T09:30:00Z, or "latest"`,
     );
   }
   return atMs;
 }
 
-/** What a leader has chosen is archived by then, where its archive takes anything. */
-const archivedMs = 15_000;
-
-async function restoreAsOf({ from, data, to: atMs = 0, group }: RestoreFlags): Promise<void> {
-  const time = new Date(atMs).toISOString();
-  if (atMs > wallMs() - archivedMs) {
+async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
+  const { from, data, group, allowPartial } = flags;
+  if (atMs !== Infinity && atMs > wallMs() - archivedMs) {
     throw new BadConfig(
-      `${time} is not archived yet: choose a time at least ${archivedMs / 1000} s ago`,
+      `${timeText(atMs)} is not archived yet: choose a time at least ${archivedMs / 1000} s ago, ` +
+        'or pass --to latest',
     );
   }
   const progress = (done: number): void => {
     process.stderr.write(`triad restore: restored group ${done}\n`);
   };
-  const groups = await restoreTo({
-    from,
-    data,
-    atMs,
-    placed: besides,
-    progress,
-    ...(group && { group }),
-  });
-  const ends = groups.flatMap(({ slot, endsMs }) => (slot > 0 ? [endsMs ?? Infinity] : []));
-  const newestMs = ends.reduce((newest, endMs) => Math.max(newest, endMs), -Infinity);
-  // Nobody wrote since, or nothing was archived: the archive alone does not tell.
-  const until = Number.isFinite(newestMs)
-    ? ' The newest archived write is from ' +
-      `${new Date(newestMs).toISOString()}; nothing later was ` +
-      'restored.'
-    : '';
-  const filled = groups.filter(({ slot }) => slot > 0).length;
+  const request = { atMs, group, allowPartial };
+  const restored = await restoreTo({ from, data, placed: besides, progress, ...request });
+  const { groups, warnings, missing } = restored;
+  for (const warning of warnings) process.stderr.write(`triad restore: warning: ${warning}\n`);
+  if (missing.length > 0) {
+    process.stderr.write(
+      'triad restore: warning: this restore is partial, so items may be missing and transactions ' +
+        `incomplete. The archive lacks:\n${listText(missing)}`,
+    );
+  }
+  const all = groups.length === 1 ? '1 group' : `${groups.length} groups`;
+  const what = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? all : `group ${group}`}`;
+  const end = restored.atMs < atMs ? ', the last time that the archive has for all groups' : '';
+  const when = restored.atMs > 0 ? ` as of ${timeText(restored.atMs)}${end}` : '';
   process.stdout.write(
-    `Restored ${filled} of ${groups.length} groups in ${data} as of ${time}.${until} Start ` +
+    `Restored ${what} in ${data}${when}. Start ` +
       'all nodes without --fresh. A single-machine region has been given new ports; otherwise, ' +
       'change the addresses in region.json.\n',
   );
@@ -124,6 +123,9 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
       "folder per node. If nodes run on separate machines, copy region.json and the node's " +
       'folder to each. Start all restored nodes without --fresh, and keep the original ' +
       "region's nodes stopped.\n\n" +
+      'With --to, restores a consistent state of the whole region from its archive and prints ' +
+      'the time of that state. If the archive lacks anything, the command names it, exits with ' +
+      '2 and writes nothing.\n\n' +
       'Example: triad restore --from ./backup --data ./restored',
   },
   parameters: {
@@ -141,7 +143,8 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
       to: {
         kind: 'parsed',
         parse: time,
-        brief: 'Restore from the log archive to this point in time, such as 2026-03-01T09:30:00Z',
+        brief:
+          'Restore from the log archive to this time, such as 2026-03-01T09:30:00Z, or "latest"',
         optional: true,
       },
       group: {
@@ -150,13 +153,20 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
         brief: 'Restore only the replication group with this number (requires --to)',
         optional: true,
       },
+      allowPartial: {
+        kind: 'boolean',
+        brief: 'Restore what an incomplete archive has instead of refusing (requires --to)',
+        optional: true,
+        withNegated: false,
+      },
     },
   },
   func: (flags: RestoreFlags) =>
     until('restore', async () => {
       const { from, data } = flags;
-      if (flags.to !== undefined) return restoreAsOf(flags);
+      if (flags.to !== undefined) return restoreAsOf(flags, flags.to);
       if (flags.group !== undefined) throw new BadConfig('--group requires --to');
+      if (flags.allowPartial === true) throw new BadConfig('--allow-partial requires --to');
       const { nodes, missing } = await restore({ data, backup: from });
       process.stdout.write(`Restored ${nodes.join(', ')} in ${data}.${missingText(missing)}\n`);
     }),

@@ -53,6 +53,9 @@ export const isFence = (key: string): boolean => key.startsWith(fences);
 /** Where each group of a table keeps which places it has: see src/protocol/split.ts. */
 export const rangeKey = itemMark + 'range'.padEnd(tableIdLength, '-');
 
+/** What the keys of a group's queued index updates begin with. No table has this id. */
+export const indexMarksPrefix = itemMark + 'marks'.padEnd(tableIdLength, '-');
+
 const idLength = itemMark.length + tableIdLength;
 
 /** What the keys of all items of one table or index begin with, and nothing else does. */
@@ -87,6 +90,9 @@ export function guardOf(key: string): string {
   const letter = guardLetters[parseInt(key.charAt(itemMark.length), 16)] ?? 'W';
   return itemMark + letter + key.slice(itemMark.length + 1);
 }
+
+export const isGuard = (key: string): boolean =>
+  hasPlace(key) && `${guardLetters}W`.includes(key.charAt(itemMark.length));
 
 /** A part of a table that has groups of its own: the places from `from` on, up to the next part's. */
 export interface Part {

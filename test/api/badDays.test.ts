@@ -109,7 +109,7 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
     const groups = [1, ...(await region.placed())];
     await Promise.all(groups.map(untilEqual));
     const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
-    const points = await restoreTo({ from, data, atMs: wallMs(), placed: besides });
+    const { groups: points } = await restoreTo({ from, data, atMs: wallMs(), placed: besides });
     expect(new Set(points.map(({ group }) => group))).toEqual(new Set(groups));
   });
 });

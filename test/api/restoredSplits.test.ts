@@ -50,7 +50,7 @@ it('brings back a table that has split, and lets it split again', async () => {
   const points = await restoreTo({ from, data, atMs, placed: besides });
   // The new region's own archive tells the same, before it has run.
   const again = await restoreTo({ from: data, data: join(folder, 'again'), atMs, placed: besides });
-  expect(again).toEqual(points);
+  expect([again.atMs, again.groups]).toEqual([points.atMs, points.groups]);
   await within(other, async (region) => {
     expect(await region.scan('music')).toEqual(counts);
     const counting = region.count('music', 20);

@@ -3,6 +3,7 @@
  * those that tables have for themselves.
  */
 import type { Logger } from 'pino';
+import { ArchiveMarker } from '../../src/services/control/archiveMarker.ts';
 import { Healer } from '../../src/services/control/healer.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
 import { Placing } from '../../src/services/control/placing.ts';
@@ -15,6 +16,7 @@ import { Splitter, SplitRefused } from '../../src/services/control/splitter.ts';
 import { Splitting } from '../../src/services/control/splitting.ts';
 import { Client, OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
+import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
 import type { Wire } from '../../src/world/wire.ts';
 import type { Pages } from './pages.ts';
 import type { ProcessLife } from './processLife.ts';
@@ -93,6 +95,19 @@ export class ControlPlane {
         placing.wake();
         return jsonPage({});
       },
+    });
+  }
+
+  /** From now on it publishes the archive's completeness marks. */
+  beginMarking(store: ObjectStore): ArchiveMarker {
+    const { region, wire, pages } = this.#o;
+    const { clock, wallMs } = this.life;
+    const ask = pages.fetcherOf(this.life);
+    return new ArchiveMarker({
+      ...{ store, clock, wallMs, logger: this.#logger },
+      nodes: new NodeAsks({ region, wire, clock }),
+      groups: () => [...region.groups, ...this.placed].map(({ number }) => number),
+      statuses: () => nodeStatuses(region, undefined, ask),
     });
   }
 

@@ -15,6 +15,7 @@ import { itemBytesMax } from '../../item/size.ts';
 import { storedText } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import {
+  indexMarksPrefix as marks,
   inTable,
   itemMark,
   partitionOfKey,
@@ -27,8 +28,6 @@ import { destinationStreaming } from '../kinesis/destinations.ts';
 import type { Index, Table } from '../table/table.ts';
 import { streamingOf } from '../stream/streams.ts';
 
-/** No table has this id. */
-const marks = `${itemMark}${'marks'.padEnd(tableIdLength, '-')}`;
 /** In each group, those of its own items. */
 export const marksRange = { from: marks, until: `${marks}\u007f` };
 

@@ -4,8 +4,10 @@ import { copyFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { diskEngine } from '../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../storage/items/itemStore.ts';
+import type { Engine } from '../../storage/items/itemStore.ts';
 import { LogFile } from '../../storage/log/logFile.ts';
 import { realDisk } from '../../world/disk.ts';
+import type { Disk } from '../../world/disk.ts';
 import { usualLimits } from '../replica/limits.ts';
 import { makeFolder } from '../../world/makeFolder.ts';
 import { filesBelow } from './parts.ts';
@@ -14,25 +16,32 @@ const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
 
 export class FilledNode {
+  readonly disk: Disk;
   readonly log: LogFile;
   /** Undefined: they are copied there. */
   readonly items: ItemStore | undefined;
 
-  private constructor(log: LogFile, items: ItemStore | undefined) {
+  private constructor(disk: Disk, log: LogFile, items: ItemStore | undefined) {
+    this.disk = disk;
     this.log = log;
     this.items = items;
   }
 
   static async open(folder: string, holdsItems = true): Promise<FilledNode> {
     const disk = await realDisk(folder);
+    const engine = (): Promise<Engine> => diskEngine(disk, join(folder, 'items'));
+    return FilledNode.on(disk, holdsItems ? engine : undefined);
+  }
+
+  /** `engine` opens the item store; undefined: the items are copied there afterwards. */
+  static async on(disk: Disk, engine: (() => Promise<Engine>) | undefined): Promise<FilledNode> {
     const log = await LogFile.open(disk, {
       segmentBytesMax: usualLimits.segmentBytes,
       pendingMax,
     });
     try {
-      if (!holdsItems) return new FilledNode(log, undefined);
-      const engine = await diskEngine(disk, join(folder, 'items'));
-      return new FilledNode(log, await ItemStore.open(engine, { pendingBytesMax }));
+      const items = engine && (await ItemStore.open(await engine(), { pendingBytesMax }));
+      return new FilledNode(disk, log, items);
     } catch (error) {
       await log.close();
       throw error;

@@ -15,11 +15,18 @@ import { placedGroup } from '../region/replicaNames.ts';
 
 export class PlacedAt {
   readonly #archive: Archive;
-  readonly #atMs: number;
+  readonly #slotOf: (group: number) => Promise<number>;
+  readonly #failed: (error: unknown) => void;
 
-  constructor(archive: Archive, atMs: number) {
+  /** If `failed` returns, a group that cannot be rebuilt has no records. */
+  constructor(
+    archive: Archive,
+    slotOf: (group: number) => Promise<number>,
+    failed: (error: unknown) => void,
+  ) {
     this.#archive = archive;
-    this.#atMs = atMs;
+    this.#slotOf = slotOf;
+    this.#failed = failed;
   }
 
   /** `groups`: how many the config has. `records`: the numbers of those that tell of the others. */
@@ -37,12 +44,12 @@ export class PlacedAt {
 
   /** Of what may be a large group its records alone are built. */
   async #madeIn(group: number, begins: string): Promise<readonly GroupConfig[]> {
-    const upTo = await this.#archive.slotAt(group, this.#atMs);
-    if (upTo === undefined || upTo === 0) return [];
+    const upTo = await this.#slotOf(group);
+    if (upTo === 0) return [];
     const engine = await memoryEngine();
     const prefix = Buffer.from(begins);
     const copy = new RebuiltCopy(this.#archive, engine, { group, upTo, writesOf, prefix });
-    await copy.build();
+    await copy.build().catch(this.#failed);
     const items = new ItemSnapshot(engine, { group, slot: upTo, layers: [] });
     const found: GroupConfig[] = [];
     try {

@@ -9,11 +9,15 @@ import type { Item } from '../../storage/items/itemSnapshot.ts';
 import type { ItemStore } from '../../storage/items/itemStore.ts';
 import { rangeKey } from '../../storage/placement.ts';
 import { readRange } from '../../storage/rangeText.ts';
-import { BadConfig } from '../region/regionConfig.ts';
 
 async function* ownItems(items: AsyncIterable<Item>, range: Range): AsyncGenerator<Item> {
   for await (const item of items)
     if (isWithin(range, Buffer.from(item.key).toString('latin1'))) yield item;
+}
+
+export function rangeIn(store: ItemStore, group: number): Range | undefined {
+  const text = store.get(group, Buffer.from(rangeKey));
+  return text && readRange(Buffer.from(text).toString());
 }
 
 export class RestoredRanges {
@@ -24,24 +28,18 @@ export class RestoredRanges {
     store: ItemStore,
     group: number,
   ): ((items: AsyncIterable<Item>) => AsyncIterable<Item>) | undefined {
-    const text = store.get(group, Buffer.from(rangeKey));
-    if (text === undefined) return undefined;
-    const range = readRange(Buffer.from(text).toString());
+    const range = rangeIn(store, group);
+    if (range === undefined) return undefined;
     this.#tables.set(range.table, [...(this.#tables.get(range.table) ?? []), range]);
     return range.generation === 1 ? undefined : (items) => ownItems(items, range);
   }
 
-  /** Throws where a group was splitting then, and the archive does not tell of it and its child alike. */
-  check(time: string): void {
-    for (const ranges of this.#tables.values()) {
+  /** The groups of each table that was splitting, where parent and child disagree about it. */
+  halfSplit(): readonly (readonly number[])[] {
+    return [...this.#tables.values()].flatMap((ranges) => {
       const owners = ranges.toSorted((a, b) => (a.from < b.from ? -1 : 1));
       const hasSplit = ranges.some(({ generation }) => generation > 1);
-      if (!hasSplit || invariants.OneOwnerInv(owners)) continue;
-      const groups = owners.map(({ group }) => group).join(', ');
-      throw new BadConfig(
-        `one of the groups ${groups} was splitting at ${time}, and the split is not fully ` +
-          'archived. Choose a time a few seconds earlier or later.',
-      );
-    }
+      return hasSplit && !invariants.OneOwnerInv(owners) ? [owners.map(({ group }) => group)] : [];
+    });
   }
 }

@@ -11,6 +11,7 @@ import type { Address } from '../../world/wire.ts';
 import { consumptionPage } from '../admission/consumption.ts';
 import { Availability } from '../availability/availability.ts';
 import { reportsPage } from '../availability/report.ts';
+import { ArchiveMarker } from './archiveMarker.ts';
 import { GroupWrites } from './groupWrites.ts';
 import { Consumers } from './consumers.ts';
 import { controlMetrics } from './controlMetrics.ts';
@@ -149,6 +150,24 @@ function endedOf(
   });
 }
 
+async function markerOf(
+  whole: () => RegionConfig,
+  logger: Logger,
+  o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
+): Promise<ArchiveMarker | undefined> {
+  const region = whole();
+  if (region.archive === undefined) return undefined;
+  return new ArchiveMarker({
+    store: await archiveStore(region.archive),
+    nodes: new NodeAsks({ region, wire: securedWire(o.keys), clock: realClock }),
+    groups: () => whole().groups.map(({ number }) => number),
+    statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
+    clock: realClock,
+    wallMs,
+    logger,
+  });
+}
+
 function availabilityOf(region: RegionConfig, logger: Logger): Availability {
   return new Availability({
     clock: realClock,
@@ -264,6 +283,7 @@ export async function startControl(
     ...shownPages(shown, splitting.consumers),
   };
   const httpServer = await startHttpServer(region.control, pages, keys);
+  const marker = await markerOf(whole, logger, { keys, fetchLast });
   const written = new GroupWrites(splitting.consumers, realClock);
   const healer = new Healer({
     written: () => written.current,
@@ -280,7 +300,7 @@ export async function startControl(
       healer.close();
       written.close();
       availability.close();
-      await Promise.all([placing.close(), splitting.close(), ended?.close()]);
+      await Promise.all([placing.close(), splitting.close(), ended?.close(), marker?.close()]);
       await scrubbing.close();
       await httpServer.close();
       agents.destroy();

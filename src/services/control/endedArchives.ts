@@ -4,6 +4,7 @@
  */
 import type { Logger } from 'pino';
 import { groupName, groupsPrefix, padded } from '../../storage/archive/archiveManifest.ts';
+import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { placedAfter } from '../../storage/placement.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -81,6 +82,14 @@ export async function removeEnded(
   if (errors.length > 0) throw errors[0];
 }
 
+/** The region's time is asked for only if there is something to remove by this machine's. */
+async function removeOldMarks(store: ObjectStore, times: Times): Promise<void> {
+  const { nowMs, regionMs, keepMs } = times;
+  const marks = new CompleteMarks(store);
+  if ((await marks.upTo(nowMs() - keepMs).next()).done === true) return;
+  await marks.removeBefore(Math.min(nowMs(), await regionMs()) - keepMs);
+}
+
 /** Once a day. */
 export class EndedArchives {
   readonly #o: EndedArchivesOptions;
@@ -106,6 +115,7 @@ export class EndedArchives {
     try {
       const groups = there();
       if (groups !== undefined) await removeEnded(opened, groups, this.#o);
+      await removeOldMarks(opened, this.#o);
     } finally {
       opened.close?.();
     }

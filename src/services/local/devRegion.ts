@@ -189,6 +189,8 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
     for (const role of roles.values()) role.startNoMore();
     // The requests that it has begun need all the others.
     await roles.get('endpoint')?.close();
+    // It needs the nodes to make the archive complete through this stop.
+    await roles.get('control')?.close();
     await end();
     await release();
   };

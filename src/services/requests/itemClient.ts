@@ -31,6 +31,7 @@ import { changeBytesMax, isLonger, refusalOf } from './texts.ts';
 
 export type { Part };
 export {
+  indexMarksPrefix,
   fenceOf,
   guardOf,
   inTable,

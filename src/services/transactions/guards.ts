@@ -45,6 +45,9 @@ export function guarded(key: string, look: Look): Guarded {
   return { value, floor, stamp, lock, holder: { stamp: own, token }, isCheck: kind === '=' };
 }
 
+/** The stamp of the transaction that has locked a stored guard; undefined: none has. */
+export const lockIn = (text: string | null): Stamp | undefined => lockedForm.exec(text ?? '')?.[2];
+
 function guardText({ stamp, lock }: State, { token, isCheck }: Locking): string | null {
   if (lock === undefined) return stamp === '' ? null : stamp;
   const changed = lock.staged === null ? '-' : `+${lock.staged}`;

@@ -15,6 +15,7 @@ import {
   lostName,
   lostPrefix,
   archivedName,
+  groupName,
   groupsPrefix,
   rangeOfName,
   segmentsPrefix,
@@ -81,7 +82,7 @@ export class Archive {
     );
   }
 
-  /** Only for who found it without an owner. */
+  /** Only for a caller that found it without an owner, or with this one. */
   async own(owner: ArchiveOwner): Promise<void> {
     await this.#store.put(ownerName, encodeOwner(owner));
   }
@@ -89,6 +90,11 @@ export class Archive {
   /** Whether no group has archived anything here. */
   async isEmpty(): Promise<boolean> {
     return (await this.#store.list(groupsPrefix, 1)).length === 0;
+  }
+
+  /** Whether a group with a greater number has archived anything. */
+  async hasGroupAfter(group: number): Promise<boolean> {
+    return (await this.#store.list(groupsPrefix, 1, groupName(group + 1))).length > 0;
   }
 
   /** What it holds of a group, the newest segment first; without those that are damaged. */
@@ -105,6 +111,44 @@ export class Archive {
   /** The last slot of the group that the archive holds, all before it included; 0: none. */
   async through(group: number): Promise<number> {
     return lastOf(await this.#listed(group));
+  }
+
+  /** As `through`, but an archive that so far has only its first snapshot holds that slot. */
+  async lastHeld(group: number): Promise<number> {
+    return (await this.through(group)) || this.#lastBirth(group);
+  }
+
+  /** As `lastHeld` by the manifest alone, which is much cheaper and may be a segment behind. */
+  async lastListed(group: number): Promise<number> {
+    return lastOf(contiguous((await this.#list(group).read()) ?? [])) || this.#lastBirth(group);
+  }
+
+  async #lastBirth(group: number): Promise<number> {
+    return (await this.snapshots(group).births()).at(-1)?.slot ?? 0;
+  }
+
+  /** Whether a slot that it holds has a snapshot, or a listed log from one or from the beginning. */
+  async canBuild(group: number, slot: number): Promise<boolean> {
+    if (slot === 0) return true;
+    const base = (await this.snapshots(group).slots()).findLast((each) => each <= slot) ?? 0;
+    if (base === slot) return true;
+    const listed = await this.#listed(group);
+    return listed.length > 0 && firstOf(listed) <= base + 1;
+  }
+
+  /** The slot of the snapshot from which the log runs unbroken up to `last`; 0: from its beginning. */
+  async logBegins(group: number, last: number): Promise<number> {
+    const snapshots = this.snapshots(group);
+    const born = (await snapshots.births()).findLast(({ slot }) => slot <= last)?.slot ?? 0;
+    const listed = await this.#listed(group);
+    const isWhole = listed.length > 0 && firstOf(listed) === 1;
+    return isWhole ? born : Math.max(born, await snapshots.oldestFor(firstOf(listed)));
+  }
+
+  /** Whether all of a group was archived by a version that kept no timestamps. */
+  async isUntimed(group: number): Promise<boolean> {
+    const listed = (await this.#list(group).read()) ?? [];
+    return listed.length > 0 && listed.every(({ marks }) => marks === undefined);
   }
 
   /** The first slot that it lists of the group; 1: it lists none, or all. */

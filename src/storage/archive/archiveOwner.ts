@@ -7,14 +7,19 @@ import { openJson, sealJson } from '../identity.ts';
 import type { Identity } from '../identity.ts';
 import type { FileKind } from '../fileFormat.ts';
 
-export type ArchiveOwner = Pick<Identity, 'region' | 'history'>;
+export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
+  /** It was found empty by a node that started then, and knows nothing of earlier times. */
+  readonly sinceMs?: number;
+  /** Completeness marks were published, so their absence is a loss. */
+  readonly marked?: boolean;
+}
 
 /** A directory keeps its objects by the first 16 letters of their names: see directoryStore.ts. */
 export const ownerName = 'archive-identity';
 export const ownerKind: FileKind = { magic: 'triadaid', format: 1 };
 
-export const encodeOwner = ({ region, history }: ArchiveOwner): Buffer =>
-  sealJson(ownerKind, { region, history });
+export const encodeOwner = ({ region, history, sinceMs, marked }: ArchiveOwner): Buffer =>
+  sealJson(ownerKind, { region, history, sinceMs, marked });
 
 /** Undefined where the bytes are damaged; throws NewerFormat. */
 export const decodeOwner = (bytes: Buffer): ArchiveOwner | undefined =>

@@ -99,12 +99,10 @@ it('holds on every node what was written up to that second, and nothing later', 
     const data = join(root, `at ${second}`);
     const atMs = startMs + 1_000 * second + 999;
     const slot = Math.min(writesOfEach, second + 1);
-    // Whoever asks for a time after the last write is told when that was.
-    const ends = second < writesOfEach - 1 ? {} : { endsMs: startMs + 1_000 * (writesOfEach - 1) };
-    expect(await restoreTo({ from: from(), data, atMs, placed })).toEqual([
-      { group: 1, slot, ...ends },
-      { group: 2, slot, ...ends },
-    ]);
+    expect(await restoreTo({ from: from(), data, atMs, placed })).toMatchObject({
+      groups: [1, 2].map((group) => ({ group, slot })),
+      warnings: [expect.stringMatching(/no completeness mark.*from 2026-03-01T09:36:39/)],
+    });
     for (const node of ['n1', 'n3'])
       expect(sorted(await itemsOf(data, node)), `${second} ${node}`).toEqual(sorted(wasAt(atMs)));
   }
@@ -112,9 +110,9 @@ it('holds on every node what was written up to that second, and nothing later', 
 
 it('is empty of what was not there yet, and of the groups that were not asked for', async () => {
   const before = { from: from(), data: join(root, 'before'), atMs: startMs - 1, placed };
-  expect((await restoreTo(before)).map(({ slot }) => slot)).toEqual([0, 0]);
+  expect((await restoreTo(before)).groups.map(({ slot }) => slot)).toEqual([0, 0]);
   const one = { from: from(), data: join(root, 'one'), atMs: startMs + 100_000, group: 2, placed };
-  expect((await restoreTo(one)).map(({ slot }) => slot)).toEqual([0, 101]);
+  expect((await restoreTo(one)).groups.map(({ slot }) => slot)).toEqual([0, 101]);
 });
 
 it('gives no copy to a node that has left, and takes a backup without those, but not without the others', async () => {
@@ -186,7 +184,7 @@ it('is the same from snapshots, and says since when there is something to go bac
   await archive.add(1, [entry], { keepFromMs: at(150) });
   const late = { from: from(), data: join(root, 'too old'), atMs: at(98), placed };
   await expect(restoreTo(late)).rejects.toThrow(
-    'group 1 to 2026-03-01T09:31:38.000Z: the earliest restorable time is 2026-03-01T09:31:39.000Z',
+    'the history of group 1 before 2026-03-01T09:31:39.000Z, its earliest restorable time',
   );
   expect(await restored(100)).toBe(at(99));
 });
@@ -198,7 +196,7 @@ it('has in a backup all that its archive needs to go back by', async () => {
   const archive = new Archive(directoryStore(join(data, 'archive')));
   expect([await archive.verify(1), await archive.snapshots(1).slots()]).toEqual([[], [300]]);
   const again = { from: data, data: join(root, 'again'), atMs: startMs + 300_000, placed };
-  expect((await restoreTo(again)).map(({ slot }) => slot)).toEqual([301, 301]);
+  expect((await restoreTo(again)).groups.map(({ slot }) => slot)).toEqual([301, 301]);
 });
 
 it('takes no backup for whole that was broken off while its archive was copied', async () => {
@@ -224,7 +222,7 @@ it.each([
   for (const name of await store.list(`group-0000000001.${lost}`)) await store.delete(name);
 
   const o = { from: region, data: join(region, 'restored'), atMs: startMs, group: 1, placed };
-  await expect(restoreTo(o)).rejects.toThrow('base snapshot of group 1 is missing or damaged');
+  await expect(restoreTo(o)).rejects.toThrow('the base snapshot of group 1');
 });
 
 it('goes back where one leader had a slower clock than the one before', async () => {
@@ -235,7 +233,7 @@ it('goes back where one leader had a slower clock than the one before', async ()
   await archive.add(1, [entryOf(2, { kind: 'noop' })], marked(2, startMs + 1_000));
   copyFileSync(join(from(), 'region.json'), join(region, 'region.json'));
   const o = { from: region, data: join(root, 'of clocks'), atMs: startMs + 3_000, placed };
-  expect((await restoreTo(o)).map(({ slot }) => slot)).toEqual([2, 0]);
+  expect((await restoreTo(o)).groups.map(({ slot }) => slot)).toEqual([2, 0]);
 });
 
 it('starts, serves, is written to, and agrees with its own archive', async () => {

@@ -1,0 +1,131 @@
+/**
+ * Completeness marks and the consistent cut of a region restore; spec: specs/backup/RegionRestore.tla.
+ * Between the two passes of a mark there was an instant at which the region was in a state above
+ * `slots` and below `reach`. Every argument for consistency rests on that, and none on clocks.
+ */
+
+/** A slot for each group, by its number. A group that is not listed is at slot 0. */
+export type Slots = ReadonlyMap<number, number>;
+
+export interface Mark {
+  /** Includes everything that was acknowledged before the first pass began. */
+  readonly slots: Slots;
+  /** Includes everything that `slots` depends on. */
+  readonly reach: Slots;
+}
+
+interface Between {
+  readonly lower: Mark;
+  readonly upper: Mark;
+}
+
+/** The control plane's progress in reading commit slots. */
+export interface State {
+  readonly pass: Slots;
+  readonly previous: Slots | undefined;
+}
+
+/** A log entry of a committed transaction. It was chosen after all steps of earlier phases. */
+export interface Step {
+  readonly group: number;
+  readonly slot: number;
+  readonly phase: number;
+}
+
+/** A log entry that queues an index update, or dequeues it after it was applied. */
+export interface QueueStep {
+  readonly group: number;
+  readonly slot: number;
+  readonly isDequeued: boolean;
+}
+
+export const init: State = { pass: new Map(), previous: undefined };
+
+export const origin: Mark = { slots: new Map(), reach: new Map() };
+
+const at = (slots: Slots, group: number): number => slots.get(group) ?? 0;
+
+const isIn = ({ group, slot }: Omit<Step, 'phase'>, cut: Slots): boolean => slot <= at(cut, group);
+
+/**
+ * Adds the slots that serving leaders reported after the pass began. The pass ends once it has all
+ * `groups`, and then forms a mark with the previous one.
+ */
+export function observe(
+  state: State,
+  { serving, groups }: { readonly serving: Slots; readonly groups: readonly number[] },
+): { readonly state: State; readonly mark?: Mark } {
+  const pass = state.pass.size === 0 ? serving : new Map([...state.pass, ...serving]);
+  if (!groups.every((group) => pass.has(group))) return { state: { ...state, pass } };
+  const ended = { pass: init.pass, previous: pass };
+  if (state.previous === undefined) return { state: ended };
+  return { state: ended, mark: { slots: state.previous, reach: pass } };
+}
+
+/** The groups whose archive ends before the mark does. `archived`: each group's last slot there. */
+export function missing({ reach }: Mark, archived: Slots): readonly number[] {
+  return [...reach].flatMap(([group, slot]) => (at(archived, group) < slot ? [group] : []));
+}
+
+/** The newest of these marks, listed oldest first, that may be published. */
+export function publish<M extends Mark>(observed: readonly M[], archived: Slots): M | undefined {
+  return observed.findLast((mark) => missing(mark, archived).length === 0);
+}
+
+/** Whether two marks can bound a cut. Groups that ended in between do not count. */
+export function precedes(lower: Mark, upper: Mark): boolean {
+  return [...upper.slots].every(([group, slot]) => at(lower.reach, group) <= slot);
+}
+
+/** The slot that a group's clock suggests, moved between the marks. */
+export function bounded(group: number, byClock: number, { lower, upper }: Between): number {
+  return Math.max(at(lower.reach, group), Math.min(byClock, at(upper.slots, group)));
+}
+
+/** Whether a bounded cut is known to be consistent as it is: nothing moved between the passes. */
+export function isSettled(cut: Slots, { reach }: Mark): boolean {
+  return [...reach].every(([group, slot]) => at(cut, group) === slot);
+}
+
+/** The slots of a group, `after` one and up to `last`, that can make a bounded cut inconsistent. */
+export function window(
+  group: number,
+  { lower, upper }: Between,
+): { readonly after: number; readonly last: number } {
+  return { after: at(lower.slots, group), last: at(upper.reach, group) };
+}
+
+/**
+ * The least cut above `cut` in which no transaction has a step without those of earlier phases. It
+ * adds only entries that were chosen before one that the cut already had.
+ */
+export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): Slots {
+  const result = new Map(cut);
+  for (let isMoved = true; isMoved;) {
+    isMoved = false;
+    for (const steps of transactions) {
+      const reached = Math.max(0, ...steps.map((step) => (isIn(step, result) ? step.phase : 0)));
+      for (const step of steps) {
+        if (step.phase >= reached || isIn(step, result)) continue;
+        result.set(step.group, step.slot);
+        isMoved = true;
+      }
+    }
+  }
+  return result;
+}
+
+/**
+ * Whether an index update of the window is queued again. The index may already have a write that the
+ * cut lacks, or lack one that the cut has dequeued. Applying an update twice is harmless.
+ */
+export function isRequeued(step: QueueStep, cut: Slots): boolean {
+  return step.isDequeued === isIn(step, cut);
+}
+
+export const invariants = {
+  WholeInv: (cut: Slots, steps: readonly Step[]): boolean =>
+    steps.every((later) => {
+      return !isIn(later, cut) || steps.every((s) => s.phase >= later.phase || isIn(s, cut));
+    }),
+};

@@ -1,0 +1,122 @@
+/**
+ * Reads the part of each group's log that surrounds a restore's cut, and finds in it the steps of
+ * committed transactions and of index updates. src/protocol/regionRestore.ts decides what follows from them.
+ */
+import type { Mark as IndexUpdate } from '../../item/indexes.ts';
+import type { QueueStep, Step } from '../../protocol/regionRestore.ts';
+import type { KeyValue } from '../../protocol/replication/commandLog.ts';
+import type { Archive } from '../../storage/archive/archive.ts';
+import type { ArchivedEntry } from '../../storage/archive/archiveSegment.ts';
+import { indexMarksPrefix, isGuard } from '../../storage/placement.ts';
+import { commandOf } from '../node/archiving/archivedCommand.ts';
+import { lockIn } from '../transactions/guards.ts';
+import { runningPrefix } from '../transactions/ledgerSteps.ts';
+import type { Listed } from '../transactions/steps.ts';
+
+const phases = { begin: 1, prepare: 2, decide: 3, release: 4, finish: 5 } as const;
+/** A search for a key's earlier value first goes back by so many slots. */
+const firstSpan = 256;
+
+export interface QueuedUpdate extends QueueStep {
+  readonly update: IndexUpdate;
+}
+
+type Values = Map<string, string | null>;
+
+interface Write extends KeyValue {
+  readonly slot: number;
+}
+
+function writesIn(entry: ArchivedEntry): readonly KeyValue[] {
+  const command = commandOf(entry);
+  return command?.kind === 'write' ? [command, ...(command.also ?? [])] : [];
+}
+
+const isWatched = (key: string): boolean =>
+  isGuard(key) || key.startsWith(runningPrefix) || key.startsWith(indexMarksPrefix);
+
+/** A guard's staged item is dropped: only its lock matters, and the item may be large. */
+const reduced = (key: string, value: string | null): string | null =>
+  isGuard(key) ? (lockIn(value) ?? null) : value;
+
+export class LogWindow {
+  readonly updates: QueuedUpdate[] = [];
+  readonly #archive: Archive;
+  /** By the stamps of transactions. */
+  readonly #steps = new Map<string, Step[]>();
+  readonly #committed = new Set<string>();
+
+  constructor(archive: Archive) {
+    this.#archive = archive;
+  }
+
+  /** The steps of each transaction that was decided or finished in the window, with a commit. */
+  get transactions(): readonly (readonly Step[])[] {
+    return [...this.#committed].map((stamp) => this.#steps.get(stamp)!);
+  }
+
+  /** Whether the window has neither transactions nor index updates. */
+  get isEmpty(): boolean {
+    return this.#steps.size === 0 && this.updates.length === 0;
+  }
+
+  /** Reads the slots `after` one and up to `last`. Throws ArchiveDamaged if they are not there. */
+  async read(group: number, after: number, last: number): Promise<void> {
+    if (last <= after) return;
+    const writes: Write[] = [];
+    for await (const entry of this.#archive.entries(group, after + 1, last))
+      for (const { key, value } of writesIn(entry))
+        if (isWatched(key)) writes.push({ slot: entry.slot, key, value: reduced(key, value) });
+    // A deletion does not say which transaction or update it ends: the value before it does.
+    const firsts: Values = new Map(writes.toReversed().map(({ key, value }) => [key, value]));
+    const unknown = [...firsts].flatMap(([key, value]) => (value === null ? [key] : []));
+    const values = await this.#valuesAt(group, after, new Set(unknown));
+    for (const write of writes) {
+      this.#note(group, write, values.get(write.key) ?? null);
+      values.set(write.key, write.value);
+    }
+  }
+
+  #note(group: number, { slot, key, value }: Write, before: string | null): void {
+    const text = value ?? before;
+    if (text === null) return;
+    if (key.startsWith(indexMarksPrefix)) {
+      const update = JSON.parse(text) as IndexUpdate;
+      this.updates.push({ group, slot, isDequeued: value === null, update });
+    } else if (isGuard(key)) {
+      if (value === before) return;
+      this.#add(text, { group, slot, phase: value === null ? phases.release : phases.prepare });
+    } else {
+      const { stamp, state } = JSON.parse(text) as Listed;
+      if (state === 'commit') this.#committed.add(stamp);
+      const written = state === 'open' ? phases.begin : phases.decide;
+      this.#add(stamp, { group, slot, phase: value === null ? phases.finish : written });
+    }
+  }
+
+  #add(stamp: string, step: Step): void {
+    const steps = this.#steps.get(stamp);
+    if (steps === undefined) this.#steps.set(stamp, [step]);
+    else steps.push(step);
+  }
+
+  /** Searches the log backwards from a slot, and then the snapshot that it continues. Consumes `keys`. */
+  async #valuesAt(group: number, slot: number, keys: Set<string>): Promise<Values> {
+    const values: Values = new Map();
+    if (keys.size === 0) return values;
+    const snapshots = this.#archive.snapshots(group);
+    const base = (await snapshots.slots()).findLast((each) => each <= slot) ?? 0;
+    for (let [to, span] = [slot, firstSpan]; to > base && keys.size > 0; to -= span, span *= 4) {
+      for await (const entry of this.#archive.entries(group, Math.max(base, to - span) + 1, to))
+        for (const { key, value } of writesIn(entry))
+          if (keys.has(key)) values.set(key, reduced(key, value));
+      for (const key of values.keys()) keys.delete(key);
+    }
+    if (base === 0 || keys.size === 0) return values;
+    for await (const item of snapshots.items(base)) {
+      const key = Buffer.from(item.key).toString();
+      if (keys.has(key)) values.set(key, reduced(key, Buffer.from(item.value).toString()));
+    }
+    return values;
+  }
+}

@@ -1,0 +1,41 @@
+/** Turns the index updates that a restore queues again into log entries of the restored groups. */
+import type { Mark as IndexUpdate } from '../../item/indexes.ts';
+import type { Command } from '../../protocol/replication/commandLog.ts';
+import { owns } from '../../protocol/split.ts';
+import type { Range } from '../../protocol/split.ts';
+import { indexMarksPrefix, placeOfKey, tableOfKey } from '../../storage/placement.ts';
+import { randomName } from '../../world/random.ts';
+import type { RestorePlan } from './restorePlan.ts';
+
+const updatesPerEntry = 50;
+
+export class RequeuedUpdates {
+  readonly #byGroup = new Map<number, IndexUpdate[]>();
+  /** Those of groups that split off after the restored time: their parents have the items. */
+  readonly #orphans: IndexUpdate[] = [];
+
+  constructor({ requeued, slots }: RestorePlan) {
+    for (const group of slots.keys()) this.#byGroup.set(group, []);
+    for (const { group, update } of requeued)
+      (this.#byGroup.get(group) ?? this.#orphans).push(update);
+  }
+
+  commandsOf(group: number, range: Range | undefined): readonly Command[] {
+    const adopted = this.#orphans.filter(
+      ({ key }) => range?.table === tableOfKey(key) && owns(range, placeOfKey(key)),
+    );
+    // Their old keys are made of slots, which the restored group will use again. These come first.
+    const prefix = `${indexMarksPrefix}-${randomName()}`;
+    const writes = [...(this.#byGroup.get(group) ?? []), ...adopted].map((update, i) => {
+      const key = `${prefix}-${i}`;
+      return { key, value: JSON.stringify({ ...update, mark: key }) };
+    });
+    const commands: Command[] = [];
+    for (let from = 0; from < writes.length; from += updatesPerEntry) {
+      const [first, ...also] = writes.slice(from, from + updatesPerEntry);
+      const own = { kind: 'write', call: randomName(), ...first! } as const;
+      commands.push(also.length === 0 ? own : { ...own, also });
+    }
+    return commands;
+  }
+}

@@ -1,0 +1,85 @@
+/** What a region restore found missing or could not prove, and the refusal that follows from it. */
+import { ArchiveDamaged } from '../../storage/archive/archive.ts';
+import { BadConfig } from '../region/regionConfig.ts';
+
+/** The archive cannot give a whole region for the requested time. Nothing was restored. */
+export class RestoreRefused extends BadConfig {
+  readonly missing: readonly string[];
+
+  constructor(message: string, missing: readonly string[]) {
+    super(message);
+    this.missing = missing;
+  }
+}
+
+const listedMax = 20;
+
+export const timeText = (atMs: number): string => new Date(atMs).toISOString();
+
+/** One a line; a long list is cut short. */
+export function listText(all: readonly string[]): string {
+  const more = all.length > listedMax ? [`and ${all.length - listedMax} more`] : [];
+  return [...all.slice(0, listedMax), ...more].map((each) => `  - ${each}\n`).join('');
+}
+
+export class RestoreFindings {
+  readonly #allowPartial: boolean;
+  readonly #missing = new Set<string>();
+  readonly #warnings = new Set<string>();
+  #suggestedMs: number | undefined;
+
+  constructor(allowPartial: boolean) {
+    this.#allowPartial = allowPartial;
+  }
+
+  get missing(): readonly string[] {
+    return [...this.#missing];
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#warnings];
+  }
+
+  /** `what` continues "the archive lacks". */
+  lacks(what: string): void {
+    this.#missing.add(what);
+  }
+
+  /** Rethrows any error other than ArchiveDamaged, and refuses at once unless partial is allowed. */
+  damaged(error: unknown): void {
+    if (!(error instanceof ArchiveDamaged)) throw error;
+    this.lacks(`intact data: ${error.message}`);
+    this.refuseIfMissing();
+  }
+
+  warn(warning: string): void {
+    this.#warnings.add(warning);
+  }
+
+  warnEmpty(groups: readonly number[]): void {
+    if (groups.length === 0) return;
+    const more = groups.length > listedMax ? ` and ${groups.length - listedMax} more` : '';
+    this.warn(
+      'the archive has nothing of these groups, which were either never written to or are lost: ' +
+        `${groups.slice(0, listedMax).join(', ')}${more}.`,
+    );
+  }
+
+  /** A time that can be restored instead. */
+  suggest(atMs: number | undefined): void {
+    this.#suggestedMs = atMs;
+  }
+
+  refuseIfMissing(): void {
+    if (this.#missing.size === 0 || this.#allowPartial) return;
+    const other =
+      this.#suggestedMs === undefined
+        ? 'Choose another time, bring back the missing objects'
+        : `It is complete through ${timeText(this.#suggestedMs)}. Restore to that time`;
+    throw new RestoreRefused(
+      `nothing was restored, because the archive lacks:\n${listText(this.missing)}` +
+        `${other}, or pass --allow-partial to restore what there is.`,
+      this.missing,
+    );
+  }
+}

@@ -1,0 +1,308 @@
+/**
+ * Decides, from the archive alone, through which slot each group of a region is restored; spec:
+ * specs/backup/RegionRestore.tla. It only reads. A plan is a consistent cut that the archive holds, or
+ * its warnings say why that cannot be proved. What is known to be missing is refused.
+ */
+import type { Mark as IndexUpdate } from '../../item/indexes.ts';
+import * as protocol from '../../protocol/regionRestore.ts';
+import type { Mark, Slots } from '../../protocol/regionRestore.ts';
+import { Archive, ArchiveDamaged } from '../../storage/archive/archive.ts';
+import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
+import type { ObjectStore } from '../../storage/archive/objectStore.ts';
+import { placedAfter } from '../../storage/placement.ts';
+import { placeOf } from '../node/archiving/archiveStore.ts';
+import { BadConfig } from '../region/regionConfig.ts';
+import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
+import { LogWindow } from './logWindow.ts';
+import { PlacedAt } from './placedAt.ts';
+import { boundsOf, lastHeldMs } from './restoreBounds.ts';
+import type { Bounds } from './restoreBounds.ts';
+import { RestoreFindings, timeText } from './restoreFindings.ts';
+import { withoutLeavers } from './withoutLeavers.ts';
+
+export interface RestoreRequest {
+  /** Infinity: the last time through which the archive is complete. */
+  readonly atMs: number;
+  /** This group alone; the others are empty. */
+  readonly group?: number | undefined;
+  /** Restores what there is instead of refusing, and reports what is missing. */
+  readonly allowPartial?: boolean | undefined;
+}
+
+export interface RestorePlan {
+  readonly atMs: number;
+  /** Those of the config first. */
+  readonly groups: readonly GroupConfig[];
+  readonly slots: Slots;
+  /** Index updates to queue again, with the group that had each. */
+  readonly requeued: readonly { readonly group: number; readonly update: IndexUpdate }[];
+  readonly findings: RestoreFindings;
+}
+
+/** The archive is normally less far behind. A time this close after its end means its end. */
+export const archivedMs = 15_000;
+/** Where marks cannot bound the window, clocks and timestamps are trusted to this. */
+const clockWindowMs = 60_000;
+/** Marks that are further apart are not used as a window: it would hold too much. */
+const markWindowMs = 600_000;
+
+export function planRestore(
+  store: ObjectStore,
+  region: RegionConfig,
+  request: RestoreRequest,
+): Promise<RestorePlan> {
+  return new Planner(store, region, request).plan();
+}
+
+class Planner {
+  readonly #archive: Archive;
+  readonly #marks: CompleteMarks;
+  readonly #region: RegionConfig;
+  readonly #request: RestoreRequest;
+  readonly #findings: RestoreFindings;
+  #atMs: number;
+  #bounds: Bounds | undefined;
+  /** The last slot that the archive holds of each group that was looked at. */
+  readonly #archived = new Map<number, number>();
+  /** Each group's slot before transactions are completed; undefined: the archive cannot tell. */
+  readonly #start = new Map<number, number | undefined>();
+
+  constructor(store: ObjectStore, region: RegionConfig, request: RestoreRequest) {
+    this.#archive = new Archive(store);
+    this.#marks = new CompleteMarks(store);
+    this.#region = region;
+    this.#request = request;
+    this.#findings = new RestoreFindings(request.allowPartial === true);
+    this.#atMs = request.atMs;
+  }
+
+  async plan(): Promise<RestorePlan> {
+    await this.#bound();
+    const { group: only } = this.#request;
+    if (only === undefined) await this.#checkHeld([...(this.#bounds?.upper.reach.keys() ?? [])]);
+    const { groups, records } = await this.#groups();
+    const numbers = groups.map(({ number }) => number);
+    if (only !== undefined && !numbers.includes(only))
+      throw new BadConfig(`the region has no group ${only}`);
+    // A group of a table is found by its records alone.
+    const wanted = only === undefined ? numbers : [only, ...(only > placedAfter ? records : [])];
+    if (only !== undefined) await this.#checkHeld(wanted);
+    const start = new Map<number, number>();
+    for (const group of wanted) start.set(group, await this.#restorable(group));
+    this.#findings.refuseIfMissing();
+    if (this.#bounds === undefined) await this.#warnUnmarked(wanted);
+    const cut = only === undefined ? await this.#consistent(start) : { slots: start, requeued: [] };
+    this.#findings.refuseIfMissing();
+    return { atMs: this.#atMs, groups, ...cut, findings: this.#findings };
+  }
+
+  /** Settles the time, and the marks around it. */
+  async #bound(): Promise<void> {
+    const findings = this.#findings;
+    const owner = await this.#archive.owner();
+    const bounds = await boundsOf(this.#marks, this.#atMs);
+    if (bounds === undefined && (await this.#archive.isEmpty())) {
+      throw new BadConfig(
+        `the archive at ${placeOf(this.#region.archive)} is empty or absent: it has no data of any ` +
+          'group. Check that it is mounted, and that `archive` in region.json names it.',
+      );
+    }
+    if (this.#atMs < (owner?.sinceMs ?? -Infinity)) {
+      findings.lacks(`everything before ${timeText(owner!.sinceMs!)}, when it was started`);
+    } else if (bounds === undefined) {
+      if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
+    } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {
+      this.#bounds = bounds;
+      this.#atMs = bounds.atMs;
+    } else {
+      findings.lacks(`proof that it has all writes after ${timeText(bounds.atMs)}`);
+      findings.suggest(bounds.atMs);
+    }
+    findings.refuseIfMissing();
+  }
+
+  async #lastOf(group: number): Promise<number> {
+    const last = this.#archived.get(group) ?? (await this.#archive.lastHeld(group));
+    this.#archived.set(group, last);
+    return last;
+  }
+
+  async #checkHeld(groups: readonly number[]): Promise<void> {
+    const upper = this.#bounds?.upper;
+    if (upper === undefined) return;
+    for (const group of groups) await this.#lastOf(group);
+    const lost = protocol.missing(upper, this.#archived).filter((group) => groups.includes(group));
+    if (lost.length === 0) return;
+    for (const group of lost) {
+      const [first, last] = [this.#archived.get(group)! + 1, upper.reach.get(group)];
+      this.#findings.lacks(`slots ${first} to ${last} of group ${group}`);
+    }
+    this.#findings.suggest(await lastHeldMs(this.#marks, this.#atMs, this.#archived));
+    this.#findings.refuseIfMissing();
+  }
+
+  async #groups(): Promise<{ groups: readonly GroupConfig[]; records: readonly number[] }> {
+    const region = this.#region;
+    const at = new PlacedAt(
+      this.#archive,
+      (group) => this.#restorable(group),
+      (error) => this.#findings.damaged(error),
+    );
+    const { placed, records } = await at.find(region.groups.length);
+    // Tables were archived, so the groups that describe them were written to before.
+    for (const group of this.#bounds === undefined ? records : []) {
+      const isLost = (await this.#lastOf(group)) === 0;
+      if (isLost && (await this.#archive.hasGroupAfter(Math.max(group, placedAfter))))
+        this.#findings.lacks(`all of group ${group}, which says where tables are stored`);
+    }
+    const groups = [...region.groups, ...placed].map((each) => withoutLeavers(each, region.nodes));
+    return { groups, records };
+  }
+
+  async #startOf(group: number): Promise<number | undefined> {
+    if (!this.#start.has(group)) this.#start.set(group, await this.#findStart(group));
+    return this.#start.get(group);
+  }
+
+  async #findStart(group: number): Promise<number | undefined> {
+    if (this.#bounds === undefined) return this.#unmarkedStart(group);
+    const { lower = protocol.origin, upper } = this.#bounds;
+    const [least, most] = [lower.reach.get(group) ?? 0, upper.slots.get(group) ?? 0];
+    const isKnown = least === most || this.#atMs >= upper.atMs;
+    const byClock = isKnown ? most : await this.#archive.slotAt(group, this.#atMs);
+    return byClock === undefined ? undefined : protocol.bounded(group, byClock, { lower, upper });
+  }
+
+  async #unmarkedStart(group: number): Promise<number | undefined> {
+    const slot = await this.#archive.slotAt(group, this.#atMs);
+    if (slot !== undefined || !(await this.#archive.isUntimed(group))) return slot;
+    this.#findings.warn(
+      'the archive is from a version without timestamps. Groups that have none were restored ' +
+        'to their last archived write, even if that is later than the requested time.',
+    );
+    return this.#lastOf(group);
+  }
+
+  /** The slot to restore. If that is not possible it is reported, and the result is what there is. */
+  async #restorable(group: number): Promise<number> {
+    if (this.#bounds?.upper.reach.has(group) === false) {
+      this.#findings.lacks(
+        `proof that it has all of group ${group}, which was being created or deleted`,
+      );
+      this.#start.set(group, await this.#archive.slotAt(group, this.#atMs));
+    }
+    const start = await this.#startOf(group);
+    const slot = Math.min(start ?? 0, await this.#lastOf(group));
+    if (start !== undefined && (await this.#archive.canBuild(group, slot))) return slot;
+    this.#findings.lacks(await this.#whyNot(group, start));
+    return 0;
+  }
+
+  async #whyNot(group: number, slot: number | undefined): Promise<string> {
+    const born = (await this.#archive.snapshots(group).births()).at(-1);
+    if (born !== undefined && born.slot <= (slot ?? 0))
+      return `the base snapshot of group ${group} (triad scrub --mend takes a new one)`;
+    const sinceMs = born?.atMs ?? (await this.#archive.keptSinceMs(group));
+    if (sinceMs !== undefined && sinceMs > this.#atMs)
+      return `the history of group ${group} before ${timeText(sinceMs)}, its earliest restorable time`;
+    return slot === undefined
+      ? `timestamps for the entries of group ${group} around that time (choose a later one)`
+      : `a snapshot of group ${group} from before that time (choose a later one)`;
+  }
+
+  async #warnUnmarked(groups: readonly number[]): Promise<void> {
+    const times: number[] = [];
+    for (const group of groups) times.push((await this.#archive.newestMs(group)) ?? -Infinity);
+    const newestMs = times.reduce((a, b) => Math.max(a, b), -Infinity);
+    if (this.#atMs === Infinity) this.#atMs = Math.max(0, newestMs);
+    const newest = newestMs > -Infinity ? ` Its newest write is from ${timeText(newestMs)}.` : '';
+    this.#findings.warn(
+      'the archive has no completeness mark for this time, so it cannot prove that every group ' +
+        `is complete. Transactions and global indexes near its end may be inconsistent.${newest}`,
+    );
+    this.#findings.warnEmpty(groups.filter((group) => this.#archived.get(group) === 0));
+  }
+
+  /** Completes the cut's transactions, and finds the index updates that it may disagree with. */
+  async #consistent(restored: Slots): Promise<Pick<RestorePlan, 'slots' | 'requeued'>> {
+    const start = new Map(restored);
+    // Groups that were created or deleted around that time take part in transactions too.
+    for (const group of this.#bounds?.upper.reach.keys() ?? [])
+      if (!start.has(group)) start.set(group, (await this.#startOf(group)) ?? 0);
+    if (this.#bounds !== undefined && protocol.isSettled(start, this.#bounds.upper))
+      return { slots: restored, requeued: [] };
+    const window = await this.#read(start, restored);
+    const cut = protocol.closed(start, window.transactions);
+    for (const [group, slot] of cut) {
+      if (restored.has(group) || slot === start.get(group)) continue;
+      this.#findings.lacks(`a consistent state of group ${group}, which was being created then`);
+    }
+    const slots = new Map([...cut].filter(([group]) => restored.has(group)));
+    return { slots, requeued: window.updates.filter((step) => protocol.isRequeued(step, cut)) };
+  }
+
+  async #read(start: Slots, restored: Slots): Promise<LogWindow> {
+    const window = new LogWindow(this.#archive);
+    const { lower, upper, doubt } = await this.#window(start);
+    const hidden: number[] = [];
+    for (const group of start.keys()) {
+      const { after, last } = protocol.window(group, { lower, upper });
+      if (last <= after) continue;
+      const until = Math.min(last, await this.#lastOf(group));
+      const from = Math.max(after, await this.#archive.logBegins(group, until));
+      if (from > after) hidden.push(group);
+      await window.read(group, from, until).catch((error: unknown) => {
+        // An archive without marks promises nothing beyond the cut itself.
+        if (this.#bounds !== undefined) this.#findings.damaged(error);
+        else if (!(error instanceof ArchiveDamaged)) throw error;
+      });
+    }
+    if (doubt !== undefined) this.#findings.warn(doubt);
+    if (!window.isEmpty) await this.#checkHidden(hidden, restored);
+    return window;
+  }
+
+  /** A snapshot stands for part of the window, so some steps of these groups cannot be seen. */
+  async #checkHidden(groups: readonly number[], restored: Slots): Promise<void> {
+    for (const group of groups) {
+      const births = await this.#archive.snapshots(group).births();
+      const born = births.find(({ slot }) => slot === restored.get(group));
+      if (born !== undefined && born.atMs > this.#atMs)
+        this.#findings.lacks(`the history of group ${group} before ${timeText(born.atMs)}`);
+      this.#findings.warn(
+        `the archive of group ${group} begins within seconds of this time, after a split or a ` +
+          "loss. Its transactions and index updates from then are aligned by the nodes' clocks alone.",
+      );
+    }
+  }
+
+  /** The marks around the cut. Where there are none nearby, times stand in for them. */
+  async #window(start: Slots): Promise<{ lower: Mark; upper: Mark; doubt?: string }> {
+    const byClock = async (offsetMs: number): Promise<Mark> => {
+      const slots = new Map<number, number>();
+      for (const [group, slot] of start) {
+        const found = (await this.#archive.slotAt(group, this.#atMs + offsetMs)) ?? slot;
+        slots.set(group, offsetMs < 0 ? Math.min(found, slot) : Math.max(found, slot));
+      }
+      return { slots, reach: slots };
+    };
+    if (this.#bounds === undefined)
+      return { lower: await byClock(-clockWindowMs), upper: await byClock(clockWindowMs) };
+    const { lower, upper } = this.#bounds;
+    const isNear = (atMs: number): boolean => Math.abs(atMs - this.#atMs) <= markWindowMs;
+    // An idle region confirms its last mark, and writes no new one.
+    const confirmedMs = Math.max(lower?.atMs ?? 0, upper.afterMs);
+    const isIdle = confirmedMs >= this.#atMs;
+    const below = lower && (isIdle || isNear(confirmedMs)) ? lower : await byClock(-clockWindowMs);
+    const above = isIdle || isNear(upper.atMs) ? upper : await byClock(clockWindowMs);
+    const isAtOrigin = [...below.slots.values()].every((slot) => slot === 0);
+    const isBounded = above === upper && (below === lower || isAtOrigin);
+    const isGap = !isIdle && upper.atMs - this.#atMs > 2 * archivedMs;
+    if (isBounded && !isGap) return { lower: below, upper: above };
+    const doubt =
+      'the control plane published no completeness mark near this time. Writes that were not yet ' +
+      'archived when all their nodes restarted count as later ones' +
+      (isBounded ? '.' : ", and transactions and indexes are aligned by the nodes' clocks alone.");
+    return { lower: below, upper: above, doubt };
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Writes the nodes and the archive of a new region from a restore plan, on any disks and stores. The new
+ * region has a history and an archive of its own, so that neither region takes the other for itself.
+ */
+import { Archive } from '../../storage/archive/archive.ts';
+import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
+import type { ObjectStore } from '../../storage/archive/objectStore.ts';
+import { writeIdentity } from '../../storage/identity.ts';
+import { placement } from '../../storage/placement.ts';
+import { bornWith } from '../region/formats.ts';
+import type { RegionConfig } from '../region/regionConfig.ts';
+import { beginningsOf } from '../region/terms.ts';
+import type { FilledNode } from './filledNode.ts';
+import { GroupFilling } from './groupFilling.ts';
+import { RequeuedUpdates } from './requeuedUpdates.ts';
+import { RestoredRanges } from './restoredRanges.ts';
+import { timeText } from './restoreFindings.ts';
+import type { RestorePlan } from './restorePlan.ts';
+
+export interface RestoreTarget {
+  /** The config of the source region. */
+  readonly region: RegionConfig;
+  /** The source region's archive, which is only read. */
+  readonly from: ObjectStore;
+  /** The new region's archive, which must be empty. */
+  readonly to: ObjectStore;
+  /** The new region's: see `newHistory`. */
+  readonly history: string;
+  /** Opens an empty node, which is closed here. */
+  readonly open: (node: string) => Promise<FilledNode>;
+  readonly progress?: ((group: number) => void) | undefined;
+}
+
+export interface RestoredGroup {
+  readonly group: number;
+  /** Its last slot; 0: it is empty. */
+  readonly slot: number;
+}
+
+export interface Restored {
+  /** The time that the new region is at. */
+  readonly atMs: number;
+  /** The config of the new region, except for its addresses and its archive. */
+  readonly region: RegionConfig;
+  readonly groups: readonly RestoredGroup[];
+  /** What could not be proved. */
+  readonly warnings: readonly string[];
+  /** What the archive lacks. Empty unless a partial restore was allowed. */
+  readonly missing: readonly string[];
+}
+
+/** Throws RestoreRefused if the archive turns out to be damaged; the caller discards the target. */
+export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): Promise<Restored> {
+  const { atMs, findings } = plan;
+  const { history } = target;
+  const region = { ...target.region, groups: plan.groups.slice(0, target.region.groups.length) };
+  const [from, to] = [new Archive(target.from), new Archive(target.to)];
+  const nodes = new Map<string, FilledNode>();
+  const [ranges, updates] = [new RestoredRanges(), new RequeuedUpdates(plan)];
+  const groups: RestoredGroup[] = [];
+  try {
+    for (const { id } of region.nodes) nodes.set(id, await target.open(id));
+    for (const group of plan.groups) {
+      const filling = new GroupFilling(group, { from, to, nodes, ranges, updates, findings, atMs });
+      const slot = await filling.fill(plan.slots.get(group.number) ?? 0);
+      groups.push({ group: group.number, slot });
+      target.progress?.(group.number);
+    }
+  } finally {
+    for (const node of nodes.values()) await node.close();
+  }
+  const isWhole = plan.slots.size === plan.groups.length;
+  for (const each of isWhole ? ranges.halfSplit() : []) {
+    findings.lacks(
+      `both halves of a split among groups ${each.join(', ')} at ${timeText(atMs)} (choose a ` +
+        'time a few seconds earlier or later)',
+    );
+  }
+  findings.refuseIfMissing();
+  const slots = new Map(groups.map(({ group, slot }) => [group, slot]));
+  const { sinceMs } = (await from.owner()) ?? {};
+  await new CompleteMarks(target.to).add({ slots, reach: slots, atMs, reachMs: atMs });
+  await to.own({ region: region.region, history, marked: true, ...(sinceMs && { sinceMs }) });
+  const identity = {
+    region: region.region,
+    history,
+    placement,
+    grantMs: 0,
+    formats: bornWith,
+    groups: beginningsOf(region.groups),
+    bears: plan.groups.length > region.groups.length,
+  };
+  for (const [node, { disk }] of nodes) await writeIdentity(disk, { ...identity, node });
+  return { atMs, region, groups, warnings: findings.warnings, missing: findings.missing };
+}

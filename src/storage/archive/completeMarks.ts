@@ -1,0 +1,180 @@
+/**
+ * The archive's completeness marks: through which slots it holds every group of the region, and as of
+ * when. See src/protocol/regionRestore.ts.
+ *
+ * A mark is an object `complete-TIME-RANDOM`. It lists all groups, or only those that differ from an
+ * earlier mark that does. `archive-complete` names the newest mark and says until when nothing has
+ * changed since, so that an idle region rewrites one small object however many groups it has.
+ */
+import type { Mark, Slots } from '../../protocol/regionRestore.ts';
+import { randomName } from '../../world/random.ts';
+import type { FileKind } from '../fileFormat.ts';
+import { openJson, sealJson } from '../identity.ts';
+import { padded } from './archiveManifest.ts';
+import type { ObjectStore } from './objectStore.ts';
+
+export const completeKind: FileKind = { magic: 'triadcpl', format: 1 };
+export const marksPrefix = 'complete-';
+export const headName = 'archive-complete';
+
+/** With so many digits a directory store keeps about three hours of marks in one folder. */
+const timeDigits = 14;
+const namesAtOnce = 1_000;
+/** While the control plane runs, a mark that lists all groups is written at least this often. */
+export const fullMarkMs = 3_600_000;
+
+export interface TimedMark extends Mark {
+  /** When its first pass began, by the control plane's wall clock. */
+  readonly atMs: number;
+  /** When its second pass ended. */
+  readonly reachMs: number;
+}
+
+export interface StoredMark extends TimedMark {
+  readonly name: string;
+  /** The time through which the archive was complete before this mark; 0: unknown. */
+  readonly afterMs: number;
+}
+
+export interface Head {
+  /** The name of the newest mark. */
+  readonly mark: string;
+  /** The archive has everything that was acknowledged before this time. */
+  readonly throughMs: number;
+}
+
+type Row = readonly [group: number, slot: number, reach: number];
+
+interface Encoded extends Pick<StoredMark, 'atMs' | 'reachMs' | 'afterMs'> {
+  readonly rows: readonly Row[];
+  /** The full mark that supplies all other rows, except those of the `ended` groups. */
+  readonly base?: string;
+  readonly ended?: readonly number[];
+}
+
+const nameFrom = (atMs: number): string =>
+  marksPrefix + padded(Math.min(Math.max(0, Math.floor(atMs)), 10 ** timeDigits - 1), timeDigits);
+
+const timeOf = (name: string): number =>
+  Number(name.slice(marksPrefix.length, marksPrefix.length + timeDigits));
+
+const rowsOf = ({ slots, reach }: Mark): readonly Row[] =>
+  [...reach].map(([group, last]) => [group, slots.get(group) ?? 0, last]);
+
+function differenceOf(mark: Mark, base: StoredMark): Pick<Encoded, 'rows' | 'base' | 'ended'> {
+  const rows = rowsOf(mark).filter(
+    ([group, slot, last]) => base.slots.get(group) !== slot || base.reach.get(group) !== last,
+  );
+  const ended = [...base.reach.keys()].filter((group) => !mark.reach.has(group));
+  return { rows, base: base.name, ended };
+}
+
+export const sameSlots = (a: Slots, b: Slots): boolean =>
+  a === b || (a.size === b.size && [...a].every(([group, slot]) => b.get(group) === slot));
+
+export class CompleteMarks {
+  readonly #store: ObjectStore;
+  /** The last full mark that was written here. */
+  #base: StoredMark | undefined;
+
+  constructor(store: ObjectStore) {
+    this.#store = store;
+  }
+
+  /** Undefined if it is absent or damaged: the marks themselves are found by their names. */
+  async head(): Promise<Head | undefined> {
+    const bytes = await this.#store.get(headName);
+    return bytes && (openJson(completeKind, bytes, headName) as Head | undefined);
+  }
+
+  async setHead(head: Head): Promise<void> {
+    await this.#store.put(headName, sealJson(completeKind, head));
+  }
+
+  /** Publishes a mark. The caller has checked that the archive holds its `reach`. */
+  async add(mark: TimedMark, afterMs = 0): Promise<StoredMark> {
+    const { atMs, reachMs } = mark;
+    const difference = await this.#difference(mark);
+    const encoded: Encoded = { atMs, reachMs, afterMs, ...(difference ?? { rows: rowsOf(mark) }) };
+    // Two control planes may publish in the same millisecond.
+    const stored = { ...mark, afterMs, name: `${nameFrom(atMs)}-${randomName()}` };
+    await this.#store.put(stored.name, sealJson(completeKind, encoded));
+    if (difference === undefined) this.#base = stored;
+    await this.setHead({ mark: stored.name, throughMs: atMs });
+    return stored;
+  }
+
+  /** Undefined: a full mark is due, is not much larger, or is needed to replace a lost one. */
+  async #difference(mark: TimedMark): Promise<ReturnType<typeof differenceOf> | undefined> {
+    const base = this.#base;
+    if (base === undefined || Math.abs(mark.atMs - base.atMs) >= fullMarkMs) return undefined;
+    const difference = differenceOf(mark, base);
+    if (4 * difference.rows.length > mark.reach.size) return undefined;
+    return (await this.#encoded(base.name)) && difference;
+  }
+
+  async #encoded(name: string): Promise<Encoded | undefined> {
+    const bytes = await this.#store.get(name);
+    return bytes && (openJson(completeKind, bytes, name) as Encoded | undefined);
+  }
+
+  /** Undefined if it, or the mark that it is based on, is absent or damaged. */
+  async read(name: string): Promise<StoredMark | undefined> {
+    const own = await this.#encoded(name);
+    const base = own?.base === undefined ? { rows: [] } : await this.#encoded(own.base);
+    if (own === undefined || base === undefined) return undefined;
+    const ended = new Set(own.ended);
+    const rows = [...base.rows, ...own.rows].filter(([group]) => !ended.has(group));
+    const { atMs, reachMs, afterMs } = own;
+    const slots = new Map(rows.map(([group, slot]) => [group, slot]));
+    const reach = new Map(rows.map(([group, , last]) => [group, last]));
+    return { name, atMs, reachMs, afterMs, slots, reach };
+  }
+
+  async *#names(fromMs: number): AsyncGenerator<string> {
+    for (let after = nameFrom(fromMs); ;) {
+      const names = await this.#store.list(marksPrefix, namesAtOnce, after);
+      if (names.length === 0) return;
+      yield* names;
+      after = names.at(-1)!;
+    }
+  }
+
+  /** The intact marks from a time on, oldest first. */
+  async *from(atMs: number): AsyncGenerator<StoredMark> {
+    for await (const name of this.#names(atMs)) {
+      const mark = await this.read(name);
+      if (mark !== undefined) yield mark;
+    }
+  }
+
+  /** The intact marks up to a time, newest first. Older names are listed only when they are needed. */
+  async *upTo(atMs: number): AsyncGenerator<StoredMark> {
+    let untilMs = Math.floor(atMs) + 1;
+    let fromMs = Math.min(untilMs, (await this.head())?.throughMs ?? 0);
+    for (let spanMs = fullMarkMs; untilMs > 0; spanMs *= 4) {
+      fromMs = Math.max(0, fromMs - spanMs);
+      const names: string[] = [];
+      for await (const name of this.#names(fromMs)) {
+        if (timeOf(name) >= untilMs) break;
+        names.push(name);
+      }
+      for (const name of names.reverse()) {
+        const mark = await this.read(name);
+        if (mark !== undefined) yield mark;
+      }
+      untilMs = fromMs;
+    }
+  }
+
+  /** Keeps what a restore to this time or a later one needs: the mark before it, and that one's base. */
+  async removeBefore(atMs: number): Promise<void> {
+    for await (const { atMs: keptMs } of this.upTo(atMs - fullMarkMs)) {
+      for await (const name of this.#names(0)) {
+        if (timeOf(name) >= keptMs - fullMarkMs) break;
+        await this.#store.delete(name);
+      }
+      return;
+    }
+  }
+}
