@@ -47,6 +47,8 @@ export interface RegionTimes {
   readonly rates: readonly number[];
   /** Nodes that were taken away: they are listed, and have no machine. */
   readonly left?: readonly string[];
+  /** The zone of the log host. Default: one of its own. */
+  readonly logZone?: string;
 }
 
 export const storageNodes = ['n1', 'n2', 'n3'] as const;
@@ -56,7 +58,7 @@ export const hosts = [...storageNodes, 'l1'] as const;
 const spareNode = 'n4';
 
 export function configOf(
-  { groups, leaseMs, driftShare, left = [] }: RegionTimes,
+  { groups, leaseMs, driftShare, left = [], logZone = 'z4' }: RegionTimes,
   all: readonly string[],
 ): RegionConfig {
   return regionSchema.parse({
@@ -65,7 +67,7 @@ export function configOf(
     nodes: [...all, ...left].map((id, i) => ({
       id,
       ...(left.includes(id) && { leaving: true }),
-      zone: id === 'l1' ? 'z4' : `z${(i % storageNodes.length) + 1}`,
+      zone: id === 'l1' ? logZone : `z${(i % storageNodes.length) + 1}`,
       role: id === 'l1' ? 'log' : 'storage',
       address: { host: id, port: 7 },
       http: { host: id, port: 80 },
