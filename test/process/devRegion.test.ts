@@ -50,7 +50,7 @@ async function started() {
 
 const others = ['n1', 'n2', 'n3', 'l1', 'control'];
 
-it('ends the endpoint first, by force after five seconds, and the others once it has ended', async () => {
+it('ends the endpoint first, by force after five seconds, then the control plane, then the nodes', async () => {
   const { dev, signals, end } = await started();
   const closed = dev.close();
   await vi.advanceTimersByTimeAsync(4_999);
@@ -59,8 +59,12 @@ it('ends the endpoint first, by force after five seconds, and the others once it
   expect(signals.splice(0)).toEqual(['SIGKILL endpoint']);
   end('endpoint');
   await vi.advanceTimersByTimeAsync(0);
-  expect(signals).toEqual(others.map((role) => `SIGTERM ${role}`));
-  end(...others);
+  expect(signals.splice(0)).toEqual(['SIGTERM control']);
+  end('control');
+  await vi.advanceTimersByTimeAsync(0);
+  const nodes = others.filter((role) => role !== 'control');
+  expect(signals).toEqual(nodes.map((role) => `SIGTERM ${role}`));
+  end(...nodes);
   await closed;
 });
 
