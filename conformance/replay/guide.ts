@@ -15,6 +15,7 @@ export class Guide {
   private readonly left: Uint8Array;
   /** Nodes from which no edge is left, as far as was searched. */
   private readonly spent: Uint8Array;
+  private readonly avoided = new Set<number>();
 
   /** `left` by label: 1 where its edges are never taken. */
   constructor(graph: StateGraph, left: Uint8Array) {
@@ -30,12 +31,19 @@ export class Guide {
     copy.taken.set(this.taken);
     copy.labels.set(this.labels);
     copy.spent.set(this.spent);
+    for (const edge of this.avoided) copy.avoided.add(edge);
     return copy;
   }
 
   merge(other: Guide): void {
     for (let i = 0; i < this.taken.length; i += 1) if (other.taken[i] === 1) this.taken[i] = 1;
     for (let i = 0; i < this.labels.length; i += 1) if (other.labels[i] === 1) this.labels[i] = 1;
+    for (const edge of other.avoided) this.avoided.add(edge);
+  }
+
+  /** Plans no route through this edge, because the code does not take it. */
+  avoid(edge: number): void {
+    this.avoided.add(edge);
   }
 
   take(edge: number): void {
@@ -81,7 +89,7 @@ export class Guide {
         const begun = first.get(node)!;
         if (this.taken[edge] === 0) return begun < 0 ? edge : begun;
         const target = this.graph.edgeTarget[edge]!;
-        if (first.has(target)) continue;
+        if (first.has(target) || this.avoided.has(edge)) continue;
         first.set(target, begun < 0 ? edge : begun);
         queue.push(target);
       }

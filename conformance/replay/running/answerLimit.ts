@@ -5,6 +5,8 @@
  * Time is counted in ticks of one timer for all calls under way: a timer a call would cost more than
  * the call, and a process that was kept from running sees few ticks, so its subjects are not blamed.
  */
+// Not the globals, which a subject may replace with fake timers.
+import { clearInterval, setInterval } from 'node:timers';
 import type { During } from '../offers.ts';
 
 export type Awaitable<T> = T | PromiseLike<T>;

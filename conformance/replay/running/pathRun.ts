@@ -11,6 +11,7 @@ import type { TlaValue } from '../../value/value.ts';
 import type { Path } from '../../graph/tour.ts';
 import { RunEnded } from './answerLimit.ts';
 import type { Call } from './calls.ts';
+import { asOrigin } from './origins.ts';
 import { allLead } from './possible.ts';
 import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
 import { runningFailure } from './runningFailure.ts';
@@ -20,7 +21,7 @@ import type { World } from './world.ts';
 
 export interface PathResult {
   /**
-   * `diverged`: hidden variables let the subject be where the path does not lead. `unknown`: the limit
+   * `diverged`: hidden variables or `refines` let the subject be where the path does not lead. `unknown`: the limit
    * of restarts, or the end of the run, was reached first.
    */
   readonly verdict: 'ok' | 'violation' | 'diverged' | 'unknown';
@@ -35,7 +36,7 @@ const rowsMax = 20;
 
 /** With a `probe`, the subject is asked for it after the last step. */
 export function runPath<S>(world: World<S>, path: Path, probe?: Probe): Promise<PathResult> {
-  return new PathRun(world, path, probe).run();
+  return asOrigin(() => new PathRun(world, path, probe).run());
 }
 
 interface Attempt<S> {
@@ -80,7 +81,7 @@ class PathRun<S> {
     let went: Went = 'on';
     try {
       session = await Session.start(world, path.start);
-      await this.begin(session);
+      went = await this.begin(session);
       for (let at = 0; at < path.edges.length && went === 'on' && !world.ended; at += 1) {
         if (!(await this.offered(session, at))) went = 'again';
         else went = await this.step(session, at);
@@ -111,10 +112,11 @@ class PathRun<S> {
     }
   }
 
-  private async begin(session: Session<S>): Promise<void> {
+  private async begin(session: Session<S>): Promise<Went> {
     await session.begin();
     const { start } = this.path;
-    if (session.nodes.includes(start)) return;
+    if (session.nodes.includes(start)) return 'on';
+    if (session.mayDecline) return 'diverged';
     throw new Rejected({
       kind: 'init',
       summary: 'the model has an initial state in which the code does not start',
@@ -164,7 +166,7 @@ class PathRun<S> {
     const edge = path.edges[at]!;
     const calls = world.candidates(edge);
     const refused: string[] = [];
-    const repeats = calls.length > 1 ? 1 : 2;
+    const repeats = calls.length > 1 || session.mayDecline ? 1 : 2;
     const tried = this.tried.get(at) ?? new Map<string, number>();
     this.tried.set(at, tried);
     for (const attempt of await this.attempts(session, edge, calls)) {
@@ -181,7 +183,9 @@ class PathRun<S> {
       return 'again';
     }
     if (await stays(session, edge)) return 'on';
-    return this.untaken(session, at, refused);
+    if (!session.mayDecline) return this.untaken(session, at, refused);
+    if (refused.length > 0) await session.declined(calls[0]!.label);
+    return 'diverged';
   }
 
   /** Whether the step led where the path does. */

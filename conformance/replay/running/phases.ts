@@ -9,6 +9,7 @@ import type { Failure } from '../failure.ts';
 import type { KnownBadCase } from '../knownBadCase.ts';
 import { shardOf, toursOf } from '../shares/paths.ts';
 import type { PhaseCount, Shard, ShareSettings } from '../shares/share.ts';
+import { followedTours } from './followedTours.ts';
 import { type GraphRun, replayRunning, type ReplayRunningOptions } from './replayRunning.ts';
 import { walkRunning } from './walkRunning.ts';
 
@@ -45,6 +46,8 @@ export const tourPhase: Phase = {
   mode: 'tours',
   title: 'tours of the state graph conform',
   run({ graph, binding, options, settings, shard }) {
+    // Each shard runs all of these, since none can know what the others reach.
+    if (binding.refines === true) return followedTours(graph, binding, options);
     const paths = shardOf(toursOf(graph, binding.ignored, settings), shard);
     return replayRunning(graph, binding, { ...options, paths });
   },

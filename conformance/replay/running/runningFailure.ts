@@ -80,14 +80,10 @@ function compared<S>(
     const near = rows[where.nearest(target, rows)];
     const code = near ?? session?.row;
     if (code === undefined) return { differences: [] };
-    const side = near === undefined ? 'the state before the step' : 'the closest observed state';
     return {
       ...(near !== undefined && { after: where.view(near) }),
       differences: where.differences(code, target),
-      comparedWith:
-        kind === 'init'
-          ? 'the requested initial state'
-          : `the model's successor; the code side is ${side}`,
+      comparedWith: kind === 'init' ? 'the requested initial state' : 'its state after the step',
     };
   }
   const [row] = rows;

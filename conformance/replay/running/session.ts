@@ -12,6 +12,7 @@ import type { PathEdge } from '../whereabouts.ts';
 import { type Awaitable, isPromise } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { LiveSubject } from './liveSubject.ts';
+import { currentOrigin } from './origins.ts';
 import { edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
 import { Rejected } from './rejected.ts';
 import type { World } from './world.ts';
@@ -30,7 +31,7 @@ export class Session<S> {
   asked: { readonly label: EdgeLabel; readonly choice: unknown } | undefined;
   /** What the last call was: another action than was asked for, where it has several outcomes. */
   done: Call<S> | undefined;
-  private readonly live: LiveSubject<S>;
+  readonly live: LiveSubject<S>;
   private readonly shown: Int32Array;
 
   private constructor(world: World<S>, live: LiveSubject<S>) {
@@ -41,10 +42,12 @@ export class Session<S> {
   }
 
   /** Starts a subject, which must show an initial state; `initial` is the one that is wanted. */
-  static async start<S>(world: World<S>, initial: number): Promise<Session<S>> {
-    const live = await LiveSubject.start(world.housing, world.state(initial));
+  static async start<S>(world: World<S>, initial: number, seed?: number): Promise<Session<S>> {
+    const origin = currentOrigin();
+    const live = await LiveSubject.start(world.housing, world.state(initial), seed);
     const session = new Session(world, live);
     session.first = initial;
+    if (origin !== undefined) origin.session = session;
     return session;
   }
 
@@ -151,6 +154,18 @@ export class Session<S> {
     return !asked || this.isUnchanged();
   }
 
+  /** Whether the code may decline what the model allows. A trace must be followed exactly. */
+  get mayDecline(): boolean {
+    return this.world.whole && this.world.binding.refines === true;
+  }
+
+  /** Checks that refusing `label` has left the subject unchanged. */
+  async declined(label: EdgeLabel): Promise<void> {
+    await this.look();
+    if (!this.isUnchanged()) this.forbid(label, undefined, false);
+    this.asked = undefined;
+  }
+
   async stop(): Promise<void> {
     await this.live.stop();
   }
@@ -169,7 +184,7 @@ export class Session<S> {
         ? `the code refused ${name} here, but its state changed`
         : same
           ? this.isUnchanged()
-            ? `the subject says that it took ${name}, and shows nothing of it: it answers before it acts, or observe does not wait`
+            ? `the code's ${name} has no effect, but the model's does (if the effect is only late, make the action or observe wait for it)`
             : `the code's ${name} reaches a state that the model's does not`
           : `the code can do ${name} here, the model cannot${hint}`,
       label,

@@ -10,6 +10,7 @@ import { Guide } from '../guide.ts';
 import { Random } from '../random.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { RunEnded } from './answerLimit.ts';
+import { asOrigin } from './origins.ts';
 import type { PathResult } from './pathRun.ts';
 import { edgesOf, type Nodes } from './possible.ts';
 import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
@@ -71,6 +72,8 @@ export async function walkRunning<S>(
 export interface WalkGuide extends Pick<Guide, 'next' | 'take' | 'isDone'> {
   /** Called before each step; may expand or narrow the nodes where the subject can be. */
   arrive?(nodes: Nodes): Nodes;
+  /** Refining code did not take this edge when asked, so routes should not rely on it. */
+  avoid?(edge: number): void;
 }
 
 export class Walk<S, G extends WalkGuide = Guide> {
@@ -90,7 +93,11 @@ export class Walk<S, G extends WalkGuide = Guide> {
     this.depth = o.depth ?? walkDepth;
   }
 
-  async run(): Promise<PathResult> {
+  run(): Promise<PathResult> {
+    return asOrigin(() => this.walk());
+  }
+
+  private async walk(): Promise<PathResult> {
     const { world, random } = this;
     let session: Session<S> | undefined;
     let rejection: Rejection | undefined;
@@ -133,6 +140,20 @@ export class Walk<S, G extends WalkGuide = Guide> {
 
   private readonly asked = new Set<number>();
 
+  /** Labels that refining code has refused since its last step. */
+  private readonly declined = new Set<number>();
+
+  /** False once the code has refused everything that the model allows here. */
+  private async decline(session: Session<S>, edge: number): Promise<boolean> {
+    const { world, guide, declined } = this;
+    const { edgeLabel } = world.graph;
+    await session.declined(world.call(edgeLabel[edge]!).label);
+    guide.take(edge);
+    guide.avoid?.(edge);
+    declined.add(edgeLabel[edge]!);
+    return edgesOf(world, session.nodes, undefined).some((each) => !declined.has(edgeLabel[each]!));
+  }
+
   /** One step; false where the walk is at an end. */
   private async step(session: Session<S>): Promise<boolean> {
     const { world, random, guide } = this;
@@ -152,6 +173,8 @@ export class Walk<S, G extends WalkGuide = Guide> {
       guide.take(taken);
       // What another choice leads to may never come: the walk must not ask for it for ever.
       guide.take(edge);
+      if (taken !== edge && session.mayDecline) guide.avoid?.(edge);
+      this.declined.clear();
       session.moved(edges, done, choice);
       return true;
     }
@@ -159,6 +182,7 @@ export class Walk<S, G extends WalkGuide = Guide> {
       guide.take(edge);
       return true;
     }
+    if (session.mayDecline) return this.decline(session, edge);
     const able = session.nodes.filter((node) => edgesOf(world, [node], label).length > 0);
     if (able.length < session.nodes.length) {
       session.nodes = session.nodes.filter((node) => !able.includes(node));

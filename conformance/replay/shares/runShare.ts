@@ -13,7 +13,7 @@ import { causesFirst } from '../causes.ts';
 import type { Failure } from '../failure.ts';
 import { closing } from '../running/closing.ts';
 import { constantsOf } from '../replayModel.ts';
-import { caseRunner, traceOfCase } from './failingCase.ts';
+import { caseRunner, type RunCase, traceOfCase } from './failingCase.ts';
 import { failureFacts } from '../keptTrace.ts';
 import { noting } from './lastBegun.ts';
 import { runPure } from './pureShare.ts';
@@ -21,12 +21,15 @@ import { runRunning } from './runningShare.ts';
 import { runTraces } from './traceShare.ts';
 import type { ShareAnswer, SharedFailure, ShareJob } from './share.ts';
 import { shrink } from './shrink.ts';
+import type { Strays } from './strays.ts';
 
 export interface ShareTools {
   readonly signal: AbortSignal;
   readonly onProgress: (done: number, total: number | undefined) => void;
   /** Where this share, a thread of its own, notes which action it begins. */
   readonly noted?: { readonly cells: Int32Array; readonly share: number };
+  /** Collects the errors that nothing awaits, where the share has a thread to itself. */
+  readonly strays?: Strays;
 }
 
 /** What a share comes to before its failures are shrunk. */
@@ -38,7 +41,7 @@ export type RawAnswer = Omit<ShareAnswer, 'failures' | 'seconds'> & {
 export interface Ground {
   readonly graph: StateGraph;
   readonly binding: AnyBinding | AnyRunningBinding;
-  readonly options: ReplayOptions;
+  readonly options: ReplayOptions & { readonly seed: number };
 }
 
 const shrunkMax = 3;
@@ -68,25 +71,55 @@ async function runLoaded(
   const binding = noted === undefined ? loaded : noting(loaded, noted.cells, noted.share);
   const answer = job.graph === undefined ? await runTraces(job, binding, tools) : undefined;
   const seconds = (): number => (performance.now() - begun) / 1000;
-  if (answer !== undefined) return { ...answer, seconds: seconds() };
+  const { signal } = tools;
+  const strays = isRunning(binding) ? tools.strays : undefined;
+  if (answer !== undefined) {
+    const located = await strays?.locate({
+      signal,
+      rerun: (until) => runTraces(job, binding, { ...tools, signal: until }),
+      shrink: (failure) => Promise.resolve({ failure }),
+    });
+    return withFailures({ ...answer, seconds: seconds() }, located);
+  }
   const graph = decodeGraph(job.graph!);
   const { facts } = job;
-  const options: ReplayOptions = {
+  const options: Ground['options'] = {
+    seed: job.settings.seed,
     constants: constantsOf(graph, facts),
     parameterNames: facts.parameterNames,
     boundedLeaves: facts.boundedLeaves,
   };
   const ground: Ground = { graph, binding, options };
-  const raw = isRunning(binding)
-    ? await runRunning({ ...ground, binding }, job, tools)
-    : runPure({ ...ground, binding }, job, tools);
+  const run = async (until: AbortSignal): Promise<RawAnswer> =>
+    isRunning(binding)
+      ? runRunning({ ...ground, binding }, job, { ...tools, signal: until })
+      : runPure({ ...ground, binding }, job, tools);
+  const raw = await run(signal);
   const failures: SharedFailure[] = [];
   for (const [i, failure] of causesFirst(raw.failures).entries()) {
     const made = i < shrunkMax ? await shrunk(ground, failure, tools) : { failure };
     // Shrunk, several may be one; all of them are counted.
     if (!failures.some((other) => other.failure.text === made.failure.text)) failures.push(made);
   }
-  return { ...raw, failures, seconds: seconds() };
+  const located = await strays?.locate({
+    signal,
+    rerun: run,
+    shrink: (failure, watched) => shrunk(ground, failure, tools, watched),
+  });
+  return withFailures({ ...raw, failures, seconds: seconds() }, located);
+}
+
+export function withFailures(
+  answer: ShareAnswer,
+  more: readonly SharedFailure[] = [],
+): ShareAnswer {
+  if (more.length === 0) return answer;
+  return {
+    ...answer,
+    verdict: 'violation',
+    failures: [...answer.failures, ...more],
+    failureCount: answer.failureCount + more.length,
+  };
 }
 
 /** What does not fail again on the same path hangs on more than the path. */
@@ -102,10 +135,12 @@ async function shrunk(
   { graph, binding, options }: Ground,
   failure: Failure,
   { signal }: ShareTools,
+  watched = (run: RunCase): RunCase => run,
 ): Promise<SharedFailure> {
   const { failing } = failure;
   if (failing === undefined || signal.aborted) return { failure };
-  const small = await shrink(graph, { failure, failing }, caseRunner(graph, binding, options));
+  const run = watched(caseRunner(graph, binding, options));
+  const small = await shrink(graph, { failure, failing }, run);
   if (small === undefined) return { failure: byChance(failure) };
   const { parameterNames } = options;
   const facts = failureFacts({ graph, binding: binding.name, ...small });

@@ -1,21 +1,13 @@
-/** A share of a replay of subjects that run: its phases, then the negative controls. */
-import type { Path } from '../../graph/tour.ts';
-import { traceOf } from '../pure/behaviours.ts';
+/** A share of a running binding's replay: its phases, then the negative controls. */
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { replayRunning, replayRunningTraces } from '../running/replayRunning.ts';
-import type { RunningOptions } from '../running/world.ts';
-import { runPhases } from '../running/phases.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
-import { toursOf } from './paths.ts';
+import { runControls } from '../running/controls.ts';
+import { runPhases } from '../running/phases.ts';
 import type { Ground, RawAnswer, ShareTools } from './runShare.ts';
 import type { ShareJob } from './share.ts';
-import { lackingStep, spoiltTrace } from '../spoiltTrace.ts';
-
-type RunningGround = Ground & { readonly binding: AnyRunningBinding };
 
 export async function runRunning(
-  ground: RunningGround,
+  ground: Ground & { readonly binding: AnyRunningBinding },
   job: ShareJob,
   tools: ShareTools,
 ): Promise<RawAnswer> {
@@ -29,18 +21,22 @@ export async function runRunning(
     );
   }
   const { offers, maxFailures } = settings;
+  const { constants, parameterNames, boundedLeaves } = ground.options;
   const options = {
-    ...modelOf(ground),
+    constants,
+    parameterNames,
+    boundedLeaves,
+    seed: settings.seed,
     offers,
     maxFailures,
     ...(job.subjects !== undefined && { lanes: job.subjects }),
     signal: tools.signal,
     onProgress: (done: number) => tools.onProgress(done, undefined),
   };
-  const run = await runPhases({ graph, binding, options, settings, shard });
+  const context = { graph, binding, options, settings, shard };
+  const run = await runPhases(context);
   const { verdict, reason, coverage, counts, diverged, failures } = run;
-  const [first] = toursOf(graph, binding.ignored, settings);
-  const controls = verdict === 'ok' && first ? await spoiltCases(ground, first, offers) : [];
+  const controls = verdict === 'ok' ? await runControls(context, coverage) : [];
   return {
     verdict,
     ...(reason !== undefined && { reason }),
@@ -54,38 +50,4 @@ export async function runRunning(
     failures,
     failureCount: failures.length,
   };
-}
-
-function modelOf({
-  options,
-}: RunningGround): Pick<RunningOptions, 'constants' | 'parameterNames' | 'boundedLeaves'> {
-  const { constants, parameterNames, boundedLeaves } = options;
-  return { constants, parameterNames, boundedLeaves };
-}
-
-/** One case for each direction: a state no code shows, and a step that the model is said to lack. */
-async function spoiltCases(
-  ground: RunningGround,
-  path: Path,
-  offers: boolean,
-): Promise<KnownBadCase[]> {
-  const { graph, binding } = ground;
-  const model = modelOf(ground);
-  const cases: KnownBadCase[] = [];
-  const { name, hidden, ignored } = binding;
-  const short = { ...path, edges: path.edges.slice(0, 10) };
-  const trace = spoiltTrace(traceOf(graph, short), hidden);
-  if (trace !== undefined) {
-    const { verdict } = await replayRunningTraces(graph, binding, { ...model, traces: [trace] });
-    const what = `a tour of ${name} with a corrupted state`;
-    cases.push({ check: 'replay', what, rejected: verdict === 'violation' });
-  }
-  const lacking = offers && hidden === undefined ? lackingStep(graph, ignored) : undefined;
-  if (lacking !== undefined) {
-    const given = { ...model, paths: [lacking.path], offers: true };
-    const { verdict } = await replayRunning(lacking.graph, binding, given);
-    const what = `${name} on a model that lacks a step of ${lacking.action}`;
-    cases.push({ check: 'replay', what, rejected: verdict === 'violation' });
-  }
-  return cases;
 }

@@ -4,22 +4,24 @@
  * waits for it is a failure of the code, not the end of the run.
  */
 import { setImmediate } from 'node:timers/promises';
-import { errorOf, type Failure } from '../failure.ts';
-import { failureText } from '../failureText.ts';
 import { answering } from '../../model/workerJob.ts';
-import { runShare } from './runShare.ts';
+import { runShare, withFailures } from './runShare.ts';
 import type { ShareAnswer } from './share.ts';
 import type { ShareProgress, WorkerShare } from './sharePool.ts';
+import { Strays } from './strays.ts';
 
 const tellEveryMs = 100;
+
+// Exiting would end the thread without saying which step did it.
+process.exit = (code): never => {
+  throw new Error(`process.exit(${code ?? ''}) was called`);
+};
 
 export const run = answering<WorkerShare, ShareAnswer, ShareProgress>(
   'replay',
   async ({ job, noted }, { signal, tell }) => {
-    const strays: unknown[] = [];
-    const stray = (error: unknown): void => {
-      strays.push(error);
-    };
+    const strays = new Strays();
+    const stray = strays.add;
     process.on('uncaughtException', stray);
     process.on('unhandledRejection', stray);
     let toldAt = 0;
@@ -30,31 +32,13 @@ export const run = answering<WorkerShare, ShareAnswer, ShareProgress>(
       tell({ done, total });
     };
     try {
-      const answer = await runShare(job, { signal, onProgress, noted });
+      const answer = await runShare(job, { signal, onProgress, noted, strays });
       // What was rejected unseen is reported once the microtasks have run dry.
       await setImmediate();
-      return withStrays(answer, strays);
+      return withFailures(answer, strays.unlocated());
     } finally {
       process.off('uncaughtException', stray);
       process.off('unhandledRejection', stray);
     }
   },
 );
-
-function withStrays(answer: ShareAnswer, strays: readonly unknown[]): ShareAnswer {
-  if (strays.length === 0) return answer;
-  const failures = strays.slice(0, 3).map((thrown) => ({ failure: strayFailure(thrown) }));
-  return {
-    ...answer,
-    verdict: 'violation',
-    failures: [...answer.failures, ...failures],
-    failureCount: answer.failureCount + strays.length,
-  };
-}
-
-function strayFailure(thrown: unknown): Failure {
-  const error = errorOf(thrown);
-  const summary = `uncaught exception in the code under test: ${error.message}`;
-  const report = { kind: 'threw' as const, summary, differences: [], error };
-  return { ...report, text: failureText(report) };
-}

@@ -105,7 +105,7 @@ describe('a subject that is hard to catch', () => {
       }),
     );
     const { failures } = await share(early, 'tours');
-    expect(failures[0]!.failure.summary).toContain('and shows nothing of it: it answers before');
+    expect(failures[0]!.failure.summary).toContain("has no effect, but the model's does");
     expect(failures[0]!.steps).toBe(2);
     expect(failures[0]!.trace).toContain('"ITF"');
   });

@@ -1,0 +1,46 @@
+/**
+ * Links an error that nothing awaits to the subject whose work raised it. Asynchronous context slows
+ * every promise down, so it is enabled only while such an error is being located.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { performance } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers/promises';
+import type { Session } from './session.ts';
+
+/** One path, with the last subject that was started for it. */
+export interface Origin {
+  session?: Session<unknown>;
+  endedAt?: number;
+  onEnded?: () => void;
+}
+
+let storage: AsyncLocalStorage<Origin> | undefined;
+
+export async function withOrigins<T>(work: () => Promise<T>): Promise<T> {
+  storage = new AsyncLocalStorage();
+  try {
+    return await work();
+  } finally {
+    storage.disable();
+    storage = undefined;
+  }
+}
+
+/**
+ * Runs one path as the origin of all the work that it starts. Then it yields to the event loop, where
+ * Node reports unhandled rejections and delivers Ctrl-C.
+ */
+export async function asOrigin<T>(
+  run: () => Promise<T>,
+  origin: Origin = currentOrigin() ?? {},
+): Promise<T> {
+  const result = await (storage === undefined ? run() : storage.run(origin, run));
+  origin.endedAt = performance.now();
+  origin.onEnded?.();
+  await setImmediate();
+  return result;
+}
+
+export function currentOrigin(): Origin | undefined {
+  return storage?.getStore();
+}
