@@ -64,6 +64,18 @@ it('names the file that cannot be used, and why', () => {
   );
 });
 
+it.each([
+  ['traid_read = prices', 'unknown setting traid_read in [shop]'],
+  ['read = prices', 'unknown setting read in [shop]'],
+  ['triad_read: prices', 'unknown setting triad_read in [shop]'],
+  ['triad_read = prices,\n  carts', 'unknown setting carts in [shop]'],
+  ['wJalrXUtnFEMI/K7MDENG', 'unknown setting in [shop]'],
+  ['[shops]\ntriad_read = prices', 'triad_read in [shops] belongs to no key'],
+])('refuses a line that could leave a key unrestricted: %j', (line, message) => {
+  const credentials = write('misspelt', `${profile('shop', 'A', 'a')}region = local\n${line}\n`);
+  expect(() => accessOf({ host: '::1', auth: true, credentials })).toThrow(message);
+});
+
 it('says once that a file was replaced by one that cannot be used', () => {
   const credentials = write('replaced', profile('a', 'A', 'a'));
   const warn = vi.fn();

@@ -40,14 +40,49 @@ const isSection = (value: unknown): value is Readonly<Record<string, unknown>> =
 const listIn = (value: unknown): readonly string[] =>
   (typeof value === 'string' ? value : '').split(/[\s,]+/).filter((name) => name !== '');
 
-function rightsIn(section: Readonly<Record<string, unknown>>): Pick<ClientKey, 'rights'> {
+/** The settings that AWS's programs read from a profile. triad uses only the first two. */
+const awsSettings = new Set(
+  `aws_access_key_id aws_secret_access_key aws_session_token aws_security_token aws_account_id
+  account_id_endpoint_mode api_versions auth_scheme_preference ca_bundle cli_auto_prompt
+  cli_binary_format cli_history cli_pager cli_timestamp_format credential_process credential_source
+  defaults_mode disable_request_compression duration_seconds endpoint_discovery_enabled endpoint_url
+  external_id ignore_configured_endpoint_urls max_attempts metadata_service_num_attempts
+  metadata_service_timeout mfa_serial output parameter_validation region
+  request_checksum_calculation request_min_compression_size_bytes response_checksum_validation
+  retry_mode role_arn role_session_name sdk_ua_app_id services sigv4a_signing_region_set
+  source_profile sso_account_id sso_region sso_registration_scopes sso_role_name sso_session
+  sso_start_url sts_regional_endpoints tcp_keepalive use_dualstack_endpoint use_fips_endpoint
+  web_identity_token_file`.split(/\s+/),
+);
+
+const settingsIn = (section: Readonly<Record<string, unknown>>): readonly string[] =>
+  Object.keys(section).filter((name) => !isSection(section[name]));
+
+/** A key without rights may do everything, so a misspelt line must not be ignored. */
+function rightsIn(
+  section: Readonly<Record<string, unknown>>,
+  profile: string,
+): Pick<ClientKey, 'rights'> {
   const { triad_read: read, triad_write: write, ...others } = section;
-  // Passed over, a slip of the pen would give a key all tables.
-  const unknown = Object.keys(others).find((name) => /^triad/i.test(name));
-  if (unknown !== undefined && !isSection(others[unknown]))
-    throw new Error(`unknown setting ${unknown}; expected triad_read or triad_write`);
+  const unknown = settingsIn(others).find((name) => !awsSettings.has(name));
+  if (unknown !== undefined) {
+    // The line may be a secret that has lost its name, and this message is logged.
+    const shown = /^[a-z]+(?:[_. -][a-z]+)*(?![\w/+])/i.exec(unknown)?.[0].slice(0, 32);
+    throw new Error(
+      `unknown setting ${shown === undefined ? '' : `${shown} `}in [${profile}]; expected ` +
+        'triad_read = TABLES, triad_write = TABLES or an AWS setting. Begin comments with #',
+    );
+  }
   if (read === undefined && write === undefined) return {};
   return { rights: { read: listIn(read), write: listIn(write) } };
+}
+
+/** Rights under a misspelt heading, or above the first, would leave their key unrestricted. */
+function refuseStrayRights(section: Readonly<Record<string, unknown>>, profile: string): void {
+  const stray = settingsIn(section).find((name) => /^triad|[_.-](read|write)s?$/i.test(name));
+  if (stray === undefined) return;
+  const where = profile === '' ? 'before the first profile' : `in [${profile}]`;
+  throw new Error(`${stray} ${where} belongs to no key; move it beside aws_access_key_id`);
 }
 
 /** A point in a profile's name makes a section within a section of it. */
@@ -56,12 +91,13 @@ function keysIn(section: Readonly<Record<string, unknown>>, profile = ''): reado
   const isPair = typeof keyId === 'string' && typeof secret === 'string';
   if (!isPair && (keyId !== undefined || secret !== undefined))
     throw new Error(`[${profile}] needs both aws_access_key_id and aws_secret_access_key`);
+  if (!isPair) refuseStrayRights(section, profile);
   const within = Object.entries(section).flatMap(([name, value]) =>
     isSection(value) ? keysIn(value, profile === '' ? name : `${profile}.${name}`) : [],
   );
   // Anybody could sign with an empty secret.
   return isPair && secret !== ''
-    ? [{ profile, keyId, secret, ...rightsIn(section) }, ...within]
+    ? [{ profile, keyId, secret, ...rightsIn(section, profile) }, ...within]
     : within;
 }
 
