@@ -109,6 +109,21 @@ describe('an endpoint', () => {
     ]);
   });
 
+  it('serves metrics, and no page that it does not have', async () => {
+    await ask(endpoint.url, 'DescribeTable', '{"TableName":"secret-name"}');
+    const metrics = await (await fetch(`${endpoint.url}metrics`)).text();
+    expect(metrics.split('\n')).toEqual(
+      expect.arrayContaining([
+        'triad_endpoint_requests_total{operation="DescribeTable",result="ResourceNotFound"} 1',
+        'triad_endpoint_stale_tables 0',
+      ]),
+    );
+    expect(metrics).not.toContain('secret-name');
+    const paths = ['ping', 'ready', 'health?probe', 'status', 'metrics/'];
+    const statuses = paths.map(async (path) => (await fetch(endpoint.url + path)).status);
+    expect(await Promise.all(statuses)).toEqual([200, 200, 200, 404, 404]);
+  });
+
   it('reads no more of a body than it takes, and goes on', async () => {
     const status = await new Promise((done, failed) => {
       const headers = {

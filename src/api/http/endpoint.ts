@@ -18,11 +18,20 @@ import { realClock, sleep } from '../../world/clock.ts';
 import { operationIn } from '../answer.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import { parseBody } from '../input/body.ts';
+import { screenBody, screenedBytesMin } from '../input/screenBody.ts';
 import { Bodies, smallBytesMax } from './bodies.ts';
+import { EndpointMetrics } from './endpointMetrics.ts';
 import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { replyTo } from '../global/answers.ts';
-import { exposeTo, sendAllowed, sendHealthy, sendJson, sendUnknown } from './response.ts';
+import {
+  exposeTo,
+  sendAllowed,
+  sendHealthy,
+  sendJson,
+  sendMetrics,
+  sendUnknown,
+} from './response.ts';
 import { regionSignedFor, Signatures } from './signature.ts';
 import type { Secrets, SignedRequest, Signer } from './signature.ts';
 import { TableService } from '../tableService.ts';
@@ -89,6 +98,9 @@ export interface Endpoint {
 /** So often it looks whether they have ended. */
 const drainedMs = 10;
 
+/** DynamoDB answers the first two; the third is what other triad processes call it. */
+const probePaths = ['/', '/ping', '/ready'];
+
 const types = ['application/x-amz-json-1.0', 'application/json'];
 
 const isApiContentType = (type: string | undefined): boolean =>
@@ -98,6 +110,7 @@ class RequestHandler {
   readonly #o: EndpointOptions;
   readonly #signatures: Signatures | undefined;
   readonly #bodies: Bodies;
+  readonly #metrics: EndpointMetrics;
   readonly unread: UnreadAnswers;
   readonly service: TableService;
   #answering = 0;
@@ -116,6 +129,7 @@ class RequestHandler {
       patienceMs: unreadMs,
     });
     this.service = new TableService({ ...o, clock: realClock, host: `${o.host}:${o.port}` });
+    this.#metrics = new EndpointMetrics(this.service.context, o.regionKeys);
   }
 
   #signerOf({ headers, body, path }: Omit<SignedRequest, 'nowMs'>): Signer | undefined {
@@ -136,14 +150,18 @@ class RequestHandler {
   }
 
   async #answer(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
-    // AWS tells of wrong JSON first. But megabytes of brackets take seconds to parse, in which nobody is served.
+    // AWS tells of wrong JSON first. But a stranger's large body is not worth parsing.
     const early = request.body.length > smallBytesMax ? this.#signerOf(request) : undefined;
-    const json = parseBody(request.body.toString());
     const target = request.headers['x-amz-target'];
+    const operation = operationIn(target);
+    if (request.body.length >= screenedBytesMin) {
+      if (operation === undefined && target !== reportTarget) throw unknownOperation();
+      screenBody(operation ?? reportTarget, request.body);
+    }
+    const json = parseBody(request.body.toString());
     const { served } = this.service;
     if (target === reportTarget && served)
       return served.pass(json, (early ?? this.#signerOf(request))?.rights);
-    const operation = operationIn(target);
     if (operation === undefined) throw unknownOperation();
     const isSecure = this.#o.certificate !== undefined;
     const region = regionSignedFor(request.headers);
@@ -208,23 +226,49 @@ class RequestHandler {
     if (left !== undefined) response.once('finish', left);
   }
 
-  take(request: IncomingMessage, response: ServerResponse): void {
-    if (request.method === 'GET' && request.url === '/health') return this.#health(response);
+  #get(request: IncomingMessage, response: ServerResponse): void {
+    const [path = '/'] = (request.url ?? '/').split('?');
+    if (path === '/health') return this.#health(response);
+    if (path === '/metrics')
+      return void this.#metrics.text().then(
+        (text) => sendMetrics(response, text),
+        (thrown: unknown) => this.#sendError(response, apiErrorOf(thrown, this.#o.warn)),
+      );
     exposeTo(request, response);
-    if (request.method === 'GET') return sendHealthy(response, this.service.context.host);
+    if (probePaths.includes(path)) sendHealthy(response, this.service.context.host);
+    else sendUnknown(response);
+  }
+
+  #sendError(response: ServerResponse, { status, body, isLast }: ApiError): void {
+    if (isLast || !response.req.complete) response.shouldKeepAlive = false;
+    this.#send(response, status, body);
+  }
+
+  take(request: IncomingMessage, response: ServerResponse): void {
+    if (request.method === 'GET') return this.#get(request, response);
+    exposeTo(request, response);
     if (request.method === 'OPTIONS') return sendAllowed(request, response);
     const isPost = request.method === 'POST';
     const isOfRegion = request.url === regionsPath && request.headers['content-type'] === undefined;
     if (!isPost || !(isOfRegion || isApiContentType(request.headers['content-type'])))
       return sendUnknown(response);
+    const beganMs = realClock.nowMs();
+    const count = (result: string): void => {
+      if (isOfRegion) return;
+      const operation = operationIn(request.headers['x-amz-target']) ?? 'other';
+      this.#metrics.count(operation, result, realClock.nowMs() - beganMs);
+    };
     (isOfRegion ? this.#answerToRegion(request) : this.#answerTo(request)).then(
-      (json) => this.#send(response, 200, json),
+      (json) => {
+        this.#send(response, 200, json);
+        count('ok');
+      },
       (thrown: unknown) => {
         // Whoever hung up is told nothing.
         if (request.destroyed && !request.complete && response.destroyed) return;
-        const { status, body, isLast } = apiErrorOf(thrown, this.#o.warn);
-        if (isLast || !request.complete) response.shouldKeepAlive = false;
-        this.#send(response, status, body);
+        const error = apiErrorOf(thrown, this.#o.warn);
+        this.#sendError(response, error);
+        count(error.code);
       },
     );
   }

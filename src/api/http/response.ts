@@ -47,6 +47,9 @@ export const sendUnknown = (response: ServerResponse): void =>
 export const sendHealthy = (response: ServerResponse, host: string): void =>
   void send(response, 200, { text: `healthy: ${host} `, type: 'text/plain' });
 
+export const sendMetrics = (response: ServerResponse, text: string): void =>
+  void send(response, 200, { text, type: 'text/plain; version=0.0.4' });
+
 /** Browsers ask first whether they may ask; nobody is kept out for the page that he asks from. */
 export function sendAllowed(request: IncomingMessage, response: ServerResponse): void {
   const { headers } = request;

@@ -8,14 +8,13 @@ import { valueOf } from '../../item/json.ts';
 import { attributesBytes, textBytes } from '../../item/size.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { validation } from '../errors.ts';
+import { variablesBytesMax } from './limits.ts';
 import { OlderParameters, refuseBoth } from './olderParameters.ts';
 import type { Parameters } from './parameters.ts';
 
 const placeholders = { ExpressionAttributeNames: /^#\w+$/, ExpressionAttributeValues: /^:\w+$/ };
 /** They are ASCII. */
 const placeholderMax = 255;
-/** Of all that placeholders stand for in one request, themselves included. */
-const variablesBytesMax = 2 << 20;
 
 function entriesOf<T>(
   given: Parameters,

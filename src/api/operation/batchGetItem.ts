@@ -14,10 +14,10 @@ import { isStrong } from '../table/replication.ts';
 import { learnItem } from '../global/strong.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import { Meter, unlessThrottled } from '../capacity/metering.ts';
+import { batchKeysMax } from '../input/limits.ts';
 import { refuseBoth } from '../input/olderParameters.ts';
 import type { Parameters } from '../input/parameters.ts';
 
-const keysMax = 100;
 /** AWS's 16 MB have room for 52 items of 300 KB, so they are decimal ones. */
 const answerBytesMax = 16_000_000;
 /** Read at once, so that little is read beyond the end of an answer. */
@@ -119,7 +119,7 @@ export const batchGetItem: Operation = async (given, context) => {
     asked.map((each) => each.given),
     ['ProjectionExpression'],
   );
-  if (asked.reduce((count, { keys }) => count + keys.length, 0) > keysMax)
+  if (asked.reduce((count, { keys }) => count + keys.length, 0) > batchKeysMax)
     throw validation('Too many items requested for the BatchGetItem call');
   const all = asked.map(wantedOf);
   const responses = new Map<string, readonly Json[]>();

@@ -7,13 +7,13 @@ import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { indexed, indexingOf } from '../indexes/indexing.ts';
+import { batchWritesMax } from '../input/limits.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import { checkItem, writeItem } from '../items/itemWrite.ts';
 import type { Table } from '../table/table.ts';
 import type { Attributes } from '../../item/value.ts';
 
-const writesMax = 25;
 const none = new Map();
 
 interface Asked {
@@ -59,7 +59,7 @@ export const batchWriteItem: Operation = async (given, context) => {
   const all = Object.entries(given.neededObject('RequestItems')).flatMap(([name, requests]) =>
     (requests as readonly Json[]).map((request) => askedOf(name, request)),
   );
-  if (all.length > writesMax)
+  if (all.length > batchWritesMax)
     throw validation('Too many items requested for the BatchWriteItem call');
   const writes: Write[] = [];
   for (const asked of all) writes.push(writeOf(await context.tables.get(asked.name), asked));

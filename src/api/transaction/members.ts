@@ -18,8 +18,6 @@ import type { Paying } from '../capacity/metering.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
-export const transactionBytesMax = 4 << 20;
-
 interface Keyed {
   readonly key: string;
   /** The item, or its key. */

@@ -9,7 +9,8 @@ import type { Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { transactionCancelled, transactionConflict, transactionTooLarge } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
-import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
+import { transactionBytesMax } from '../input/limits.ts';
+import { byTable, membersOf, payFor } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';
 
 export interface Read {

@@ -36,7 +36,8 @@ import { unitsOfWrite } from '../capacity/indexUnits.ts';
 import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
 import { Meter, unlessThrottled } from '../capacity/metering.ts';
 import type { Parameters } from '../input/parameters.ts';
-import { byTable, membersOf, payFor, transactionBytesMax } from './members.ts';
+import { transactionBytesMax } from '../input/limits.ts';
+import { byTable, membersOf, payFor } from './members.ts';
 import type { Asked, Member, Paid } from './members.ts';
 import { unitsOfRead } from './readAll.ts';
 

@@ -1,0 +1,160 @@
+/**
+ * Walks over JSON bytes without building values, in constant memory. Malformed JSON throws the
+ * same `SerializationException` as `parseBody`.
+ */
+import { serialization } from '../errors.ts';
+
+const byteOf = (character: string): number => character.charCodeAt(0);
+
+export const quote = byteOf('"');
+export const openBrace = byteOf('{');
+export const closeBrace = byteOf('}');
+export const openBracket = byteOf('[');
+export const closeBracket = byteOf(']');
+const backslash = byteOf('\\');
+const comma = byteOf(',');
+const colon = byteOf(':');
+const space = byteOf(' ');
+const letterU = byteOf('u');
+
+const simpleEscapes = new Set([...'"\\/bfnrt'].map(byteOf));
+const hexValues = Int8Array.from({ length: 256 }, (_, byte) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(byte).toLowerCase()),
+);
+const endsLiteral = new Set([...',]} \t\r\n'].map(byteOf));
+
+const isSurrogate = (unit: number, first: number): boolean => unit >= first && unit < first + 0x400;
+
+export class JsonCursor {
+  readonly bytes: Buffer;
+  /** The offset of the next byte. */
+  at = 0;
+  /** The offsets of the last string's contents, without its quotes. */
+  stringStart = 0;
+  stringEnd = 0;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+  }
+
+  /** Skips whitespace and returns the next byte, or -1 at the end. */
+  peek(): number {
+    const { bytes } = this;
+    for (let { at } = this; at < bytes.length; at += 1) {
+      const byte = bytes[at]!;
+      if (byte > space || (byte !== space && byte !== 0x0a && byte !== 0x0d && byte !== 0x09)) {
+        this.at = at;
+        return byte;
+      }
+    }
+    return -1;
+  }
+
+  #expect(byte: number): void {
+    if (this.peek() !== byte) throw serialization();
+    this.at += 1;
+  }
+
+  /** Enters the object or array that `peek` found. Returns whether it has a first entry. */
+  enter(close: number): boolean {
+    this.at += 1;
+    if (this.peek() !== close) return true;
+    this.at += 1;
+    return false;
+  }
+
+  /** After an entry: returns whether another follows, and otherwise leaves the container. */
+  next(close: number): boolean {
+    const byte = this.peek();
+    if (byte !== comma && byte !== close) throw serialization();
+    this.at += 1;
+    return byte === comma;
+  }
+
+  /** Skips a member's name and colon. Returns the name's size in UTF-8. */
+  name(): number {
+    const size = this.string();
+    this.#expect(colon);
+    return size;
+  }
+
+  /** Skips a string. Returns its size in UTF-8, after unescaping. */
+  string(): number {
+    this.#expect(quote);
+    const { bytes } = this;
+    let at = (this.stringStart = this.at);
+    let size = 0;
+    while (at < bytes.length) {
+      const byte = bytes[at]!;
+      if (byte === quote) {
+        this.stringEnd = at;
+        this.at = at + 1;
+        return size;
+      }
+      if (byte < space) break;
+      if (byte !== backslash) {
+        at += 1;
+        size += 1;
+      } else if (bytes[at + 1] !== letterU) {
+        if (!simpleEscapes.has(bytes[at + 1]!)) break;
+        at += 2;
+        size += 1;
+      } else {
+        const escaped = this.#escapedSize(at);
+        at += escaped === 4 ? 12 : 6;
+        size += escaped;
+      }
+    }
+    throw serialization();
+  }
+
+  /** The UTF-8 size of the character that a `\u` escape begins; 4 means a surrogate pair. */
+  #escapedSize(at: number): number {
+    const unit = this.#unitAt(at);
+    if (unit < 0) throw serialization();
+    if (unit < 0x800) return unit < 0x80 ? 1 : 2;
+    if (isSurrogate(unit, 0xd800) && isSurrogate(this.#unitAt(at + 6), 0xdc00)) return 4;
+    if (unit < 0xd800 || unit > 0xdfff) return 3;
+    throw serialization('a string contains an unpaired surrogate');
+  }
+
+  /** Negative unless a `\u` escape is there. */
+  #unitAt(at: number): number {
+    const { bytes } = this;
+    if (at + 6 > bytes.length || bytes[at] !== backslash || bytes[at + 1] !== letterU) return -1;
+    let unit = 0;
+    for (let i = at + 2; i < at + 6; i += 1) unit = (unit << 4) | hexValues[bytes[i]!]!;
+    return unit;
+  }
+
+  /** Decodes the last string or name. */
+  text(): string {
+    const quoted = this.bytes.toString('utf8', this.stringStart - 1, this.stringEnd + 1);
+    return JSON.parse(quoted) as string;
+  }
+
+  /** Skips `word` if it comes next. */
+  skipWord(word: string): boolean {
+    this.peek();
+    for (let i = 0; i < word.length; i += 1)
+      if (this.bytes[this.at + i] !== word.charCodeAt(i)) return false;
+    this.at += word.length;
+    return true;
+  }
+
+  /** Reads a number, boolean or null, which may be at most `lengthMax` bytes long. */
+  literal(lengthMax: number): unknown {
+    const { bytes, at: start } = this;
+    const limit = Math.min(bytes.length, start + lengthMax);
+    while (this.at < limit && !endsLiteral.has(bytes[this.at]!)) this.at += 1;
+    try {
+      return JSON.parse(bytes.toString('latin1', start, this.at));
+    } catch {
+      throw serialization();
+    }
+  }
+
+  end(): void {
+    if (this.peek() !== -1) throw serialization();
+  }
+}

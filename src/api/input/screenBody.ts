@@ -1,0 +1,202 @@
+/**
+ * Screens a large request body before it is parsed. `JSON.parse` needs seconds and a gigabyte for
+ * 16 MB of small values, during which the endpoint serves no other client. One pass over the bytes
+ * finds malformed JSON, wrong types and exceeded size limits, and stops at the first fault.
+ */
+import { Refused } from '../../item/refused.ts';
+import { itemBytesMax } from '../../item/size.ts';
+import { tooDeep } from '../../item/value.ts';
+import {
+  invalidValues,
+  itemTooLarge,
+  serialization,
+  transactionTooLarge,
+  validation,
+} from '../errors.ts';
+import { inputs } from './inputs.ts';
+import {
+  closeBrace,
+  closeBracket,
+  JsonCursor,
+  openBrace,
+  openBracket,
+  quote,
+} from './jsonCursor.ts';
+import { batchKeysMax, batchWritesMax, transactionBytesMax, variablesBytesMax } from './limits.ts';
+import { ValueScreen } from './screenValues.ts';
+import type { OtherJson, ValueBudget } from './screenValues.ts';
+import type { ListOf, MapOf, Shape, Structure } from './shape.ts';
+import { lowered } from './shownAs.ts';
+import { checkTypes } from './types.ts';
+
+/** Smaller bodies are cheap to parse, and get DynamoDB's exact choice among several errors. */
+export const screenedBytesMin = 1 << 20;
+
+/** Limits on everything but attribute values: names, expressions, settings and unknown members. */
+const other = {
+  nodesMax: 1 << 16,
+  /** Each of 100 actions can have its own placeholders. */
+  transactionNodesMax: 1 << 19,
+  textBytesMax: 4 << 20,
+  depthMax: 256,
+  /** Longer names belong to no parameter, and longer literals are no valid number. */
+  tokenLengthMax: 1_024,
+};
+
+const keyNames = ['Key', 'Keys', 'ExclusiveStartKey'];
+const transactions = ['TransactWriteItems', 'ExecuteTransaction'];
+/** Batches limit their items across all tables. */
+const batchItemsMax = new Map([
+  ['BatchWriteItem', batchWritesMax],
+  ['BatchGetItem', batchKeysMax],
+]);
+
+const itemBudget = (): ValueBudget => ({
+  bytes: itemBytesMax,
+  elements: itemBytesMax,
+  exceeded: itemTooLarge,
+  isStrict: true,
+});
+
+/** Far more than any valid key has. */
+const keyBudget = (): ValueBudget => ({
+  bytes: 64 << 10,
+  elements: 256,
+  exceeded: () => invalidValues('Key size has exceeded the maximum allowed size'),
+  isStrict: true,
+});
+
+/** For the expression values or statement parameters of one action. */
+const operandBudget = (): ValueBudget => ({
+  bytes: variablesBytesMax,
+  elements: 0,
+  exceeded: () => invalidValues('Attribute values have exceeded the maximum allowed size'),
+  isStrict: false,
+});
+
+class BodyScreen implements OtherJson {
+  readonly #operation: string;
+  readonly #cursor: JsonCursor;
+  #operands = operandBudget();
+  #nodesLeft: number;
+  #textBytesLeft = other.textBytesMax;
+  #valueBytesLeft: number;
+  #itemsLeft: number;
+
+  constructor(operation: string, cursor: JsonCursor) {
+    this.#operation = operation;
+    this.#cursor = cursor;
+    const isTransaction = operation.includes('Transact');
+    this.#nodesLeft = isTransaction ? other.transactionNodesMax : other.nodesMax;
+    this.#valueBytesLeft = transactions.includes(operation) ? transactionBytesMax : Infinity;
+    this.#itemsLeft = batchItemsMax.get(operation) ?? Infinity;
+  }
+
+  spend(textBytes: number): void {
+    this.#nodesLeft -= 1;
+    this.#textBytesLeft -= textBytes;
+    if (this.#nodesLeft < 0) throw validation('The request has too many parameters');
+    if (this.#textBytesLeft < 0)
+      throw validation('The request parameters have exceeded the maximum allowed size');
+  }
+
+  skip(depth = 0): unknown {
+    const cursor = this.#cursor;
+    if (depth > other.depthMax) throw new Refused(tooDeep);
+    const first = cursor.peek();
+    this.spend(first === quote ? cursor.string() : 0);
+    if (first === quote) return '';
+    if (first !== openBrace && first !== openBracket) return cursor.literal(other.tokenLengthMax);
+    const close = first === openBrace ? closeBrace : closeBracket;
+    for (let more = cursor.enter(close); more; more = cursor.next(close)) {
+      if (first === openBrace) this.spend(cursor.name());
+      this.skip(depth + 1);
+    }
+    return first === openBrace ? {} : [];
+  }
+
+  /** `name`: of the innermost parameter. */
+  read(shape: Shape, name: string): void {
+    if (shape.is === 'value') return this.#operand();
+    const first = this.#cursor.peek();
+    const isEntered = first === (shape.is === 'list' ? openBracket : openBrace);
+    if (isEntered && shape.is === 'structure') return this.#structure(shape);
+    if (isEntered && shape.is === 'list') return this.#list(shape, name);
+    if (isEntered && shape.is === 'map') return this.#map(shape, name);
+    // A container of the wrong kind is rejected before it is read.
+    checkTypes(shape, first === openBracket ? [] : first === openBrace ? {} : this.skip());
+  }
+
+  #structure({ members }: Structure): void {
+    const cursor = this.#cursor;
+    this.spend(0);
+    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+      const size = cursor.name();
+      this.spend(size);
+      const member = size > other.tokenLengthMax ? undefined : members.get(cursor.text());
+      if (member === undefined) this.skip();
+      else this.read(member.shape, member.name);
+    }
+  }
+
+  #list(shape: ListOf, name: string): void {
+    const cursor = this.#cursor;
+    this.spend(0);
+    let length = 0;
+    for (let more = cursor.enter(closeBracket); more; more = cursor.next(closeBracket)) {
+      checkLength(shape, (length += 1), name);
+      if (shape.of.is === 'structure') this.#operands = operandBudget();
+      this.read(shape.of, name);
+    }
+  }
+
+  #map(shape: MapOf, name: string): void {
+    const cursor = this.#cursor;
+    this.spend(0);
+    if (name === 'Item' || keyNames.includes(name)) {
+      if ((this.#itemsLeft -= 1) < 0)
+        throw validation(`Too many items requested for the ${this.#operation} call`);
+      return this.#values(name === 'Item' ? itemBudget() : keyBudget(), 'attributes');
+    }
+    let length = 0;
+    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+      checkLength(shape, (length += 1), name);
+      this.spend(cursor.name());
+      this.read(shape.of, name);
+    }
+  }
+
+  #operand(): void {
+    this.spend(0);
+    // No item can store, or be equal to, a value with more elements.
+    this.#operands.elements = itemBytesMax;
+    this.#values(this.#operands, 'value');
+  }
+
+  #values(budget: ValueBudget, what: 'attributes' | 'value'): void {
+    const before = budget.bytes;
+    new ValueScreen(this.#cursor, this, budget)[what]();
+    if ((this.#valueBytesLeft -= before - budget.bytes) < 0) throw transactionTooLarge();
+  }
+}
+
+function checkLength({ max = Infinity }: ListOf | MapOf, length: number, name: string): void {
+  if (length <= max) return;
+  throw validation(
+    `1 validation error detected: Value at '${lowered(name)}' failed to satisfy constraint: ` +
+      `Member must have length less than or equal to ${max}`,
+  );
+}
+
+/** Throws if the request must be rejected. A body that passes can still fail the usual checks. */
+export function screenBody(operation: string, body: Buffer): void {
+  const cursor = new JsonCursor(body);
+  const first = cursor.peek();
+  if (first === openBracket) throw serialization('Start of list found where not expected');
+  if (first !== openBrace) throw serialization();
+  const screen = new BodyScreen(operation, cursor);
+  const input = inputs.get(operation);
+  if (input === undefined) screen.skip();
+  else screen.read(input, '');
+  cursor.end();
+}

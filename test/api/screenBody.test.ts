@@ -1,0 +1,162 @@
+/** Large bodies are rejected before they are parsed, and only if they have to be. */
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
+import { parseBody } from '../../src/api/input/body.ts';
+import { checkInput } from '../../src/api/input/checkInput.ts';
+import { screenBody, screenedBytesMin } from '../../src/api/input/screenBody.ts';
+import { operations } from '../../src/api/operations.ts';
+import { attributesOf } from '../../src/item/json.ts';
+import { attributesBytes, itemBytesMax } from '../../src/item/size.ts';
+import { ask, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+const numRuns = process.env['BISIM_LONG'] === '1' ? 200_000 : 300;
+
+/** The name and message of the error that `check` throws, or `ok`. */
+function verdict(check: () => unknown): string {
+  try {
+    check();
+    return 'ok';
+  } catch (thrown) {
+    const { code, message } = apiErrorOf(thrown, (unexpected) => {
+      throw unexpected;
+    });
+    return `${code}: ${message}`;
+  }
+}
+
+const screened = (operation: string, body: string): string =>
+  verdict(() => screenBody(operation, Buffer.from(body)));
+
+const times = (count: number, text: string): string => `${text},`.repeat(count - 1) + text;
+const numbers = (count: number): string => `{"L":[${times(count, '{"N":"123456"}')}]}`;
+const text = (bytes: number): string => `{"S":"${'x'.repeat(bytes)}"}`;
+const put = (value: string): string => `{"Item":{"v":${value}}}`;
+const batch = (count: number, value: string): string =>
+  `[${times(count, `{"PutRequest":${put(value)}}`)}]`;
+
+it.each<[string, () => string, RegExp]>([
+  ['PutItem', () => put(numbers(100_000)), /Item size has exceeded/],
+  ['PutItem', () => put(text(1 << 20)), /Item size has exceeded/],
+  ['PutItem', () => put(`{"SS":[${times(500_000, '""')}]}`), /Item size has exceeded/],
+  ['PutItem', () => put('{"L":['.repeat(100)), /Nesting Levels/],
+  ['PutItem', () => put('{"L":[{"N":"one"}]}'), /cannot be converted to a numeric value: one/],
+  ['PutItem', () => put('{"L":[{}]}'), /AttributeValue is empty/],
+  ['PutItem', () => put('{"S":"\\ud800"}'), /^Serialization: .*unpaired surrogate/],
+  ['PutItem', () => `{"Item":${'['.repeat(1_000)}`, /^Serialization: Start of list/],
+  ['GetItem', () => `{"Key":{"k":${numbers(300)}}}`, /Key size/],
+  ['GetItem', () => `{"AttributesToGet":[${times(70_000, '"a"')}]}`, /too many parameters/],
+  ['Scan', () => `{"FilterExpression":"${'('.repeat(5 << 20)}"}`, /parameters have exceeded/],
+  ['Query', () => `{"ExpressionAttributeValues":{":v":${text(3 << 20)}}}`, /values have exceeded/],
+  ['ExecuteStatement', () => `{"Parameters":[${numbers(500_000)}]}`, /values have exceeded/],
+  ['BatchWriteItem', () => `{"RequestItems":{"t":${batch(26, text(1))}}}`, /or equal to 25/],
+  [
+    'BatchWriteItem',
+    () => `{"RequestItems":{"t":${batch(13, text(1))},"u":${batch(13, text(1))}}}`,
+    /Too many items/,
+  ],
+  [
+    'TransactWriteItems',
+    () => `{"TransactItems":[${times(11, `{"Put":${put(text(400_000))}}`)}]}`,
+    /4 MB/,
+  ],
+])('rejects an oversize %s (%#)', (operation, body, message) => {
+  expect(screened(operation, body())).toMatch(message);
+});
+
+it('bounds the unknown members of every operation', () => {
+  for (const operation of operations.keys())
+    expect(screened(operation, `{"x":${'['.repeat(1_000)}`)).toMatch(/Nesting Levels/);
+  expect(screened('DescribeLimits', `{"x":[${times(70_000, '[]')}]}`)).toMatch(/too many/);
+});
+
+describe('on generated items', () => {
+  const string = fc.string({ unit: 'grapheme', maxLength: 5 });
+  const number = fc.oneof(
+    fc.integer().map(String),
+    fc.constantFrom('-0.00100', '+1.50E10', '1000000', '0', '.5', '1e-20'),
+  );
+  const binary = fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('base64'));
+  const { value } = fc.letrec<{ value: object }>((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      fc.record({ S: string, N: fc.constant(null) }),
+      fc.record({ N: number }),
+      fc.record({ B: binary }),
+      fc.record({ BOOL: fc.boolean() }),
+      fc.constant({ NULL: true }),
+      fc.record({ SS: fc.uniqueArray(string, { minLength: 1 }) }),
+      fc.record({ NS: fc.tuple(number), BS: fc.constant(null) }),
+      fc.record({ L: fc.array(tie('value'), { maxLength: 3 }) }),
+      fc.record({ M: fc.dictionary(string, tie('value'), { maxKeys: 3 }) }),
+    ),
+  }));
+  const escaped = (json: string): string =>
+    json.replace(/[^\0-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const bodyOf = (Item: object, isEscaped: boolean): string =>
+    (isEscaped ? escaped : String)(JSON.stringify({ TableName: 'abc', Item }, null, 1));
+
+  it('accepts every item of exactly the maximum size', () => {
+    const property = fc.property(value, fc.boolean(), (v, isEscaped) => {
+      const padding = itemBytesMax - attributesBytes(attributesOf({ v, p: { S: '' } }));
+      const body = bodyOf({ v, p: { S: 'x'.repeat(padding) } }, isEscaped);
+      expect(screened('PutItem', body)).toBe('ok');
+    });
+    fc.assert(property, { seed: 1, numRuns: numRuns / 3 });
+  });
+
+  it('rejects a corrupted body only if the full checks do, and all malformed JSON', () => {
+    const insertion = fc.constantFrom('', ...'{}[]",:\\0-e \n\0', 'null', 'true', '\\u', '"L"');
+    const edit = fc.tuple(fc.nat(), fc.nat(2), insertion);
+    const property = fc.property(value, fc.boolean(), edit, (v, isEscaped, [at, cut, inserted]) => {
+      const letters = [...bodyOf({ v }, isEscaped)];
+      const body = letters.toSpliced(at % letters.length, cut, inserted).join('');
+      const full = verdict(() => {
+        const json = parseBody(body);
+        checkInput('PutItem', json);
+        attributesOf(json['Item']);
+      });
+      const isPassed = screened('PutItem', body) === 'ok';
+      if (full === 'ok') expect(isPassed).toBe(true);
+      if (verdict(() => parseBody(body)) !== 'ok') expect(isPassed).toBe(false);
+    });
+    fc.assert(property, { seed: 1, numRuns: 5 * numRuns });
+  });
+});
+
+describe('an endpoint', () => {
+  let endpoint: StartedEndpoint;
+  beforeAll(async () => {
+    endpoint = await startedEndpoint();
+  });
+  afterAll(() => endpoint.close());
+
+  it('does not parse a body that it must reject', async () => {
+    const parse = vi.spyOn(JSON, 'parse');
+    const answers = [
+      await ask(endpoint.url, 'PutItem', put(numbers(100_000))),
+      await ask(endpoint.url, 'NoSuchOperation', put(numbers(100_000))),
+    ];
+    expect(parse.mock.calls.filter(([json]) => json.length >= screenedBytesMin)).toHaveLength(0);
+    parse.mockRestore();
+    expect(answers.map(({ status }) => status)).toEqual([400, 400]);
+  });
+
+  it('stores a valid large batch', async () => {
+    const table = {
+      TableName: 'large',
+      BillingMode: 'PAY_PER_REQUEST',
+      KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+      AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+    };
+    await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
+    const v = { S: 'é'.repeat(204_790) };
+    const large = [...'abc'].map((S) => ({ PutRequest: { Item: { k: { S }, v } } }));
+    const body = JSON.stringify({ RequestItems: { large } });
+    expect(Buffer.byteLength(body)).toBeGreaterThan(screenedBytesMin);
+    expect((await ask(endpoint.url, 'BatchWriteItem', body)).json).toEqual({
+      UnprocessedItems: {},
+    });
+  });
+});
