@@ -15,19 +15,21 @@ export interface NamedLeaf {
   readonly leaf: Leaf;
   /** Places of the operands that may be given. */
   readonly given: readonly number[];
+  /** Evaluated in place of the leaf's expression. Its sets follow those of the operands. */
+  readonly instead?: ActionSteps;
 }
 
 /** Whether a parameter is one of the sets in `given`, which are not part of the spec. */
 export const isGivenId = (id: string): boolean => id.startsWith('given ');
 
-const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
+export const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
   kind: 'builtin',
   name,
   args,
   span,
 });
 
-const parameter = ({ id, name }: Parameter, span: Span): Term => ({
+export const parameter = ({ id, name }: Parameter, span: Span): Term => ({
   kind: 'parameter',
   id,
   name,
@@ -44,7 +46,7 @@ class Writer {
     private readonly number: number,
   ) {}
 
-  written({ leaf: { expression, path }, given }: NamedLeaf): ActionSteps {
+  written({ leaf: { expression, path }, given, instead }: NamedLeaf): ActionSteps {
     const { reader, number } = this;
     const action = reader.term(expression);
     const { span } = action;
@@ -57,9 +59,10 @@ class Writer {
       else checks.push(this.#check(param, operands[at]!));
       return param;
     });
-    const inner = checks.length === 0 ? action : builtin('$ConjList', [...checks, action], span);
+    const own = instead?.term ?? action;
+    const inner = checks.length === 0 ? own : builtin('$ConjList', [...checks, own], span);
     const term = path.reduceRight((body, passed, at) => this.#around(passed, body, at), inner);
-    return { given: params, term };
+    return { given: [...params, ...(instead?.given ?? [])], term };
   }
 
   /** The quantifier's name that an operand is, perhaps under other names on the way. */

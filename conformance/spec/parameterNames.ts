@@ -1,2 +1,10 @@
 /** The names of each action's parameters, in the spec's order. Its keys are all actions of the spec. */
 export type ParameterNames = Readonly<Record<string, readonly string[]>>;
+
+/** Appends the names of the arguments that each action picks with `\E`. */
+export function withPicked(names: ParameterNames, picked: ParameterNames = {}): ParameterNames {
+  const extended = Object.entries(names).map(([action, own]) => {
+    return [action, Object.hasOwn(picked, action) ? [...own, ...picked[action]!] : own] as const;
+  });
+  return Object.fromEntries(extended);
+}
