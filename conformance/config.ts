@@ -19,6 +19,11 @@ const roomSchema = z.strictObject({
   title: z.string().min(1).optional(),
   /** The binding file or files for these models. If omitted, nothing is replayed. */
   binding: paths.optional(),
+  /**
+   * The command that starts an adapter in any language, run from the config's directory without a
+   * shell. It replays the models that no binding fits.
+   */
+  exec: z.string().min(1).optional(),
   /** Folders of the code under test, for reports. */
   code: z.array(z.string().min(1)).optional(),
 });

@@ -28,7 +28,8 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       'binding (functions from state to state) is tested on every edge of the state graph. ' +
       'A running binding (stateful or asynchronous code) is driven along tours: paths from ' +
       'an initial state that together cover the graph. Failing traces are shrunk and can be' +
-      ' saved with --save.\n\n' +
+      ' saved with --save. With --exec, an adapter in any language replaces the binding; ' +
+      'bisim init --language writes one.\n\n' +
       'Example: bisim replay test/twoPhase.ts --config specs/TwoPhase-3RM.cfg --save failures',
   },
   parameters: {
@@ -37,7 +38,8 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       parameters: [
         {
           parse: plainText,
-          brief: 'File that exports the binding, which maps the spec’s actions to code',
+          brief:
+            'File that exports the binding, which maps the spec’s actions to code; with --exec, the spec',
           placeholder: 'BINDING',
         },
       ],
@@ -48,6 +50,14 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
         kind: 'parsed',
         parse: plainText,
         brief: 'TLC model configuration (.cfg) file (default: the binding’s model)',
+        optional: true,
+      },
+      exec: {
+        kind: 'parsed',
+        parse: plainText,
+        brief:
+          'Command that starts an adapter in any language, run without a shell. The argument is ' +
+          'then the spec (.tla). --debug shows what the adapter prints',
         optional: true,
       },
       mode: {
@@ -110,7 +120,8 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       parallel: {
         kind: 'parsed',
         parse: wholeNumber(1, 256),
-        brief: 'Number of worker threads that replay in parallel',
+        brief:
+          'Number of worker threads, or with --exec adapter processes, that replay in parallel',
         default: '1',
       },
       offers: {

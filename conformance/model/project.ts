@@ -45,6 +45,8 @@ export interface Model {
   readonly binding?: BindingFile;
   /** What its binding calls its actions, where there is one. */
   readonly bound?: readonly string[];
+  /** The command of the adapter that replays it, in place of a binding. */
+  readonly exec?: string;
 }
 
 export interface Mutant {
@@ -82,7 +84,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     const table = readModels(path);
     if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), room: path });
     for (const row of table.models) {
-      const context = { root, folder, libraries, bindings };
+      const context = { root, folder, libraries, bindings, exec: room.exec };
       await addNearBinding(context, row, cacheFolder);
       models.push(readModel(context, row));
     }
@@ -123,6 +125,7 @@ interface RoomContext {
   readonly folder: string;
   readonly libraries: readonly string[];
   readonly bindings: readonly BindingFile[];
+  readonly exec: string | undefined;
 }
 
 const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
@@ -145,7 +148,8 @@ async function addNearBinding(
   }
 }
 
-function readModel({ root, folder, libraries, bindings }: RoomContext, row: ModelRow): Model {
+function readModel(context: RoomContext, row: ModelRow): Model {
+  const { root, folder, libraries, bindings, exec } = context;
   const name = basename(row.cfg, '.cfg');
   const cfg = join(folder, row.cfg);
   if (!existsSync(cfg)) {
@@ -162,6 +166,7 @@ function readModel({ root, folder, libraries, bindings }: RoomContext, row: Mode
   const used = named.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
   const fitting = named.filter(({ spec }) => includesModule(used, spec));
   const [binding] = fitting;
+  if (binding === undefined && exec !== undefined) return withExec(model, exec);
   if (binding === undefined || fitting.length > 1) {
     throw new UsageError(
       'no-binding',
@@ -170,6 +175,16 @@ function readModel({ root, folder, libraries, bindings }: RoomContext, row: Mode
     );
   }
   return { ...model, binding, bound: binding.names };
+}
+
+function withExec(model: Model, exec: string): Model {
+  const { tours, mode } = model.row;
+  if (!tours && mode !== 'simulate' && mode !== 'guided') return { ...model, exec };
+  throw new UsageError(
+    'exec-mode',
+    `${model.name} asks for ${tours ? 'tours' : `the mode ${mode}`}, which needs a TypeScript binding`,
+    'With exec, set mode to check and replay to true in models.json, and leave out tours.',
+  );
 }
 
 /** Of the modules and the cfg as they are now; recorded graphs carry it. */

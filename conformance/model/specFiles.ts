@@ -23,6 +23,8 @@ export interface SpecFiles {
   readonly root: string;
   /** What a binding calls its actions, where the files are those of one. */
   readonly bound?: readonly string[];
+  /** By action: the arguments that an adapter receives after the constant ones. */
+  readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 
 interface SpecGiven {

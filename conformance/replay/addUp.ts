@@ -6,6 +6,7 @@ import { EdgeCoverage } from './coverage.ts';
 import type { FailureCount } from './failure.ts';
 import { mergeCoverage } from './guided/walkCoverage.ts';
 import { onlyIgnored } from './pure/replayGraph.ts';
+import { remoteOf } from './running/remote.ts';
 import { emptyFailure } from './running/replayRunning.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ModelFacts, ModelGraph } from '../model/modelGraph.ts';
@@ -183,13 +184,7 @@ function repeatOf({
   settings,
   shard,
 }: Pick<Setting, 'bound' | 'settings' | 'shard'>): string {
-  const words = [
-    'bisim',
-    'replay',
-    relativeTo(bound.path),
-    '--config',
-    relativeTo(bound.files.cfg),
-  ];
+  const words = replayWords(bound);
   if (settings.allPhases !== true) words.push('--mode', settings.mode);
   words.push('--seed', String(settings.seed));
   const { steps, depth, coverage, inRow } = settings;
@@ -202,6 +197,13 @@ function repeatOf({
   if (coverage === 'path') words.push('--in-row', String(inRow));
   if (shard.count > 1) words.push('--shard', `${shard.index + 1}/${shard.count}`);
   return words.map(shellWord).join(' ');
+}
+
+/** The start of a command that replays this binding on this model. */
+export function replayWords({ binding, path, files }: BoundModel): string[] {
+  const remote = remoteOf(binding);
+  const exec = remote === undefined ? [] : ['--exec', remote.command];
+  return ['bisim', 'replay', relativeTo(path), ...exec, '--config', relativeTo(files.cfg)];
 }
 
 export function relativeTo(path: string): string {

@@ -103,7 +103,7 @@ function moduleOf(
     'LOCAL INSTANCE TLC',
     'BisimWhyInit ==',
     ...inits,
-    ...asked.flatMap((one, i) => chainOf(one, i, spec.actions)),
+    ...asked.flatMap((one, i) => chainOf(one, i, spec)),
     `BisimWhyNext == ${asked.map((_, i) => `(bisimCase = ${i} /\\ BisimChain${i} /\\ FALSE)`).join(' \\/ ')}`,
     '====',
     '',
@@ -125,11 +125,15 @@ function moduleOf(
 function chainOf(
   { failure, guards }: Asked,
   number: number,
-  actions: LoadedModel['spec']['actions'],
+  { actions, declarations }: LoadedModel['spec'],
 ): string[] {
-  const params = actions.find(({ name }) => name === failure.action)?.params ?? [];
-  const head = params.length === 0 ? '' : `(${params.join(', ')})`;
-  const args = (failure.args ?? []).map(({ value }) => value);
+  const declared = [...actions, ...declarations.operators]
+    .filter(({ name }) => name === failure.action)
+    .flatMap(({ params }) => params);
+  // An adapter also receives values that the action binds inside its body.
+  const given = (failure.args ?? []).filter(({ name }) => declared.includes(name));
+  const head = given.length === 0 ? '' : `(${given.map(({ name }) => name).join(', ')})`;
+  const args = given.map(({ value }) => value);
   const call = args.length === 0 ? '' : `(${args.join(', ')})`;
   const definitions = guards.map(
     ({ formula }, k) => `BisimGuard${number}_${k}${head} ==\n ENABLED (${formula})`,

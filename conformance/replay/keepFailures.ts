@@ -9,7 +9,7 @@ import type { BoundModel } from '../model/bindingFiles.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { shellWord } from '../sources/shellWord.ts';
-import { relativeTo } from './addUp.ts';
+import { relativeTo, replayWords } from './addUp.ts';
 import type { ShareAnswer } from './shares/share.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
@@ -36,8 +36,7 @@ export function keepFailures(
     const name = bound.binding.name.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
     const path = join(folder, `${name}-${hash}.itf.json`);
     keep(path, trace);
-    const words = ['bisim', 'replay', relativeTo(bound.path)];
-    words.push('--config', relativeTo(bound.files.cfg), '--trace', relativeTo(path));
+    const words = [...replayWords(bound), '--trace', relativeTo(path)];
     return { ...failure, saved: path, repeat: words.map(shellWord).join(' ') };
   });
   return { ...report, failures };

@@ -9,6 +9,7 @@ import { behaviourText } from '../report/behaviourText.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { judgedSimulation } from '../model/simulation.ts';
+import { withPicked } from '../spec/parameterNames.ts';
 import { prepareModel, simulate } from '../spec/graphOf.ts';
 import { wrap } from '../spec/wrap.ts';
 import { type TlaValue, isModelValue } from '../value/value.ts';
@@ -140,7 +141,7 @@ export async function fileTraces(
 ): Promise<ModelTraces> {
   const spec = await specOf(files, o);
   const { values, variables, facts, labels } = spec;
-  const { parameterNames } = facts;
+  const parameterNames = withPicked(facts.parameterNames, files.picked);
   const read = readTraceFiles(paths, {
     from: o.from,
     values,

@@ -18,16 +18,12 @@ import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
 import { addUp } from './addUp.ts';
 import { withFalseGuards } from './falseGuards.ts';
-import {
-  type GraphSettings,
-  type ModelFacts,
-  type ModelGraph,
-  modelGraph,
-} from '../model/modelGraph.ts';
-import { fileTraces, type ModelTraces, simulatedTraces } from './modelTraces.ts';
+import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
+import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';
 import { keepFailures } from './keepFailures.ts';
+import { remoteOf, type Replayable } from './running/remote.ts';
 import { runShares, SharesEnded, unfinished } from './shares/sharePool.ts';
 import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
 import { runningDefaults } from './shares/share.ts';
@@ -99,11 +95,7 @@ export async function replayBinding(
 }
 
 /** What is replayed: a graph, traces, or a model that is evaluated during the walks. */
-interface Given {
-  readonly facts: ModelFacts;
-  readonly key: string;
-  readonly model?: ModelGraph;
-  readonly traces?: ModelTraces;
+interface Given extends Replayable {
   readonly guided?: GuidedModel;
 }
 
@@ -144,8 +136,9 @@ class Replay {
   }
 
   async run(): Promise<ReplayOutcome> {
-    const given = await this.given();
     const { bound } = this;
+    const read = await this.given();
+    const given: Given = (await remoteOf(bound.binding)?.prepare(read, this.signal)) ?? read;
     const cache = new Cache({ folder: this.cache, ...this.warning() });
     const cachable = bound.closure.opaque === undefined && hasLockfile(bound.files.root);
     // How far guided walks get can depend on the clock.

@@ -1,5 +1,6 @@
 /** The body of `bisim replay`: from flags to options, and from the report to an outcome. */
-import { bindingFiles } from '../model/bindingFiles.ts';
+import { bindingFiles, type BoundModel } from '../model/bindingFiles.ts';
+import { specFiles } from '../model/specFiles.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
@@ -7,6 +8,7 @@ import { makeProgress, type ProgressSink } from '../report/progress.ts';
 import { warningText } from '../report/warningText.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { relativeTo } from './addUp.ts';
 import { byCause } from './causes.ts';
 import { replayBinding } from './replayBinding.ts';
@@ -16,6 +18,8 @@ import type { ReplayMode, Shard, ShareSettings } from './shares/share.ts';
 
 export interface ReplayFlags {
   readonly config?: string;
+  readonly exec?: string;
+  readonly debug?: boolean;
   readonly mode?: ReplayMode;
   readonly coverage: ShareSettings['coverage'];
   readonly inRow: number;
@@ -47,9 +51,43 @@ export async function replayVerb(
   flags: ReplayFlags,
   around: VerbSurroundings,
 ): Promise<Outcome> {
-  const { config, trace, timeout, memory, budget, ...rest } = flags;
+  const { config, exec } = flags;
+  const { signal, cwd: from } = around;
+  const given = { from, ...(config !== undefined && { cfg: config }) };
+  if (exec === undefined) {
+    refuseSpec(path);
+    return replayBound(await bindingFiles({ ...given, path }), flags, around);
+  }
+  refuseGuided(flags);
+  const { withAdapter } = await import('./exec/withAdapter.ts');
+  const files = await specFiles({ ...given, spec: path });
+  const onOutput = flags.debug ? (text: string) => void around.progress.write(text) : undefined;
+  const { jar, parallel: processes } = flags;
+  return withAdapter(
+    { command: exec, cwd: from, files, processes, jar, signal, onOutput },
+    (bound) => replayBound(bound, { ...flags, parallel: 1 }, around),
+  );
+}
+
+function refuseSpec(path: string): void {
+  if (!path.endsWith('.tla')) return;
+  const next = 'Add --exec COMMAND to run an adapter, or give the file that exports a binding.';
+  throw new UsageError('no-binding', `${path} is a spec, not a binding`, next);
+}
+
+function refuseGuided({ mode }: ReplayFlags): void {
+  if (mode !== 'guided') return;
+  const next = 'For a model that is too large to enumerate, use --mode simulation.';
+  throw new UsageError('exec-mode', '--exec cannot be combined with --mode guided', next);
+}
+
+async function replayBound(
+  bound: BoundModel,
+  flags: ReplayFlags,
+  around: VerbSurroundings,
+): Promise<Outcome> {
+  const { trace, timeout, memory, budget, ...rest } = flags;
   const { signal, cwd: from, environment } = around;
-  const bound = await bindingFiles({ path, from, ...(config !== undefined && { cfg: config }) });
   const progress = makeProgress({ sink: around.progress, environment, total: 1 });
   const task = `replay of ${bound.binding.name}`;
   progress.started(task);
@@ -65,7 +103,7 @@ export async function replayVerb(
       onDetail: (text) => progress.detail(task, text),
       onWarning: (text) => progress.note(text),
     });
-    return outcomeOf(report, path, signal.aborted);
+    return outcomeOf(report, bound.path, signal.aborted);
   } finally {
     progress.end();
   }

@@ -7,7 +7,7 @@ import { onExit } from 'signal-exit';
 interface Living {
   /** The leader of the child's process group. */
   readonly pid: number | undefined;
-  readonly folder: string;
+  readonly folder?: string;
 }
 
 const living = new Set<Living>();
@@ -28,7 +28,7 @@ export function killGroup(pid: number | undefined): void {
 function endAll(): void {
   for (const { pid, folder } of living) {
     killGroup(pid);
-    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    if (folder !== undefined) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
   living.clear();
 }

@@ -22,11 +22,11 @@ process.on('exit', () => {
     }
   }
   for (const { folder } of runs) {
-    require('node:fs').rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    if (folder) require('node:fs').rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
 });`;
 
-const runs = new Set<{ readonly pid: number; readonly folder: string }>();
+const runs = new Set<{ readonly pid: number; readonly folder: string | undefined }>();
 /** One watchdog serves all runs of this thread, so Node's startup cost is paid once. */
 let input: Socket | undefined;
 
@@ -54,7 +54,7 @@ function sendRuns(): void {
 }
 
 /** Watches the process group `pid` until the returned function is called. */
-export function watch(pid: number | undefined, folder: string): () => void {
+export function watch(pid: number | undefined, folder?: string): () => void {
   if (pid === undefined) return () => undefined;
   const run = { pid, folder };
   input ??= startWatchdog();

@@ -13,7 +13,7 @@ import { verifyOnly } from '../report/verifyOnly.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { emptyReport } from './emptyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
-import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
+import { type AnyRunningBinding, isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import type { Exploration, Facts } from '../model/exploration.ts';
 import { explore, isRepeatable, isUnedited } from '../model/exploration.ts';
 import { examineModel, withObjection } from './examineModel.ts';
@@ -24,7 +24,7 @@ import type { Model } from '../model/project.ts';
 import { recordedStatesMax, writeRecording } from '../model/recordedGraph.ts';
 import type { Replayed } from '../replay/replayModel.ts';
 import { replay } from '../replay/replayModel.ts';
-import { replayRunningModel } from './runningReplay.ts';
+import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { ModelTask, TaskAnswer } from './task.ts';
 import type { KnownBadCase } from '../replay/knownBadCase.ts';
@@ -37,6 +37,8 @@ interface Work {
   readonly context: RunContext;
   readonly cache: Cache;
   readonly tools: TaskTools;
+  /** The started adapter of a model with `exec`. */
+  readonly adapter?: AnyRunningBinding;
 }
 
 /** Results computed from a graph and a binding. */
@@ -54,6 +56,25 @@ export async function runModel(
   const work: Work = { model: task.model, context, cache, tools };
   if (task.model.row.mode === 'simulate') return simulated(work);
   if (task.model.row.mode === 'guided') return guided(work);
+  return task.model.exec === undefined ? checked(task, work) : executed(task, work);
+}
+
+/** The adapter starts first, because the names of its actions decide how Next is split. */
+async function executed(task: ModelTask, work: Work): Promise<TaskAnswer> {
+  const { model, context, tools } = work;
+  if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
+  const { withAdapter } = await import('../replay/exec/withAdapter.ts');
+  const { root, libraries: libraryPaths } = context;
+  const files = { module: model.module, cfg: model.cfg, name: model.name, libraryPaths, root };
+  const { signal } = tools;
+  const options = { command: model.exec!, cwd: root, files, jar: context.tlc.jar, signal };
+  return withAdapter(options, ({ binding: adapter, files: { bound = [] } }) =>
+    checked(task, { ...work, model: { ...model, bound }, adapter }),
+  );
+}
+
+async function checked(task: ModelTask, work: Work): Promise<TaskAnswer> {
+  const { context } = work;
   const explored = await explore(work);
   if (explored.facts === undefined) return notExplored(task.model, explored.missing ?? '');
   const examined = await examineModel(work, explored, task.hasSpecMutants === true);
@@ -151,8 +172,13 @@ async function onCode(
   explored: Exploration,
   facts: Facts,
 ): Promise<{ result: OnCode; cached: boolean } | undefined> {
-  const { model, context, tools } = work;
+  const { model, context, tools, adapter } = work;
   const { binding } = model;
+  if (adapter !== undefined && facts.verdict === 'ok') {
+    const setting = { graph: (await explored.graph())!, facts, binding: adapter };
+    const replayed = await replayAdapterModel(model.name, setting, work);
+    return { result: { replayed }, cached: false };
+  }
   if (binding === undefined || facts.verdict !== 'ok') return undefined;
   return kept(work, explored.key, async () => {
     const graph = await explored.graph();

@@ -78,7 +78,8 @@ function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
 }
 
 /** One task already uses all the subjects that a running binding allows. */
-function subjectsOf({ binding }: Model): { uses?: string } {
+function subjectsOf({ binding, exec }: Model): { uses?: string } {
+  if (exec !== undefined) return { uses: exec };
   return binding?.isRunning === true ? { uses: binding.path } : {};
 }
 

@@ -7,6 +7,7 @@ import { encodeGraph } from '../graph/saved/savedGraph.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { EdgeCoverage } from '../replay/coverage.ts';
 import { failuresOf, type Replayed, type Setting } from '../replay/replayModel.ts';
+import { remoteOf } from '../replay/running/remote.ts';
 import { emptyFailure } from '../replay/running/replayRunning.ts';
 import { runningDefaults, type ShareAnswer, type ShareJob } from '../replay/shares/share.ts';
 import { runShares, SharesEnded, unfinished } from '../replay/shares/sharePool.ts';
@@ -46,6 +47,17 @@ export async function runningAnswer(
     if (!(error instanceof SharesEnded)) throw error;
     return unfinished(`the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`);
   }
+}
+
+export async function replayAdapterModel(
+  model: string,
+  { graph, facts, binding }: Pick<RunningSetting, 'graph' | 'facts' | 'binding'>,
+  work: Work,
+): Promise<Replayed> {
+  const given = { graph, facts, key: '', source: 'tlc', cached: false } as const;
+  const prepared = await remoteOf(binding)!.prepare({ ...given, model: given }, work.tools.signal);
+  const setting = { graph: prepared.model!.graph, facts: { ...facts, ...prepared.facts }, binding };
+  return replayRunningModel(model, { ...setting, path: '', transpiled: '' }, work);
 }
 
 export async function replayRunningModel(

@@ -22,7 +22,7 @@ const noChoice: readonly unknown[] = [undefined];
 
 export class LiveSubject<S> {
   private readonly housing: Housing<S>;
-  private readonly subject: S;
+  readonly subject: S;
   /** Present if the binding is deterministic. */
   readonly runtime: SubjectRuntime | undefined;
 

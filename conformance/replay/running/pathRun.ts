@@ -9,11 +9,13 @@ import type { Probe } from '../pure/behaviours.ts';
 import type { Failure } from '../failure.ts';
 import type { TlaValue } from '../../value/value.ts';
 import type { Path } from '../../graph/tour.ts';
+import { PathAnnouncer } from './announcer.ts';
 import { RunEnded } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { asOrigin } from './origins.ts';
 import { allLead } from './possible.ts';
 import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
+import { remoteOf } from './remote.ts';
 import { runningFailure } from './runningFailure.ts';
 import { stays } from './stays.ts';
 import { Session } from './session.ts';
@@ -58,6 +60,7 @@ class PathRun<S> {
   private readonly probed = new Set<string>();
   /** The step before which every refusal is to be looked at alone. */
   private careful = -1;
+  private announcer: PathAnnouncer<S> | undefined;
 
   constructor(world: World<S>, path: Path, probe?: Probe) {
     this.world = world;
@@ -81,6 +84,7 @@ class PathRun<S> {
     let went: Went = 'on';
     try {
       session = await Session.start(world, path.start);
+      if (remoteOf(world.binding)) this.announcer = new PathAnnouncer(session, path);
       went = await this.begin(session);
       for (let at = 0; at < path.edges.length && went === 'on' && !world.ended; at += 1) {
         if (!(await this.offered(session, at))) went = 'again';
@@ -129,11 +133,14 @@ class PathRun<S> {
   private async offered(session: Session<S>, at: number): Promise<boolean> {
     const { world, careful } = this;
     const { nodes } = session;
-    if (!world.offers) return true;
-    if (careful !== at && nodes.every((node) => world.offered[node] === 1)) return true;
+    const isDue =
+      this.announcer?.offersAt(at) ??
+      (careful === at || nodes.some((node) => world.offered[node] !== 1));
+    if (!world.offers || !isDue) return true;
     if (nodes.some((node) => world.isLeaf(node))) return true;
     for (const node of nodes) world.offered[node] = 1;
-    if (await session.offer(careful === at)) return true;
+    // Observing a remote subject costs nothing, because its state comes with each reply.
+    if (await session.offer(careful === at || this.announcer !== undefined)) return true;
     if (careful === at) throw changedByRefusing(session);
     this.careful = at;
     return false;

@@ -2,6 +2,8 @@
  * Where in the graph a subject can be, as far as what it shows tells: one node, or several where
  * variables are hidden. What must hold: the node it is at, if it obeys the model, is always among them.
  */
+import type { Call } from './calls.ts';
+import { remoteOf } from './remote.ts';
 import type { World } from './world.ts';
 
 export type Nodes = readonly number[];
@@ -19,6 +21,27 @@ export function edgesOf<S>({ graph }: World<S>, nodes: Nodes, label: number | un
       if (label === undefined || graph.edgeLabel[edge] === label) edges.push(edge);
   }
   return edges;
+}
+
+/** The bound calls that the model allows in none of the nodes, which the code must refuse. */
+export function disabledCalls<S>(world: World<S>, nodes: Nodes): Call<S>[] {
+  const { graph } = world;
+  const allowed = new Set(edgesOf(world, nodes, undefined).map((edge) => graph.edgeLabel[edge]));
+  const disabled: Call<S>[] = [];
+  for (const label of offerable(world, nodes)) {
+    if (allowed.has(label)) continue;
+    const call = world.call(label);
+    if (call.action !== undefined && !world.isOneCall(call, allowed)) disabled.push(call);
+  }
+  return disabled;
+}
+
+/** An adapter is never offered an argument that may not exist, such as a message never sent. */
+function offerable<S>({ binding, graph }: World<S>, nodes: Nodes): Iterable<number> {
+  const remote = remoteOf(binding);
+  const [first, ...others] = nodes.map((node) => remote?.offerable(node));
+  if (first === undefined) return graph.labels.keys();
+  return first.filter((label) => others.every((labels) => labels!.includes(label)));
 }
 
 /** The edges that lead to what is shown. */

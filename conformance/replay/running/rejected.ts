@@ -1,5 +1,6 @@
 /** What ends a run of a subject: what went wrong in the step under way, before it is worded. */
 import type { EdgeLabel } from '../../graph/graph.ts';
+import { AdapterError } from '../exec/adapterError.ts';
 import { errorOf, type FailureKind, type FailureReport } from '../failure.ts';
 import { Thrown } from '../offers.ts';
 import { NoAnswer } from './answerLimit.ts';
@@ -39,6 +40,8 @@ export function rejectionOf(
   if (error instanceof NoAnswer) {
     return { kind: 'no-answer', summary: `the binding's ${error.message}`, ...place };
   }
+  if (error instanceof Thrown && error.cause instanceof AdapterError)
+    return { ...error.cause.report, ...place };
   if (error instanceof Thrown) {
     const { during, cause, message } = error;
     const who = during === 'action' ? 'the action' : `${during} of the binding`;

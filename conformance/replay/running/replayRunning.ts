@@ -13,6 +13,7 @@ import type { Failure } from '../failure.ts';
 import { failureText } from '../failureText.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { type PathResult, runPath } from './pathRun.ts';
+import { remoteOf } from './remote.ts';
 import { type RunningOptions, World } from './world.ts';
 
 export interface ReplayRunningOptions extends RunningOptions {
@@ -148,6 +149,7 @@ export class Lanes<S> {
     const { maxFailures = maxFailuresDefault } = this.options;
     const failures = [...this.failed.map(({ failure }) => failure), ...pending];
     if (this.world.ended || failures.length >= maxFailures) return true;
+    if (failures.length > 0 && remoteOf(this.world.binding)?.isBroken === true) return true;
     return this.lanes === 1 && failures.some(({ kind }) => kind === 'no-answer');
   }
 

@@ -13,7 +13,7 @@ import { type Awaitable, isPromise } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { LiveSubject } from './liveSubject.ts';
 import { currentOrigin } from './origins.ts';
-import { edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
+import { disabledCalls, edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
 import { Rejected } from './rejected.ts';
 import type { World } from './world.ts';
 
@@ -129,15 +129,9 @@ export class Session<S> {
   /** Asks for all that the model allows in none of the nodes; `each` observes after every refusal. */
   async offer(each: boolean): Promise<boolean> {
     const { world } = this;
-    const { graph, calls } = world;
-    const allowed = new Set(
-      edgesOf(world, this.nodes, undefined).map((edge) => graph.edgeLabel[edge]),
-    );
+    const { graph } = world;
     let asked = false;
-    for (let label = 0; label < graph.labels.length; label += 1) {
-      if (allowed.has(label)) continue;
-      const call = calls.of(graph.labels[label]!);
-      if (call.action === undefined || world.isOneCall(call, allowed)) continue;
+    for (const call of disabledCalls(world, this.nodes)) {
       for (const choice of await this.choices(call)) {
         asked = true;
         const taken = await this.perform(call, choice);

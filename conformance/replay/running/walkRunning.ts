@@ -9,6 +9,7 @@ import { callText } from '../coverage.ts';
 import { Guide } from '../guide.ts';
 import { Random } from '../random.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
+import { announceStep, type PlannedStep } from './announcer.ts';
 import { RunEnded } from './answerLimit.ts';
 import { asOrigin } from './origins.ts';
 import type { PathResult } from './pathRun.ts';
@@ -106,9 +107,11 @@ export class Walk<S, G extends WalkGuide = Guide> {
       await session.begin();
       for (let at = 0; at < this.depth && !world.ended; at += 1) {
         session.nodes = this.guide.arrive?.(session.nodes) ?? session.nodes;
-        await this.offer(session);
-        if (!(await this.step(session))) break;
-        if (this.guide.isDone(session.nodes[0]!, random)) break;
+        if (this.planned.length === 0) this.plan(session, this.depth - at);
+        const { offers, edge, isLast } = this.planned.shift()!;
+        if (offers) await session.offer(true);
+        if (!(await this.step(session, edge))) break;
+        if (isLast ?? this.guide.isDone(session.nodes[0]!, random)) break;
       }
     } catch (error) {
       if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.asked);
@@ -126,18 +129,33 @@ export class Walk<S, G extends WalkGuide = Guide> {
     return { verdict: 'violation', steps: steps.length, events, failure };
   }
 
-  /** Asks for what is forbidden here, where that was not done, and now and then again. */
-  private async offer(session: Session<S>): Promise<void> {
-    const { world, random } = this;
-    const again = random.below(againEvery) === 0;
-    if (!world.offers || session.nodes.some((node) => world.isLeaf(node))) return;
-    // Marks of this walk alone: what other walks asked for must not change this one.
-    const asked = session.nodes.every((node) => this.asked.has(node));
-    if (asked && !again) return;
-    for (const node of session.nodes) this.asked.add(node);
-    await session.offer(true);
+  /** Chooses the next step, and for a remote subject all those after it that the model determines. */
+  private plan(session: Session<S>, stepsMax: number): void {
+    const { guide, random, planned } = this;
+    for (let nodes = session.nodes; planned.length < stepsMax;) {
+      const step = { offers: this.isOfferDue(nodes), edge: guide.next(nodes, random) };
+      const next = announceStep(session, nodes, step);
+      if (next === undefined) return void planned.push(step);
+      guide.take(step.edge);
+      const isLast = guide.isDone(next[0]!, random);
+      planned.push({ ...step, isLast });
+      if (isLast) return;
+      nodes = next;
+    }
   }
 
+  /** What is forbidden here is asked for where that was not done, and now and then again. */
+  private isOfferDue(nodes: Nodes): boolean {
+    const { world, random } = this;
+    const again = random.below(againEvery) === 0;
+    if (!world.offers || nodes.some((node) => world.isLeaf(node))) return false;
+    // Marks of this walk alone: what other walks asked for must not change this one.
+    if (!again && nodes.every((node) => this.asked.has(node))) return false;
+    for (const node of nodes) this.asked.add(node);
+    return true;
+  }
+
+  private readonly planned: (PlannedStep & { readonly isLast?: boolean })[] = [];
   private readonly asked = new Set<number>();
 
   /** Labels that refining code has refused since its last step. */
@@ -155,10 +173,9 @@ export class Walk<S, G extends WalkGuide = Guide> {
   }
 
   /** One step; false where the walk is at an end. */
-  private async step(session: Session<S>): Promise<boolean> {
+  private async step(session: Session<S>, edge: number): Promise<boolean> {
     const { world, random, guide } = this;
     const { graph } = world;
-    const edge = guide.next(session.nodes, random);
     if (edge < 0) return false;
     const label = graph.edgeLabel[edge]!;
     const call = world.call(label);

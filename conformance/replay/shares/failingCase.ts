@@ -11,6 +11,7 @@ import type { Failure, FailingCase } from '../failure.ts';
 import { failureText } from '../failureText.ts';
 import { Whereabouts } from '../whereabouts.ts';
 import { runPath } from '../running/pathRun.ts';
+import { remoteOf } from '../running/remote.ts';
 import { World } from '../running/world.ts';
 
 export type RunCase = (failing: FailingCase) => Promise<Failure | undefined>;
@@ -23,6 +24,9 @@ export function caseRunner(
   if (isRunning(binding)) {
     const world = new World(graph, binding, { ...options, offers: false });
     return async (failing) => {
+      // Dropping a step may also drop the message that the last call receives.
+      const offerable = remoteOf(binding)?.offerable(endOf(graph, failing));
+      if (failing.probe !== undefined && offerable?.includes(failing.probe) === false) return;
       const path = { start: failing.start, edges: Int32Array.from(failing.edges) };
       return (await runPath(world, path, probeOf(graph, failing))).failure;
     };

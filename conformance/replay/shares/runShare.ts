@@ -10,8 +10,10 @@ import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts
 import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
 import type { ReplayOptions } from '../pure/replayGraph.ts';
 import { causesFirst } from '../causes.ts';
+import { unconfirmed } from '../exec/confirmed.ts';
 import type { Failure } from '../failure.ts';
 import { closing } from '../running/closing.ts';
+import { remoteOf } from '../running/remote.ts';
 import { constantsOf } from '../replayModel.ts';
 import { caseRunner, type RunCase, traceOfCase } from './failingCase.ts';
 import { failureFacts } from '../keptTrace.ts';
@@ -142,6 +144,8 @@ async function shrunk(
   const run = watched(caseRunner(graph, binding, options));
   const small = await shrink(graph, { failure, failing }, run);
   if (small === undefined) return { failure: byChance(failure) };
+  const leaked = await unconfirmed(remoteOf(binding), run, { failure, failing: small.failing });
+  if (leaked !== undefined) return { failure: leaked };
   const { parameterNames } = options;
   const facts = failureFacts({ graph, binding: binding.name, ...small });
   return {

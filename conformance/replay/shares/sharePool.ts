@@ -5,6 +5,7 @@
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
 import { closing } from '../running/closing.ts';
+import { remoteOf } from '../running/remote.ts';
 import { lastBegun, makeCells } from './lastBegun.ts';
 import type { ShareAnswer, ShareJob } from './share.ts';
 
@@ -51,7 +52,9 @@ export async function runShares(jobs: readonly ShareJob[], o: PoolOptions): Prom
   o.signal.addEventListener('abort', end, { once: true });
   const timer = setTimeout(end, o.timeoutMs);
   try {
-    const path = o.here === true ? undefined : builtWorker('./shareWorker.js', import.meta.url);
+    // An adapter cannot block this thread, and has no file that a worker could load.
+    const isHere = o.here === true || remoteOf(o.binding) !== undefined;
+    const path = isHere ? undefined : builtWorker('./shareWorker.js', import.meta.url);
     if (path === undefined) return await closing(o.binding, () => here(jobs, o, ending.signal));
     return await threads(jobs, o, { path, signal: ending.signal });
   } finally {
@@ -72,7 +75,12 @@ async function here(
       signal,
       onProgress: (done: number, total: number | undefined) => onProgress(i, done, total),
     };
-    answers.push(await runShare(job, tools, binding));
+    const answer = await runShare(job, tools, binding);
+    // Race detectors and leak checkers report through the exit code.
+    const failure = await remoteOf(binding)?.restart();
+    const failed = failure && { failures: [{ failure }], failureCount: 1 };
+    const isNews = failed !== undefined && answer.verdict === 'ok';
+    answers.push(isNews ? { ...answer, ...failed, verdict: 'violation' } : answer);
   }
   return answers;
 }

@@ -9,6 +9,7 @@ import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../bindin
 import type { Failure } from '../failure.ts';
 import { runGuided } from '../guided/guidedShare.ts';
 import type { ValueTable } from '../../value/table.ts';
+import { remoteOf } from '../running/remote.ts';
 import { replayRunningTraces } from '../running/replayRunning.ts';
 import { constantsOf } from '../replayModel.ts';
 import type { KnownBadCase } from '../knownBadCase.ts';
@@ -71,6 +72,7 @@ export async function runTraces(
   const lane = async (): Promise<void> => {
     for (const item of queue) {
       if (found.length >= settings.maxFailures || tools.signal.aborted) return;
+      if (found.length > 0 && remoteOf(binding)?.isBroken === true) return;
       await one(item);
     }
   };

@@ -1,0 +1,203 @@
+/**
+ * One adapter process and the lines exchanged with it. Every request ends in its replies or in an
+ * AdapterError, and the process group never outlives Bisim.
+ */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+import { guard, killGroup } from '../../tlc/children.ts';
+import { watch } from '../../tlc/watchdog.ts';
+import { AdapterError } from './adapterError.ts';
+import { isBareGreeting, replyPrefix } from './protocol.ts';
+
+export interface AdapterCommand {
+  readonly words: readonly string[];
+  readonly cwd: string;
+  /** Receives everything that the adapter prints other than replies. */
+  readonly onOutput?: ((text: string) => void) | undefined;
+}
+
+interface Request {
+  readonly count: number;
+  readonly replies: string[];
+  readonly resolve: (replies: string[]) => void;
+  readonly reject: (error: AdapterError) => void;
+  readonly timer: NodeJS.Timeout;
+  /** Timer ticks since the last reply. Ticks, unlike a clock, stop while Bisim itself is busy. */
+  silentTicks: number;
+}
+
+const ticksPerLimit = 10;
+const lineMax = 64 << 20;
+const outputCharsMax = 4_000;
+const outputLinesMax = 20;
+/** How long a process that failed may take to exit by itself. */
+const graceMs = 500;
+
+export class AdapterProcess {
+  private readonly child: ChildProcessWithoutNullStreams;
+  private readonly closed: Promise<void>;
+  private request: Request | undefined;
+  private failure: Promise<AdapterError> | undefined;
+  private startError: Error | undefined;
+  private isKilled = false;
+  private partial = '';
+  private output = '';
+  /** Replies that came while the process was being ended. */
+  private lateReplies = 0;
+
+  constructor(private readonly command: AdapterCommand) {
+    const [program = '', ...args] = command.words;
+    // In its own process group, so that whatever it starts (`go run`, `cargo run`) ends with it.
+    const detached = process.platform !== 'win32';
+    const child = spawn(program, args, { cwd: command.cwd, detached, windowsHide: true });
+    this.child = child;
+    const { pid } = child;
+    const releases = [guard({ pid }), watch(pid)];
+    child.on('error', (error) => (this.startError = error));
+    // A write to a process that has died fails; its exit is what gets reported.
+    child.stdin.on('error', () => undefined);
+    child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => this.log(text));
+    child.on('exit', () => {
+      killGroup(pid);
+      // A descendant that left the group may still hold the pipes open.
+      const abandon = (): void => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy());
+      setTimeout(abandon, graceMs).unref();
+    });
+    this.closed = new Promise((resolve) => {
+      child.on('close', () => {
+        for (const release of releases) release();
+        if (this.partial !== '') this.log(this.partial);
+        resolve();
+        if (this.request !== undefined) void this.fail(() => this.exitText());
+      });
+    });
+  }
+
+  /** Whether it can take another request. */
+  get isIdle(): boolean {
+    return this.request === undefined && this.child.stdin.writable && !this.failure;
+  }
+
+  /** Sends `text` and waits for `count` replies, each at most `limitMs` after the previous one. */
+  async ask(text: string, count: number, limitMs: number): Promise<string[]> {
+    if (this.failure !== undefined) throw await this.failure;
+    if (this.hasExited) throw await this.fail(() => this.exitText());
+    return new Promise((resolve, reject) => {
+      const timer = setInterval(() => this.tick(limitMs), limitMs / ticksPerLimit);
+      this.request = { count, replies: [], resolve, reject, timer, silentTicks: 0 };
+      this.child.stdin.write(text);
+    });
+  }
+
+  closeInput(): void {
+    this.child.stdin.end();
+  }
+
+  /** Ends the process in order. Throws if it failed after its last reply. */
+  async end(limitMs: number): Promise<void> {
+    if (this.request !== undefined) return void (await this.fail(() => 'the run has ended'));
+    await this.stop(limitMs);
+    if (this.failure !== undefined) throw await this.failure;
+    if (this.child.exitCode === 0 || this.isKilled) return;
+    throw await this.fail(() => `${this.exitText()} after its last reply`);
+  }
+
+  /** Ends the process because of a fault. `what` is evaluated once the process has exited. */
+  fail(what: () => string, isTimeout = false): Promise<AdapterError> {
+    const { request } = this;
+    this.request = undefined;
+    clearInterval(request?.timer);
+    this.failure ??= this.stop(graceMs).then(
+      () => new AdapterError(what(), this.details(), isTimeout),
+    );
+    if (request !== undefined) void this.failure.then(request.reject);
+    return this.failure;
+  }
+
+  private get hasExited(): boolean {
+    return this.child.exitCode !== null || this.child.signalCode !== null;
+  }
+
+  private async stop(limitMs: number): Promise<void> {
+    this.closeInput();
+    const timer = setTimeout(() => {
+      if (this.hasExited) return;
+      this.isKilled = true;
+      killGroup(this.child.pid);
+    }, limitMs);
+    await this.closed;
+    clearTimeout(timer);
+  }
+
+  private tick(limitMs: number): void {
+    const request = this.request!;
+    request.silentTicks += 1;
+    if (request.silentTicks <= ticksPerLimit) return;
+    const what = (): string =>
+      this.lateReplies > 0
+        ? 'the adapter replied only after its input was closed: flush stdout after each request'
+        : `the adapter did not reply within ${Math.round(limitMs)} ms`;
+    void this.fail(what, true);
+  }
+
+  private read(text: string): void {
+    const lines = text.split('\n');
+    lines[0] = this.partial + lines[0];
+    this.partial = lines.pop()!;
+    for (const line of lines) {
+      // A log message without a newline may precede the prefix.
+      const at = line.indexOf(replyPrefix);
+      if (at !== 0) this.log(`${at < 0 ? line : line.slice(0, at)}\n`);
+      if (at >= 0) this.reply(line.slice(at + replyPrefix.length));
+      else if (isBareGreeting(line))
+        void this.fail(() => `the adapter's greeting does not start with "${replyPrefix}"`);
+    }
+    if (this.partial.length <= lineMax) return;
+    this.partial = '';
+    void this.fail(() => `the adapter printed a line of more than ${lineMax >> 20} MB`);
+  }
+
+  private reply(line: string): void {
+    const { request } = this;
+    if (request === undefined) {
+      this.lateReplies += 1;
+      void this.fail(() => 'the adapter sent more replies than were requested');
+      return;
+    }
+    request.silentTicks = 0;
+    if (request.replies.push(line) < request.count) return;
+    this.request = undefined;
+    clearInterval(request.timer);
+    request.resolve(request.replies);
+  }
+
+  private log(text: string): void {
+    this.command.onOutput?.(text);
+    this.output = (this.output + text).slice(-outputCharsMax);
+  }
+
+  private exitText(): string {
+    const { exitCode, signalCode } = this.child;
+    if (this.startError !== undefined)
+      return `the adapter could not be started (${this.startError.message})`;
+    if (this.isKilled) return 'the adapter was still running and was killed';
+    return exitCode === null
+      ? `the adapter was ended by ${signalCode}`
+      : `the adapter exited with code ${exitCode}`;
+  }
+
+  private details(): string {
+    if (this.startError !== undefined) return '';
+    const status = this.isKilled
+      ? 'none, it was still running and was killed'
+      : (this.child.exitCode ?? `none, it was ended by ${this.child.signalCode}`);
+    const output = stripVTControlCharacters(this.output).trimEnd();
+    const lines = output === '' ? [] : output.split(/\r?\n/).slice(-outputLinesMax);
+    return [
+      `exit code of the adapter: ${status}`,
+      lines.length === 0 ? 'it printed no other output' : 'its last output:',
+      ...lines.map((line) => `  | ${line}`),
+    ].join('\n');
+  }
+}

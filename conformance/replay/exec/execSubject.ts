@@ -1,0 +1,211 @@
+/**
+ * One path in an adapter process. Announced calls are sent as one batch, and their results are handed
+ * to replay one at a time, so replay judges them like those of any other subject.
+ *
+ * A batch does not show which step crashed or hung, so the path is then repeated step by step in a
+ * new process. A fault that does not recur there is still reported.
+ */
+import { performance } from 'node:perf_hooks';
+import type { CodeView } from '../../binding/binding.ts';
+import { outcome } from '../../binding/outcome.ts';
+import { AdapterError } from './adapterError.ts';
+import type { AdapterPool } from './adapterPool.ts';
+import type { AdapterProcess } from './adapterProcess.ts';
+import { stepsRequest } from './protocol.ts';
+import type { Replies, Result } from './replies.ts';
+
+/** One call of an action, as it is sent. */
+export interface ExecStep {
+  /** The actions that the call may turn out to be. */
+  readonly outcomes: readonly string[];
+  readonly text: string;
+  /** The same, allowing a refusal to omit the state. */
+  readonly briefText: string;
+}
+
+interface Queued {
+  readonly step: ExecStep;
+  /** A disabled action that another one follows, whose state shows if this one changed anything. */
+  readonly isBrief: boolean;
+}
+
+/** A batch that failed, while it is being repeated. */
+interface Suspicion {
+  readonly error: AdapterError;
+  /** The number of calls up to the end of the batch. */
+  readonly calls: number;
+  /** Time that the repeated steps have taken. */
+  elapsedMs: number;
+}
+
+export class ExecSubject {
+  private process: AdapterProcess | undefined;
+  /** Calls performed and announced. `results[0]` is of the start, `results[i + 1]` of call `i`. */
+  private readonly calls: Queued[] = [];
+  private readonly results: Result[] = [];
+  private performed = 0;
+  private view: CodeView | undefined;
+  /** The process has run calls that replay did not make, or has been lost. */
+  private mustRewind = false;
+  private suspicion: Suspicion | undefined;
+  private isStopped = false;
+
+  constructor(
+    private readonly pool: AdapterPool,
+    private readonly replies: Replies,
+    private readonly startRequest: string,
+  ) {}
+
+  /** Queues a call that replay is about to make. */
+  announce(step: ExecStep, isBrief: boolean): void {
+    this.calls.push({ step, isBrief });
+  }
+
+  observe(): CodeView | Promise<CodeView> {
+    if (this.view !== undefined) return this.view;
+    return this.fetch(0).then(() => this.take(0).view!);
+  }
+
+  perform(step: ExecStep): unknown {
+    if (this.calls[this.performed]?.step !== step) {
+      this.dropResults();
+      this.calls.length = this.performed;
+      this.announce(step, false);
+    }
+    const index = this.performed + 1;
+    if (this.isUsable(index)) return this.answer(index);
+    return this.fetch(index).then(() => this.answer(index));
+  }
+
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    if (this.process !== undefined) await this.pool.release(this.process);
+    if (this.suspicion === undefined) return;
+    const { error, calls, elapsedMs } = this.suspicion;
+    if (error.isTimeout && elapsedMs > this.pool.stepMs / 2) this.pool.isSlow = true;
+    // An unfinished repetition proves nothing about a timeout: the run failed or was interrupted.
+    if (error.isTimeout && (this.pool.isSlow || this.performed < calls)) return;
+    this.pool.isBroken = true;
+    const message = `${error.message} on this path, but not when it was repeated step by step: it depends on timing or on earlier paths`;
+    throw new AdapterError(message, error.details, error.isTimeout);
+  }
+
+  private get isLockStep(): boolean {
+    return this.suspicion !== undefined || this.pool.isBroken || this.pool.isSlow;
+  }
+
+  private answer(index: number): unknown {
+    const result = this.take(index);
+    this.performed = index;
+    if (result.refused === true) return false;
+    return result.outcome === undefined ? true : outcome(result.outcome);
+  }
+
+  private take(index: number): Result {
+    const result = this.results[index]!;
+    if (result.error !== undefined) throw new AdapterError(`the adapter failed: ${result.error}`);
+    this.view = result.view ?? this.view;
+    return result;
+  }
+
+  private isUsable(index: number): boolean {
+    return index < this.results.length && !this.faultOf(index) && !this.hidesChange(index);
+  }
+
+  /** Gets the result at `index`, with as many later ones as possible. */
+  private async fetch(index: number): Promise<void> {
+    while (!this.isUsable(index)) {
+      if (index >= this.results.length) await this.send(index);
+      else if (this.faultOf(index) !== undefined) await this.reject(this.faultOf(index)!);
+      else this.suspect(new AdapterError('a refused step changed the state'));
+    }
+  }
+
+  /** How the result breaks the protocol, if it does. */
+  private faultOf(index: number): string | undefined {
+    const { invalid, error, view, refused, outcome: named } = this.results[index]!;
+    if (invalid !== undefined || error !== undefined) return invalid;
+    const call = this.calls[index - 1];
+    if (view === undefined && !(refused === true && call?.isBrief === true))
+      return 'the adapter\'s reply has no "state", which only a refusal of a "brief" step may omit';
+    if (named === undefined || call?.step.outcomes.includes(named) === true) return undefined;
+    return `the adapter's reply names the outcome ${JSON.stringify(named)}, which its greeting does not list for this call`;
+  }
+
+  /** Whether this refusal has no state, and the next reported one shows that some refusal changed it. */
+  private hidesChange(index: number): boolean {
+    const { results } = this;
+    if (results[index]!.view !== undefined || results[index]!.error !== undefined) return false;
+    // The first refusal of a series has answered for all of them.
+    if (results[index - 1]!.view === undefined) return false;
+    let next = index;
+    while (results[next]?.refused === true && results[next]!.view === undefined) next += 1;
+    const view = results[next]?.view;
+    return results[next]?.refused === true && view !== this.view;
+  }
+
+  private async reject(fault: string): Promise<never> {
+    const process = this.process!;
+    this.lose();
+    this.pool.isBroken = true;
+    throw await process.fail(() => fault);
+  }
+
+  private suspect(error: AdapterError): void {
+    this.suspicion = { error, calls: this.calls.length, elapsedMs: 0 };
+    this.dropResults();
+  }
+
+  private dropResults(): void {
+    const kept = this.view === undefined ? 0 : this.performed + 1;
+    this.mustRewind ||= this.results.length > kept;
+    this.results.length = Math.min(kept, this.results.length);
+  }
+
+  private lose(): void {
+    if (this.process !== undefined) this.pool.forget(this.process);
+    this.process = undefined;
+    this.mustRewind = true;
+  }
+
+  private async send(index: number): Promise<void> {
+    const from = this.results.length;
+    const to = this.isLockStep ? index + 1 : this.calls.length + 1;
+    try {
+      if (this.mustRewind && from > 0) await this.rewind();
+      this.mustRewind = false;
+      const begun = performance.now();
+      for (const line of await this.exchange(from, to)) this.results.push(this.replies.read(line));
+      if (this.suspicion !== undefined) this.suspicion.elapsedMs += performance.now() - begun;
+    } catch (error) {
+      if (!(error instanceof AdapterError) || this.isStopped) throw error;
+      this.lose();
+      if (to - from > 1) return this.suspect(error);
+      this.pool.isBroken = true;
+      throw error;
+    }
+  }
+
+  /** Brings a process to the state after the calls that replay has made. */
+  private async rewind(): Promise<void> {
+    let view: CodeView | undefined;
+    for (let index = 0; index < this.results.length; index += 1) {
+      const [line] = await this.exchange(index, index + 1);
+      view = this.replies.read(line!).view;
+    }
+    if (view === this.view) return;
+    const message = 'the adapter reached another state when the same steps were repeated';
+    throw this.suspicion?.error ?? new AdapterError(message);
+  }
+
+  /** Requests the results from index `from` up to `to`. */
+  private async exchange(from: number, to: number): Promise<string[]> {
+    const { pool, isLockStep } = this;
+    const process = (this.process ??= pool.takeIdle() ?? (await pool.start()));
+    const steps = this.calls
+      .slice(Math.max(0, from - 1), to - 1)
+      .map(({ step, isBrief }) => (isBrief && !isLockStep ? step.briefText : step.text));
+    const text = (from === 0 ? this.startRequest : '') + (steps[0] ? stepsRequest(steps) : '');
+    return process.ask(text, to - from, pool.stepMs);
+  }
+}

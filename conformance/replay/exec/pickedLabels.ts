@@ -1,0 +1,179 @@
+/**
+ * Adds the values that actions pick with `\E` to the labels of a graph or a trace. The engine finds
+ * them, and must find exactly the steps that TLC did.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { fromTla } from '../../engine/fromTla.ts';
+import type { Picks } from '../../engine/picks.ts';
+import { toTla } from '../../engine/tlaValues.ts';
+import type { Value } from '../../engine/value/value.ts';
+import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
+import type { Trace } from '../../graph/traces/simulation.ts';
+import { ModelUndecided } from '../../model/modelUndecided.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import type { ValueTable } from '../../value/table.ts';
+
+export const choosesAdvice =
+  'Quantify its arguments over constant sets in Next, or list it under "chooses" in the greeting and pick them in the adapter.';
+
+const labelsMax = 100_000;
+const nodesPerTurn = 500;
+
+export interface PickedGraph {
+  readonly graph: StateGraph;
+  /** By node: the labels whose arguments exist there, whether or not they are enabled. */
+  readonly offerable: readonly Int32Array[];
+}
+
+/** A call that an action can make in one state, and the states to which it leads. */
+interface Choice {
+  readonly label: number;
+  readonly successors: () => Int32Array[];
+}
+
+export class PickedLabels {
+  private readonly labels: EdgeLabel[] = [];
+  private readonly numbers = new Map<string, number>();
+  private readonly engineValues = new Map<number, Value>();
+  private readonly ids = new WeakMap<object, number>();
+  /** By the engine's variable: its column in a state. */
+  private readonly columns: readonly number[];
+
+  constructor(
+    private readonly picks: Picks,
+    private readonly values: ValueTable,
+    private readonly variables: readonly string[],
+  ) {
+    this.columns = picks.variables.map((name) => variables.indexOf(name));
+  }
+
+  async graph(graph: StateGraph, hasLeaves: boolean, signal: AbortSignal): Promise<PickedGraph> {
+    const edgeOffset = new Int32Array(graph.nodeCount + 1);
+    const edges: { readonly label: number; readonly target: number }[] = [];
+    const offerable: Int32Array[] = [];
+    for (let node = 0; node < graph.nodeCount; node += 1) {
+      if (node % nodesPerTurn === 0) await setImmediate();
+      if (signal.aborted) throw new ModelUndecided('interrupted');
+      const [first, end] = [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
+      const targets = graph.labels.map((): number[] => []);
+      for (let edge = first; edge < end; edge += 1)
+        targets[graph.edgeLabel[edge]!]!.push(graph.edgeTarget[edge]!);
+      // Beyond an ACTION_CONSTRAINT the graph lacks steps that the actions have.
+      const labels = hasLeaves && first === end ? [] : graph.labels;
+      const found = labels.flatMap((label, i) => this.edgesOf(graph, node, label, targets[i]!));
+      offerable.push(Int32Array.from(found, ({ label }) => label));
+      for (const { label, leads } of found)
+        for (const target of leads) edges.push({ label, target });
+      edgeOffset[node + 1] = edges.length;
+    }
+    const relabelled: StateGraph = {
+      ...graph,
+      labels: this.labels,
+      edgeOffset,
+      edgeLabel: Int32Array.from(edges, ({ label }) => label),
+      edgeTarget: Int32Array.from(edges, ({ target }) => target),
+      edgeCount: edges.length,
+      rawEdgeCount: edges.length,
+    };
+    return { graph: relabelled, offerable };
+  }
+
+  /**
+   * Completes each label with values that explain its step. `all` are the model's labels with their
+   * constant arguments, for steps that the trace does not label in full.
+   */
+  trace(trace: Trace, all: readonly EdgeLabel[], arity: (action: string) => number): Trace {
+    const labels = trace.labels.map((given, at) => {
+      if (given !== undefined && !this.isPicking(given)) return given;
+      if (given !== undefined && given.args.length === arity(given.action)) return given;
+      const [now, next] = [this.row(trace.states, at), this.row(trace.states, at + 1)];
+      const fitting = all.filter(({ action }) => given === undefined || action === given.action);
+      const isStated = given && (given.args.length > 0 || fitting.length === 0);
+      const choice = (isStated ? [given] : fitting)
+        .filter((label) => this.isPicking(label))
+        .flatMap((label) => this.choices(label, now))
+        .find(({ successors }) => successors().some((row) => isSame(row, next)));
+      if (choice !== undefined) return this.labels[choice.label];
+      if (given === undefined) return undefined;
+      const message = `step ${at + 1} of a trace is not a step of ${given.action}`;
+      throw new UsageError('exec-picks', message, 'Check the trace with bisim validate.');
+    });
+    return { ...trace, labels };
+  }
+
+  isPicking({ action }: EdgeLabel): boolean {
+    return Object.hasOwn(this.picks.names, action);
+  }
+
+  /** Distributes the targets of one label among the values that its action picks. */
+  private edgesOf(
+    { states }: StateGraph,
+    node: number,
+    label: EdgeLabel,
+    targets: readonly number[],
+  ): { readonly label: number; readonly leads: readonly number[] }[] {
+    if (!this.isPicking(label)) return [{ label: this.numberOf(label, []), leads: targets }];
+    const found = this.choices(label, this.row(states, node)).map((choice) => {
+      const leads = choice
+        .successors()
+        .map((row) => targets.find((target) => isSame(row, this.row(states, target))) ?? -1);
+      return { label: choice.label, leads: [...new Set(leads)] };
+    });
+    const reached = new Set(found.flatMap(({ leads }) => leads));
+    if (!reached.has(-1) && reached.size === targets.length) return found;
+    const message = `the arguments of ${label.action} cannot be determined: Bisim's evaluator and TLC find different steps`;
+    throw new UsageError('exec-picks', message, choosesAdvice);
+  }
+
+  private choices(base: EdgeLabel, row: Int32Array): Choice[] {
+    const { picks, values } = this;
+    const now = this.columns.map((column) => this.engineValue(row[column]!));
+    const args = base.args.map((arg) => this.engineValue(values.intern(arg)));
+    const byLabel = new Map<number, readonly Value[]>();
+    for (const picked of picks.candidates(base.action, args, now))
+      byLabel.set(this.numberOf(base, picked), picked);
+    const rowOf = (next: readonly Value[]): Int32Array => {
+      const made = new Int32Array(row.length);
+      next.forEach((value, i) => (made[this.columns[i]!] = this.idOf(value)));
+      return made;
+    };
+    return [...byLabel].map(([label, picked]) => ({
+      label,
+      successors: () => picks.successors(base.action, [...args, ...picked], now).map(rowOf),
+    }));
+  }
+
+  private numberOf({ action, args }: EdgeLabel, picked: readonly Value[]): number {
+    const { values, labels } = this;
+    const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.idOf(v))];
+    const key = `${action} ${ids.join(' ')}`;
+    const known = this.numbers.get(key);
+    if (known !== undefined) return known;
+    if (labels.length >= labelsMax) {
+      const message = `${action} picks among too many values: the model has over ${labelsMax} different calls`;
+      throw new UsageError('exec-picks', message, choosesAdvice);
+    }
+    this.numbers.set(key, labels.length);
+    return labels.push({ action, args: ids.map((id) => values.value(id)) }) - 1;
+  }
+
+  private row(states: Int32Array, index: number): Int32Array {
+    const width = this.variables.length;
+    return states.subarray(index * width, (index + 1) * width);
+  }
+
+  private engineValue(id: number): Value {
+    let value = this.engineValues.get(id);
+    if (value === undefined) this.engineValues.set(id, (value = fromTla(this.values.value(id))));
+    return value;
+  }
+
+  private idOf(value: Value): number {
+    if (typeof value !== 'object') return this.values.intern(value);
+    let id = this.ids.get(value);
+    if (id === undefined) this.ids.set(value, (id = this.values.intern(toTla(value))));
+    return id;
+  }
+}
+
+const isSame = (a: Int32Array, b: Int32Array): boolean => a.every((id, i) => id === b[i]);

@@ -1,0 +1,92 @@
+/** Fits a graph or traces to an adapter: completes the arguments, and learns how to decode states. */
+import type { Picks } from '../../engine/picks.ts';
+import { isEndless, isForTlc } from '../../engine/refused.ts';
+import type { EdgeLabel } from '../../graph/graph.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { withPicked } from '../../spec/parameterNames.ts';
+import type { ValueTable } from '../../value/table.ts';
+import { modelValuesIn } from '../modelTraces.ts';
+import type { Replayable } from '../running/remote.ts';
+import { packTraces, unpackTraces } from '../shares/packedTraces.ts';
+import { choosesAdvice, PickedLabels } from './pickedLabels.ts';
+import { Replies } from './replies.ts';
+import { StateShape } from './stateShape.ts';
+
+export interface Prepared {
+  readonly replayable: Replayable;
+  readonly replies: Replies;
+  readonly offerable?: readonly Int32Array[];
+}
+
+interface Options {
+  readonly picks: Picks | undefined;
+  readonly hidden: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+/** States of the model, as rows of IDs. */
+interface States {
+  readonly variables: readonly string[];
+  readonly values: ValueTable;
+  readonly labels: readonly EdgeLabel[];
+  readonly rows: readonly Int32Array[];
+}
+
+export async function prepare(given: Replayable, o: Options): Promise<Prepared> {
+  const parameterNames = withPicked(given.facts.parameterNames, o.picks?.names);
+  const named = { ...given, facts: { ...given.facts, parameterNames } };
+  try {
+    return given.model === undefined ? prepareTraces(named, o) : await prepareGraph(named, o);
+  } catch (error) {
+    throw explained(error);
+  }
+}
+
+/** Turns an error of the engine into advice. */
+export function explained(error: unknown): unknown {
+  if (!isForTlc(error) && !isEndless(error)) return error;
+  const message = `the arguments that an action picks with \\E cannot be evaluated: ${(error as Error).message}`;
+  return new UsageError('exec-picks', message, choosesAdvice, error);
+}
+
+async function prepareGraph(given: Replayable, o: Options): Promise<Prepared> {
+  const { facts } = given;
+  const model = given.model!;
+  const replies = repliesFor(given, { ...model.graph, rows: [model.graph.states] }, o);
+  if (o.picks === undefined) return { replayable: given, replies };
+  const labels = new PickedLabels(o.picks, model.graph.values, model.graph.variables);
+  const { graph, offerable } = await labels.graph(model.graph, facts.boundedLeaves, o.signal);
+  return { replayable: { ...given, model: { ...model, graph, facts } }, replies, offerable };
+}
+
+function prepareTraces(given: Replayable, o: Options): Prepared {
+  const { facts } = given;
+  const { traces, values, variables, labels } = unpackTraces(given.traces!.traces);
+  const allowed = (given.traces!.probes ?? [])
+    .flatMap((probe) => probe?.allowed ?? [])
+    .map((state) => Int32Array.from(variables, (name) => values.parse(state[name] ?? '""')));
+  const rows = [...traces.map(({ states }) => states), ...allowed];
+  const replies = repliesFor(given, { variables, values, labels, rows }, o);
+  if (o.picks === undefined) return { replayable: given, replies };
+  const picked = new PickedLabels(o.picks, values, variables);
+  const arity = (action: string): number => facts.parameterNames[action]?.length ?? 0;
+  const packed = packTraces(
+    values,
+    traces.map((trace) => picked.trace(trace, labels, arity)),
+    { variables, labels: labels.filter((label) => !picked.isPicking(label)) },
+  );
+  return { replayable: { ...given, traces: { ...given.traces!, facts, traces: packed } }, replies };
+}
+
+function repliesFor({ facts }: Replayable, states: States, { hidden }: Options): Replies {
+  const { variables, values, labels, rows } = states;
+  const shape = new StateShape(new Set(modelValuesIn({ facts, values, labels })));
+  for (const [column, name] of variables.entries()) {
+    const ids = new Set<number>();
+    for (const row of rows)
+      for (let at = column; at < row.length; at += variables.length) ids.add(row[at]!);
+    for (const id of ids) shape.addEntry(name, values.value(id));
+  }
+  const visible = variables.filter((name) => !hidden.includes(name));
+  return new Replies(shape, visible);
+}

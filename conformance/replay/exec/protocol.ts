@@ -1,0 +1,107 @@
+/** The messages of the adapter protocol, which docs/bisim/any-language.md specifies. */
+import { z } from 'zod';
+import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
+import { BadValueError } from '../../recording/decodeValue.ts';
+import { toJson } from './toJson.ts';
+
+export const protocolVersion = 1;
+/** Separates replies from whatever else a program prints to stdout. */
+export const replyPrefix = '@bisim ';
+
+const names = z.array(z.string().min(1));
+
+const greetingSchema = z.strictObject({
+  version: z.literal(protocolVersion, `this Bisim supports only version ${protocolVersion}`),
+  /** A nested list holds the possible outcomes of one call. */
+  actions: z.array(z.union([z.string().min(1), names.min(1)])).min(1),
+  // Go encodes an empty list as null.
+  hidden: names.nullish(),
+  ignored: names.nullish(),
+  chooses: names.nullish(),
+  refines: z.boolean().nullish(),
+  stepMs: z.number().int().min(10).max(86_400_000).nullish(),
+});
+
+export type Greeting = z.output<typeof greetingSchema>;
+
+export interface Reply {
+  readonly state?: Readonly<Record<string, unknown>>;
+  readonly refused?: boolean;
+  readonly outcome?: string;
+  readonly error?: string;
+}
+
+export const greetingRequest = (spec: string): string =>
+  `${JSON.stringify({ bisim: 'replay', version: protocolVersion, spec })}\n`;
+
+const recordText = (record: ModelState): string =>
+  JSON.stringify(Object.fromEntries(Object.entries(record).map(([k, v]) => [k, toJson(v)])));
+
+export const startRequest = (constants: Constants, initial: ModelState): string =>
+  `{"start":${recordText(initial)},"constants":${recordText(constants)}}\n`;
+
+/** One element of a request's `steps`. If `isBrief`, a refusal need not report the state. */
+export const stepText = (action: string, args: ActionArguments, isBrief: boolean): string =>
+  `{"action":${JSON.stringify(action)},"args":${recordText(args)}${isBrief ? ',"brief":true' : ''}}`;
+
+export const stepsRequest = (steps: readonly string[]): string =>
+  `{"steps":[${steps.join(',')}]}\n`;
+
+/** Throws `BadValueError`. */
+export function parseGreeting(line: string): Greeting {
+  const read = greetingSchema.safeParse(parseObject(line));
+  if (read.success) return read.data;
+  const issues = read.error.issues.map(({ path, message }) =>
+    path.length === 0 ? message : `${path.join('.')}: ${message}`,
+  );
+  throw new BadValueError(issues.join('; '));
+}
+
+/** Whether a line without the prefix is a greeting rather than a log message. */
+export const isBareGreeting = (line: string): boolean =>
+  line.startsWith('{') && /"version":\s*\d/.test(line) && /"actions":\s*\[/.test(line);
+
+const isObject = (json: unknown): json is Record<string, unknown> =>
+  typeof json === 'object' && json !== null && !Array.isArray(json);
+
+const replyFields = new Map([
+  ['state', 'object'],
+  ['refused', 'boolean'],
+  ['outcome', 'string'],
+  ['error', 'string'],
+]);
+
+/** Throws `BadValueError`. Null and empty fields count as absent, since typed languages emit them. */
+export function parseReply(line: string): Reply {
+  const reply: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(parseObject(line))) {
+    const type = replyFields.get(name);
+    if (type === undefined) {
+      const known = [...replyFields.keys()].join(', ');
+      throw new BadValueError(`${JSON.stringify(name)} is not one of the fields ${known}`);
+    }
+    if (value === null || value === '') continue;
+    if (typeof value !== type || Array.isArray(value))
+      throw new BadValueError(`"${name}" must be a JSON ${type}`);
+    reply[name] = value;
+  }
+  return reply;
+}
+
+function parseObject(line: string): Record<string, unknown> {
+  let json: unknown;
+  try {
+    json = JSON.parse(line);
+  } catch {
+    throw new BadValueError('it is not JSON');
+  }
+  if (isObject(json)) return json;
+  throw new BadValueError('it is not a JSON object');
+}
+
+/** Describes a reply that was refused, with the start of its text. */
+export function invalidText(what: string, reason: string, line: string): string {
+  const shown = line.replaceAll(/\p{Cc}/gu, ' ').trim();
+  const cut = shown.length > 200 ? `${shown.slice(0, 199)}…` : shown;
+  return `the adapter's ${what} is invalid: ${reason}. It sent: ${cut}`;
+}

@@ -1,0 +1,71 @@
+/** Turns reply lines into results. Tours revisit states, so each distinct line is decoded once. */
+import type { CodeView } from '../../binding/binding.ts';
+import { BadValueError } from '../../recording/decodeValue.ts';
+import { ValueTable } from '../../value/table.ts';
+import type { TlaValue } from '../../value/value.ts';
+import { ValueError } from '../../value/valueError.ts';
+import { invalidText, parseReply, type Reply } from './protocol.ts';
+import type { StateShape } from './stateShape.ts';
+
+export interface Result extends Omit<Reply, 'state'> {
+  /** Equal states are the same object. */
+  readonly view?: CodeView;
+  /** Why the reply breaks the protocol. */
+  readonly invalid?: string;
+}
+
+const cachedCharsMax = 64 << 20;
+
+export class Replies {
+  private readonly values = new ValueTable();
+  private readonly known = new Map<string, Result>();
+  private cachedChars = 0;
+
+  /** @param variables Those that every state must have: the spec's, less the hidden ones. */
+  constructor(
+    private readonly shape: StateShape,
+    private readonly variables: readonly string[],
+  ) {}
+
+  read(line: string): Result {
+    const known = this.known.get(line);
+    if (known !== undefined) return known;
+    const result = this.decode(line);
+    this.cachedChars += line.length;
+    // Copied, because a substring would retain the whole chunk that it was cut from.
+    if (this.cachedChars <= cachedCharsMax) this.known.set(Buffer.from(line).toString(), result);
+    return result;
+  }
+
+  private decode(line: string): Result {
+    try {
+      const { state, ...rest } = parseReply(line);
+      return state === undefined || rest.error !== undefined
+        ? rest
+        : { ...rest, view: this.viewOf(state) };
+    } catch (error) {
+      if (!(error instanceof BadValueError || error instanceof ValueError)) throw error;
+      return { invalid: invalidText('reply', error.message, line) };
+    }
+  }
+
+  private viewOf(state: Readonly<Record<string, unknown>>): CodeView {
+    const { shape, values, variables } = this;
+    const view: Record<string, TlaValue> = {};
+    for (const name of variables) {
+      if (!Object.hasOwn(state, name)) {
+        const advice = 'report it, or list it under "hidden" in the greeting';
+        throw new BadValueError(`the state lacks the variable ${name} (${advice})`);
+      }
+      view[name] = shape.under(name).decode(state[name], name);
+    }
+    const extra = Object.keys(state).find((name) => !variables.includes(name));
+    if (extra !== undefined) {
+      const expected = variables.join(', ');
+      throw new BadValueError(
+        `the state has ${JSON.stringify(extra)}, but only ${expected} belong`,
+      );
+    }
+    return values.value(values.intern(view)) as CodeView;
+  }
+}

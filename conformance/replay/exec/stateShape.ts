@@ -1,0 +1,145 @@
+/**
+ * Decodes an adapter's plain JSON, in which sets look like sequences and model values like strings.
+ * The kinds of value that the model has at each position decide. The state expected of a step is
+ * never consulted, so decoding cannot make a wrong state look right.
+ */
+import { BadValueError, decodeValue } from '../../recording/decodeValue.ts';
+import { isModelValue, modelValue, type TlaValue } from '../../value/value.ts';
+
+const depthMax = 200;
+/** Tuples may hold a different kind at each index. Beyond this, a sequence has one kind. */
+const tupleMax = 8;
+const noModelValues = { modelValues: new Set<string>() };
+
+/** The kinds of value that occur at one position of the model's states. */
+export class StateShape {
+  private readonly seen = new Set<TlaValue>();
+  private readonly strings = new Set<string>();
+  /** Of the elements of sets. */
+  private element: StateShape | undefined;
+  /** Of the keys of records, functions and sequences. */
+  private key: StateShape | undefined;
+  /** Of all their values, and of the values by key. */
+  private anyValue: StateShape | undefined;
+  private readonly valueAt = new Map<string, StateShape>();
+  private hasSequences = false;
+  private hasEmptyFunction = false;
+  private hasIntegers = false;
+
+  /** @param modelValues The names of all model values, shared by all positions. */
+  constructor(private readonly modelValues = new Set<string>()) {}
+
+  /** Records that the model has this value here. Values must come from a ValueTable. */
+  add(value: TlaValue): void {
+    if (typeof value === 'string') this.strings.add(value);
+    if (typeof value === 'number') this.hasIntegers = true;
+    if (typeof value !== 'object' || this.seen.has(value)) return;
+    this.seen.add(value);
+    if (isModelValue(value)) {
+      this.modelValues.add(value.name);
+    } else if (value instanceof Set) {
+      this.element ??= new StateShape(this.modelValues);
+      for (const each of value as ReadonlySet<TlaValue>) this.element.add(each);
+    } else if (Array.isArray(value)) {
+      this.hasSequences ||= value.length > 0;
+      this.hasEmptyFunction ||= value.length === 0;
+      (value as readonly TlaValue[]).forEach((each, i) => this.addEntry(i + 1, each));
+    } else {
+      const entries = value instanceof Map ? value : Object.entries(value);
+      for (const [key, each] of entries as Iterable<[TlaValue, TlaValue]>) this.addEntry(key, each);
+    }
+  }
+
+  /** Records that the model's record or function here maps `key` to `value`. */
+  addEntry(key: TlaValue, value: TlaValue): void {
+    (this.key ??= new StateShape(this.modelValues)).add(key);
+    (this.anyValue ??= new StateShape(this.modelValues)).add(value);
+    const name = nameOf(key);
+    if (name === undefined) return;
+    if (!this.valueAt.has(name)) this.valueAt.set(name, new StateShape(this.modelValues));
+    this.valueAt.get(name)!.add(value);
+  }
+
+  /** Throws a `BadValueError` that names the position, which starts with `at`. */
+  decode(json: unknown, at: string, depth = 0): TlaValue {
+    if (depth > depthMax) throw new BadValueError(`${at.slice(0, 200)} is nested too deeply`);
+    if (typeof json === 'string' && this.modelValues.has(json) && !this.strings.has(json))
+      return modelValue(json);
+    if (typeof json !== 'object') return decodeValue(json, at, noModelValues);
+    if (json === null) return this.decodeNull(at);
+    if (Array.isArray(json)) return this.decodeArray(json, at, depth + 1);
+    return this.decodeObject(json as Record<string, unknown>, at, depth + 1);
+  }
+
+  /** The shape of the value under `key`. */
+  under(key: TlaValue): StateShape {
+    const name = nameOf(key);
+    const own = name === undefined ? undefined : this.valueAt.get(name);
+    return own ?? this.orUnknown(this.anyValue);
+  }
+
+  private orUnknown(shape: StateShape | undefined): StateShape {
+    return shape ?? new StateShape(this.modelValues);
+  }
+
+  /** Go encodes an empty slice or map as null. */
+  private decodeNull(at: string): TlaValue {
+    if (this.element !== undefined || this.hasEmptyFunction) return this.decodeArray([], at, 0);
+    throw new BadValueError(`${at} is null, but the model has no empty collection there`);
+  }
+
+  private decodeArray(items: readonly unknown[], at: string, depth: number): TlaValue {
+    const isSequence = items.length === 0 ? this.hasEmptyFunction : this.hasSequences;
+    if (this.element !== undefined && !isSequence) return this.decodeSet(items, at, depth);
+    const first = !isSequence && this.key?.hasIntegers === true && this.valueAt.has('0') ? 0 : 1;
+    const values = items.map((each, i) => this.under(first + i).decode(each, `${at}[${i}]`, depth));
+    return first === 0 ? new Map(values.entries()) : values;
+  }
+
+  private decodeSet(items: readonly unknown[], at: string, depth: number): TlaValue {
+    const element = this.orUnknown(this.element);
+    return new Set(items.map((each, i) => element.decode(each, `${at}[${i}]`, depth)));
+  }
+
+  private decodeObject(json: Record<string, unknown>, at: string, depth: number): TlaValue {
+    const names = Object.keys(json);
+    const [tag = ''] = names;
+    if (names.length === 1 && tag.startsWith('#')) return this.decodeTagged(json, tag, at, depth);
+    const keyShape = this.orUnknown(this.key);
+    const entries = names.map((name): [TlaValue, TlaValue] => {
+      const isInteger = keyShape.hasIntegers && /^(0|-?[1-9]\d*)$/.test(name);
+      const key = keyShape.decode(isInteger ? Number(name) : name, `a key of ${at}`, depth);
+      return [key, this.under(key).decode(json[name], `${at}.${name}`, depth)];
+    });
+    const isRecord = entries.every(([key]) => typeof key === 'string');
+    return isRecord ? (Object.fromEntries(entries) as TlaValue) : new Map(entries);
+  }
+
+  /** The explicit forms of recordings, for positions where the model has several kinds. */
+  private decodeTagged(
+    json: Record<string, unknown>,
+    tag: string,
+    at: string,
+    depth: number,
+  ): TlaValue {
+    const items = json[tag] ?? [];
+    if (Array.isArray(items)) {
+      if (tag === '#set') return this.decodeSet(items, at, depth);
+      if (tag === '#tup')
+        return items.map((each, i) => this.under(i + 1).decode(each, `${at}[${i}]`, depth));
+      if (tag === '#map' && items.every((pair) => Array.isArray(pair) && pair.length === 2)) {
+        const entries = (items as [unknown, unknown][]).map(([given, value]) => {
+          const key = this.orUnknown(this.key).decode(given, `a key of ${at}`, depth);
+          return [key, this.under(key).decode(value, `a value of ${at}`, depth)] as const;
+        });
+        return new Map(entries);
+      }
+    }
+    return decodeValue(json, at, noModelValues);
+  }
+}
+
+function nameOf(key: TlaValue): string | undefined {
+  if (typeof key === 'number') return key <= tupleMax ? String(key) : undefined;
+  return typeof key === 'string' ? key : undefined;
+}

@@ -1,0 +1,16 @@
+/** TLA+ values as the plain JSON that adapters receive, which any language decodes natively. */
+import type { JsonValue } from '../../recording/encodeValue.ts';
+import { isModelValue, type TlaValue } from '../../value/value.ts';
+
+export function toJson(value: TlaValue): JsonValue {
+  if (typeof value === 'bigint') return { '#bigint': String(value) };
+  if (typeof value !== 'object') return value;
+  if (isModelValue(value)) return value.name;
+  if (Array.isArray(value) || value instanceof Set)
+    return Array.from(value as Iterable<TlaValue>, toJson);
+  const entries =
+    value instanceof Map ? [...(value as ReadonlyMap<TlaValue, TlaValue>)] : Object.entries(value);
+  const pairs = entries.map(([key, each]) => [toJson(key), toJson(each as TlaValue)] as const);
+  const hasPlainKeys = pairs.every(([key]) => typeof key === 'string' || typeof key === 'number');
+  return hasPlainKeys ? (Object.fromEntries(pairs) as JsonValue) : { '#map': pairs };
+}

@@ -1,0 +1,76 @@
+/** Starts an adapter, binds it to a model, and ends it afterwards whatever happens. */
+import { basename } from 'node:path';
+import { loadPicks } from '../../engine/picks.ts';
+import type { BoundModel } from '../../model/bindingFiles.ts';
+import type { SpecFiles } from '../../model/specFiles.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { parseCfg } from '../../spec/cfg.ts';
+import { readCfgText } from '../../tlc/cfgText.ts';
+import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
+import { Adapter } from './adapter.ts';
+import { AdapterError } from './adapterError.ts';
+import { AdapterPool } from './adapterPool.ts';
+import { commandWords } from './commandWords.ts';
+import { explained } from './prepare.ts';
+import { type Greeting, replyPrefix } from './protocol.ts';
+
+export interface ExecOptions {
+  readonly command: string;
+  readonly cwd: string;
+  readonly files: SpecFiles;
+  /** How many processes of the adapter may run at once. Default: 1. */
+  readonly processes?: number;
+  readonly jar?: string | undefined;
+  readonly signal: AbortSignal;
+  readonly onOutput?: ((text: string) => void) | undefined;
+}
+
+export async function withAdapter<T>(
+  o: ExecOptions,
+  use: (bound: BoundModel<AnyRunningBinding>) => Promise<T>,
+): Promise<T> {
+  const { command, cwd, files, onOutput, processes = 1 } = o;
+  const { module } = files;
+  const words = commandWords(command);
+  const pool = new AdapterPool({ words, cwd, onOutput }, basename(module, '.tla'));
+  try {
+    const greeting = await greet(pool, o);
+    const bound = [...greeting.actions.flat(), ...(greeting.ignored ?? [])].sort();
+    const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
+    const jar = o.jar === undefined ? {} : { jar: o.jar };
+    const source = { ...files, cfg, bound, jar, signal: o.signal };
+    const picks = await loadPicks(source, withoutPicks(greeting)).catch((error: unknown) => {
+      throw explained(error);
+    });
+    const { binding } = new Adapter({ command, spec: module, pool, greeting, picks, processes });
+    return await use({
+      binding,
+      path: module,
+      files: { ...files, bound, ...(picks && { picked: picks.names }) },
+      // Nothing is known of the adapter's sources, so its results are never cached.
+      closure: { entry: module, files: [], packages: [], opaque: `it runs ${command}` },
+      hash: '',
+    });
+  } finally {
+    // Replay has already judged how the processes that it used ended.
+    await pool.close().catch(() => undefined);
+  }
+}
+
+async function greet(pool: AdapterPool, { command, signal }: ExecOptions): Promise<Greeting> {
+  try {
+    return await pool.open(signal);
+  } catch (error) {
+    if (!(error instanceof AdapterError)) throw error;
+    const message = `no greeting from ${command}: ${error.message}\n${error.details}`.trimEnd();
+    const next = `The command must read one line and print ${replyPrefix}{"version":1,"actions":[…]} (docs/bisim/any-language.md). If its build is slow, build it first.`;
+    throw new UsageError('exec-start', message, next, error);
+  }
+}
+
+function withoutPicks({ actions, chooses, ignored }: Greeting): string[] {
+  const unknown = (chooses ?? []).filter((name) => !actions.flat().includes(name));
+  if (unknown.length === 0) return [...(chooses ?? []), ...(ignored ?? [])];
+  const message = `the adapter lists ${unknown.join(', ')} under "chooses", but not under "actions"`;
+  throw new UsageError('exec-start', message, 'Correct its greeting.');
+}

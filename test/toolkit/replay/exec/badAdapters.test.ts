@@ -1,0 +1,103 @@
+/** Adapters that crash, hang or break the protocol: the error says where and why, and no process is left. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { hasJava, presentJar } from '../../tlcPresent.ts';
+import { ended, refuseOldBuild } from '../../toyProject.ts';
+import { adapter, MailProject } from './mailProject.ts';
+
+const mail = new MailProject();
+const tours = ['--mode', 'tours'];
+const eventually = { timeout: 120_000, interval: 50 };
+afterEach(() => vi.waitFor(() => expect(mail.survivors()).toEqual([]), { timeout: 20_000 }));
+afterAll(() => mail.toy.remove());
+
+describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
+  it('is reported with the step, the exit code and the output of its crash', async () => {
+    const { exitCode, report, failure } = await mail.replay(adapter('crashes', 'child'));
+    expect(exitCode).toBe(1);
+    expect(report.failureCount).toBe(1);
+    expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
+    expect(failure!.path!.at(-1)).toMatchObject({ action: 'Receive' });
+    expect(failure!.summary).toBe('the adapter exited with code 3');
+    expect(failure!.text).toContain('| the inbox is on fire');
+  });
+
+  it('fails even if the crash does not recur', async () => {
+    const { failure } = await mail.replay(adapter('crashes-once'));
+    expect(failure!.summary).toMatch(/exited with code 3 on this path, but not when/);
+    expect(failure!.text).toContain('| the inbox is on fire');
+  });
+
+  it('is killed if it hangs', async () => {
+    const { failure } = await mail.replay(adapter('hangs', 'impatient'));
+    expect(failure).toMatchObject({ kind: 'no-answer', action: 'Read' });
+    expect(failure!.text).toMatch(/was killed\nits last output:\n {2}\| waiting for a lock/);
+  });
+
+  it('is told to flush', async () => {
+    const { failure } = await mail.replay(adapter('no-flush', 'greets', 'impatient'));
+    expect(failure!.summary).toContain('flush stdout after each request');
+  });
+
+  it.each([
+    ['not-json', 'it is not JSON. It sent: {"state":'],
+    ['wrong-field', '"status" is not one of the fields'],
+    ['no-state', 'has no "state"'],
+    ['lacks-variable', 'lacks the variable sent'],
+    ['fraction', 'sent is 0.5, which is not an integer'],
+  ])('is reported with the step of a wrong reply (%s)', async (fault, message) => {
+    const { failure } = await mail.replay(adapter(fault));
+    expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
+    expect(failure!.summary).toContain(message);
+    expect(failure!.text).toContain('exit code of the adapter: 0');
+  });
+
+  it('may report an error for a step', async () => {
+    const { failure } = await mail.replay(adapter('fails'));
+    expect(failure).toMatchObject({ action: 'Read', summary: 'the adapter failed: no such inbox' });
+  });
+
+  it('fails if it exits with an error after its last reply', async () => {
+    const { exitCode, failure } = await mail.replay(adapter('exits-badly'), ...tours);
+    expect(exitCode).toBe(1);
+    expect(failure!.summary).toBe('the adapter exited with code 66 after its last reply');
+  });
+
+  it('may log to stdout, which --debug shows on stderr', async () => {
+    const { report, stderr } = await mail.replay(adapter('logs'), ...tours, '--debug');
+    expect(report.verdict).toBe('ok');
+    expect(stderr).toContain('reading\nwithout a newline');
+  });
+
+  it.each([
+    ['SIGINT', 130],
+    ['SIGKILL', null],
+  ] as const)('is ended with its children when Bisim gets %s', async (signal, exitCode) => {
+    refuseOldBuild();
+    mail.forget();
+    const args = ['replay', 'mail/Mail.tla', '--exec', adapter('hangs', 'child')];
+    const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await presentJar()).path });
+    const result = ended(bisim);
+    const hanging = join(mail.toy.root, 'hanging');
+    await vi.waitFor(() => expect(existsSync(hanging)).toBe(true), eventually);
+    expect(mail.survivors()).toHaveLength(2);
+    bisim.kill(signal);
+    expect((await result).exitCode).toBe(exitCode);
+  });
+});
+
+describe('an adapter that does not greet', () => {
+  it.each([
+    ['does not exist', './nothing', 'could not be started (spawn ./nothing ENOENT)'],
+    ['needs a shell', 'make && ./adapter', "uses the shell's &"],
+    ['exits', adapter().replace('mail.mjs', 'missing.mjs'), 'exited with code 1'],
+    ['has another version', adapter('future'), 'supports only version 1'],
+    ['omits the prefix', adapter('no-prefix'), 'does not start with "@bisim "'],
+    ['does not flush', adapter('no-flush', 'impatient'), 'flush stdout after each request'],
+  ])('is a usage error if it %s', async (_, command, message) => {
+    const { exitCode, stderr } = await mail.run(['replay', 'mail/Mail.tla', '--exec', command]);
+    expect(stderr).toContain(message);
+    expect(exitCode).toBe(2);
+  });
+});

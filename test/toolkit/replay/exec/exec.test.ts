@@ -1,0 +1,109 @@
+/** `bisim replay --exec` with adapters that follow the protocol, on correct and on faulty code. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { adapter, MailProject } from './mailProject.ts';
+
+const mail = new MailProject();
+const tours = ['--mode', 'tours'];
+afterEach(() => expect(mail.survivors()).toEqual([]));
+afterAll(() => mail.toy.remove());
+
+describe.skipIf(!hasJava)('replay through an adapter', () => {
+  it('takes every edge in one process, with one request for the steps of each path', async () => {
+    const { exitCode, report } = await mail.replay(adapter(), '--steps', '300');
+    expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges, cached: false });
+    expect(exitCode).toBe(0);
+    expect(report.knownBad.length).toBeGreaterThanOrEqual(2);
+    const requests = mail.lines('requests');
+    const count = (start: string): number => requests.filter((r) => r.startsWith(start)).length;
+    expect(count('{"start"')).toBeLessThanOrEqual(report.paths + 10);
+    expect(count('{"steps"')).toBeLessThanOrEqual(count('{"start"') + 10);
+  });
+
+  it('passes the values that actions pick from the state', async () => {
+    await mail.replay(adapter(), ...tours);
+    const steps = mail
+      .lines('requests')
+      .flatMap((line) => (JSON.parse(line) as { steps?: object[] }).steps ?? []);
+    const m = { to: 'bob', n: 2 };
+    expect(steps).toContainEqual({ action: 'Receive', args: { m } });
+    expect(steps).toContainEqual({ action: 'Lose', args: { m } });
+    expect(steps).toContainEqual({ action: 'Read', args: { u: 'ann', n: 1 } });
+  });
+
+  it('passes them from a hidden variable, in several processes', async () => {
+    const { report } = await mail.replay(adapter('hides'), ...tours, '--parallel', '2');
+    expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
+    expect(mail.lines('pids').length).toBeGreaterThan(1);
+  });
+
+  it('passes them in simulated behaviours', async () => {
+    const { report } = await mail.replay(adapter(), '--mode', 'simulation', '--num', '20');
+    expect(report).toMatchObject({ verdict: 'ok', paths: 20 });
+  });
+
+  it('lets the code choose for itself where the greeting says so', async () => {
+    const { report } = await mail.replay(adapter('chooses'), '--steps', '100');
+    expect(report.verdict).toBe('ok');
+    expect(mail.lines('requests').join()).toContain('{"action":"Lose","args":{}}');
+  });
+
+  it('finds a step that the code lacks, and shrinks it', async () => {
+    const { exitCode, failure } = await mail.replay(adapter('strict'));
+    expect(exitCode).toBe(1);
+    expect(failure).toMatchObject({ kind: 'missing', action: 'Read', steps: 4 });
+  });
+
+  it('finds a forbidden step, names its guard, and repeats it from the saved trace', async () => {
+    const { failure } = await mail.replay(adapter('lax'), '--save', 'failures');
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Receive', steps: 3 });
+    expect(failure!.falseGuards).toEqual(['inbox[m.to] = <<>>']);
+    const again = await mail.run(commandWords(failure!.repeat).slice(1));
+    expect(again.stdout).toContain('forbidden: ');
+    expect(again.exitCode).toBe(1);
+    const fixed = await mail.replay(adapter(), '--trace', failure!.saved!);
+    expect(fixed.report.verdict).toBe('ok');
+  });
+
+  it('finds code that acts on another message than the one it was given', async () => {
+    const { failure } = await mail.replay(adapter('swaps'));
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Lose' });
+  });
+
+  it.each(['tours', 'walk'])('finds a refusal that changes the state (%s)', async (mode) => {
+    const { failure } = await mail.replay(adapter('mutates'), '--mode', mode);
+    expect(failure).toMatchObject({ kind: 'mutated', args: [{ name: 'u', value: 'ann' }] });
+  });
+
+  it('says when a failure does not recur in a new process', async () => {
+    const { exitCode, failure } = await mail.replay(adapter('leaks'));
+    expect(exitCode).toBe(1);
+    expect(failure!.text).toContain('did not recur in a new process');
+  });
+
+  it('writes every report format', async () => {
+    const formats = ['json', 'junit', 'github', 'html'];
+    const reporters = formats.flatMap((format) => ['--reporter', `${format}=report.${format}`]);
+    const args = ['replay', 'mail/Mail.tla', '--exec', adapter('strict'), ...reporters];
+    expect((await mail.run(args)).exitCode).toBe(1);
+    for (const format of formats)
+      expect(readFileSync(join(mail.toy.root, `report.${format}`), 'utf8')).toContain('Read');
+  });
+
+  it('runs from bisim.config.ts, and never from the cache', async () => {
+    const config = { rooms: [{ specs: 'mail', exec: adapter() }] };
+    mail.toy.write({ 'bisim.config.ts': `export default ${JSON.stringify(config)};` });
+    const passed = await mail.run(['verify']);
+    expect(passed.exitCode, passed.stdout + passed.stderr).toBe(0);
+    expect(mail.survivors()).toEqual([]);
+    const source = readFileSync(join(mail.toy.root, 'mail.mjs'), 'utf8');
+    mail.toy.write({ 'mail.mjs': source.replace("has('strict')", 'true') });
+    const failed = await mail.run(['verify']);
+    mail.toy.write({ 'mail.mjs': source });
+    expect(failed.stdout).toContain('but it is not enabled in the code');
+    expect(failed.exitCode).toBe(1);
+  });
+});

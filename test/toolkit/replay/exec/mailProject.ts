@@ -1,0 +1,68 @@
+/** A project with Mail.tla and its adapter, which records its processes and requests. */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
+import { shellWord } from '../../../../conformance/sources/shellWord.ts';
+import { commandHere } from '../../commandHere.ts';
+import { presentJar } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
+
+const own = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
+
+export const adapter = (...faults: string[]): string =>
+  [process.execPath, 'mail.mjs', ...faults].map(shellWord).join(' ');
+
+export class MailProject {
+  readonly toy = new ToyProject({
+    'mail/Mail.tla': own('Mail.tla'),
+    'mail/Mail.cfg': own('Mail.cfg'),
+    'mail/models.json': {
+      models: [{ model: 'Mail', cfg: 'Mail.cfg', mode: 'check', replay: true }],
+    },
+    'mail.mjs': own('mail.mjs'),
+  });
+
+  async run(args: readonly string[]) {
+    this.forget();
+    return commandHere(this.toy, args, { TLA2TOOLS_JAR: (await presentJar()).path });
+  }
+
+  async replay(command: string, ...flags: string[]) {
+    const result = await this.run([
+      'replay',
+      'mail/Mail.tla',
+      '--exec',
+      command,
+      '--json',
+      ...flags,
+    ]);
+    if (result.exitCode !== 0 && result.exitCode !== 1) throw new Error(result.stderr);
+    const report = replayReportSchema.parse(JSON.parse(result.stdout));
+    return { ...result, report, failure: report.failures[0] };
+  }
+
+  forget(): void {
+    for (const name of ['pids', 'requests', 'crashed', 'hanging'])
+      rmSync(join(this.toy.root, name), { force: true });
+  }
+
+  lines(name: string): string[] {
+    const path = join(this.toy.root, name);
+    return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
+  }
+
+  /** The processes of the last run that still exist. */
+  survivors(): string[] {
+    return this.lines('pids').filter((pid) => isAlive(Number(pid)));
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    // A container without an init process never reaps orphans.
+    return !existsSync('/proc') || !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}

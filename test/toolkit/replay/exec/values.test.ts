@@ -1,0 +1,87 @@
+/** The two parsers of `--exec`: the command line, and the plain JSON of states. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
+import { Replies } from '../../../../conformance/replay/exec/replies.ts';
+import { StateShape } from '../../../../conformance/replay/exec/stateShape.ts';
+import { toJson } from '../../../../conformance/replay/exec/toJson.ts';
+import { shellWord } from '../../../../conformance/sources/shellWord.ts';
+import { UsageError } from '../../../../conformance/sources/usageError.ts';
+import { ValueTable } from '../../../../conformance/value/table.ts';
+import type { TlaValue } from '../../../../conformance/value/value.ts';
+
+const table = new ValueTable();
+const valueOf = (text: string): TlaValue => table.value(table.parse(text));
+const seeded = { seed: 1, numRuns: 300 };
+
+/** Reads a reply in which `x` is `json`, for a model in which `x` has these values. */
+function read(model: readonly string[], json: unknown): string | undefined {
+  const shape = new StateShape();
+  for (const text of model) shape.addEntry('x', valueOf(text));
+  const { view, invalid } = new Replies(shape, ['x']).read(JSON.stringify({ state: { x: json } }));
+  return invalid ?? table.format(table.intern(view!['x'] as TlaValue));
+}
+
+const canonical = (text: string): string => table.format(table.parse(text));
+
+describe('the JSON of a state', () => {
+  it.each([
+    ['{1, 2}', [1, 2]],
+    ['<<{"a"}, <<"a">>>>', [['a'], ['a']]],
+    ['(r1 :> {} @@ r2 :> {r1})', { r1: [], r2: ['r1'] }],
+    ['(0 :> "a" @@ 5 :> "b")', { 0: 'a', 5: 'b' }],
+    ['{[type |-> "a", to |-> r1]}', [{ type: 'a', to: 'r1' }]],
+    ['(<<1, 2>> :> {3})', { '#map': [[[1, 2], [3]]] }],
+    ['[a |-> "r1", b |-> r1]', { a: 'r1', b: 'r1' }],
+  ])('is plain for %s, and reads back', (text, json) => {
+    expect(toJson(valueOf(text))).toEqual(json);
+    expect(read([text], json)).toBe(canonical(text));
+  });
+
+  it.each([
+    [['{1}'], null, '{}'],
+    [['<<>>', '<<1>>'], null, '<<>>'],
+    [['<<"a", "b">>'], { 2: 'b', 1: 'a' }, '<<"a", "b">>'],
+    [['(0 :> "a" @@ 1 :> "b")'], ['a', 'b'], '(0 :> "a" @@ 1 :> "b")'],
+    [['{1}', '<<1>>'], [1], '<<1>>'],
+    [['{1}', '<<1>>'], { '#set': [1] }, '{1}'],
+    [['<<1, 2>>'], [2, 1], '<<2, 1>>'],
+    [['1'], '1', '"1"'],
+  ])('follows the model %j in reading %j', (model, json, text) => {
+    expect(read(model, json)).toBe(canonical(text));
+  });
+
+  it('refuses what would lose information, and says where', () => {
+    expect(read(['[a |-> Nil]'], { a: null })).toContain('x.a is null');
+    expect(read(['<<1>>'], [2 ** 53])).toContain('x[0] is 9007199254740992');
+  });
+
+  it('is read or refused, whatever it is', () => {
+    const model = ['{[a |-> r1]}', '(0 :> <<>>)', '<<1, {2}>>'];
+    const tagged = fc.dictionary(
+      fc.constantFrom('#set', '#map', '#tup', '__proto__'),
+      fc.jsonValue(),
+    );
+    const isAnswered = (json: unknown): boolean => typeof read(model, json) === 'string';
+    fc.assert(fc.property(fc.oneof(fc.jsonValue(), tagged), isAnswered), seeded);
+  });
+});
+
+describe('the words of a command', () => {
+  it('are split at spaces outside quotes', () => {
+    const words = ['C:\\bin\\go', 'run', 'my dir', 'a "b"', '', 'c d'];
+    expect(commandWords(String.raw` C:\bin\go  run 'my dir' "a \"b\"" '' c\ d`)).toEqual(words);
+  });
+
+  it.each(['', 'a | b', 'a > log', 'a $HOME', 'DEBUG=1 a', 'a "b', 'a \\'])(
+    'are refused in %j',
+    (command) => expect(() => commandWords(command)).toThrow(UsageError),
+  );
+
+  it('are those that Bisim quoted', () => {
+    const isRead = (words: string[]): void => {
+      expect(commandWords(['go', ...words.map(shellWord)].join(' '))).toEqual(['go', ...words]);
+    };
+    fc.assert(fc.property(fc.array(fc.string()), isRead), seeded);
+  });
+});
