@@ -1,9 +1,12 @@
 /** `bisim init` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
+import { UsageError } from '../sources/usageError.ts';
+import type { Language } from './init/initAdapter.ts';
 import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
 
 interface Flags extends VerbFlags {
   readonly pluscal: boolean;
+  readonly language?: Language;
 }
 
 export const initCommand = buildCommand<Flags, [string?], CommandContext>({
@@ -23,6 +26,12 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
         brief: 'Write the spec as a PlusCal algorithm and bind the code to its labels',
         default: false,
       },
+      language: {
+        kind: 'enum',
+        values: ['go', 'python', 'rust', 'java'],
+        brief: 'Write the code in this language, with an adapter for bisim replay --exec',
+        optional: true,
+      },
     },
     positional: {
       kind: 'tuple',
@@ -40,8 +49,16 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
     const { init } = await import('./init/init.ts');
     const { packageVersion } = await import('../sources/packageVersion.ts');
     return (flags: Flags, folder = '.') =>
-      runVerb('init', flags, ({ cwd }) =>
-        Promise.resolve(init({ folder, cwd, version: packageVersion(), pluscal: flags.pluscal })),
-      );
+      runVerb('init', flags, async ({ cwd }) => {
+        const { pluscal, language } = flags;
+        if (language === undefined)
+          return init({ folder, cwd, version: packageVersion(), pluscal });
+        if (pluscal) {
+          const message = '--language cannot be combined with --pluscal';
+          throw new UsageError('init-flags', message, 'Remove one of the two flags.');
+        }
+        const { initAdapter } = await import('./init/initAdapter.ts');
+        return initAdapter({ folder, cwd, language });
+      });
   },
 });

@@ -199,6 +199,13 @@ const tsconfig = {
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
+/** The spec alone, for the examples in other languages. */
+export const specFiles: Readonly<Record<string, string>> = {
+  'specs/Lock.tla': spec,
+  'specs/Lock.cfg': cfg,
+  'specs/models.json': json({ models: models.models }),
+};
+
 /** The example itself, by path from the project's folder. */
 export const exampleFiles: Readonly<Record<string, string>> = {
   'specs/Lock.tla': spec,

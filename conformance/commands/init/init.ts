@@ -74,7 +74,7 @@ function packToolkit(): Buffer {
   throw new UsageError('no-package', 'this copy of bisim has no package.json', 'Reinstall bisim.');
 }
 
-function refuseExisting(folder: string, paths: readonly string[]): void {
+export function refuseExisting(folder: string, paths: readonly string[]): void {
   const existing = paths.filter((path) => exists(join(folder, path)));
   if (existing.length === 0) return;
   throw new UsageError(
@@ -85,7 +85,7 @@ function refuseExisting(folder: string, paths: readonly string[]): void {
 }
 
 /** If a write fails, everything written so far is removed. */
-function writeAll(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
+export function writeAll(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
   const written: string[] = [];
   const folders: string[] = [];
   for (const [name, text] of Object.entries(files)) {
@@ -130,7 +130,7 @@ interface Written {
   readonly next: readonly string[];
 }
 
-function outcomeOf({ folder, written, notes, next }: Written): Outcome {
+export function outcomeOf({ folder, written, notes, next }: Written): Outcome {
   const text = [
     `wrote to ${folder}:`,
     ...written.map((path) => `  ${path}`),
@@ -151,12 +151,12 @@ function outcomeOf({ folder, written, notes, next }: Written): Outcome {
   return { exitCode: exitCodes.ok, report, text, cases: [] };
 }
 
-function exists(path: string): boolean {
+export function exists(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
 /** The nearest thing on the way that exists must be a folder: the others are made. */
-function requireFolder(folder: string): void {
+export function requireFolder(folder: string): void {
   let at = folder;
   while (!existsSync(at) && at !== dirname(at)) at = dirname(at);
   if (statSync(at).isDirectory()) return;
@@ -167,7 +167,7 @@ function requireFolder(folder: string): void {
   );
 }
 
-function entering(folder: string, cwd: string): string[] {
+export function entering(folder: string, cwd: string): string[] {
   const path = relative(cwd, folder);
   return path === '' ? [] : [`cd ${/^[\w./-]+$/.test(path) ? path : JSON.stringify(path)}`];
 }

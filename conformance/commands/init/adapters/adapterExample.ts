@@ -1,0 +1,8 @@
+/** What `bisim init --language` writes for one language, beside the spec of the lock. */
+export interface AdapterExample {
+  /** The argument of `--exec`, run from the project's directory. */
+  readonly command: string;
+  readonly files: Readonly<Record<string, string>>;
+  /** Files that are written only if the project has none of that name. */
+  readonly unlessPresent?: Readonly<Record<string, string>>;
+}

@@ -1,0 +1,43 @@
+/** `bisim init --language`: the example lock with its code and adapter in another language. */
+import { join, resolve } from 'node:path';
+import type { Outcome } from '../../report/outcome.ts';
+import type { AdapterExample } from './adapters/adapterExample.ts';
+import { go } from './adapters/go.ts';
+import { java } from './adapters/java.ts';
+import { python } from './adapters/python.ts';
+import { rust } from './adapters/rust.ts';
+import { specFiles } from './exampleFiles.ts';
+import { entering, exists, outcomeOf, refuseExisting, requireFolder, writeAll } from './init.ts';
+
+export const adapterExamples = { go, python, rust, java } satisfies Record<string, AdapterExample>;
+
+export type Language = keyof typeof adapterExamples;
+
+export interface InitAdapterOptions {
+  readonly folder: string;
+  readonly cwd: string;
+  readonly language: Language;
+}
+
+/** It imports nothing, so the project needs no package.json or node_modules. */
+const config = (command: string): string => `export default {
+  rooms: [{ specs: 'specs', exec: '${command}' }],
+};
+`;
+
+export function initAdapter({ folder: given, cwd, language }: InitAdapterOptions): Outcome {
+  const folder = resolve(cwd, given);
+  requireFolder(folder);
+  const { command, files: own, unlessPresent = {} } = adapterExamples[language];
+  const example = { ...specFiles, ...own, 'bisim.config.ts': config(command) };
+  refuseExisting(folder, Object.keys(example));
+  const absent = Object.entries(unlessPresent).filter(([path]) => !exists(join(folder, path)));
+  const files = { ...example, ...Object.fromEntries(absent) };
+  writeAll(folder, files);
+  const next = [
+    ...entering(folder, cwd),
+    `bisim replay specs/Lock.tla --exec "${command}"`,
+    'bisim verify',
+  ];
+  return outcomeOf({ folder, written: Object.keys(files), notes: [], next });
+}
