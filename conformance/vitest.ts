@@ -9,6 +9,7 @@ import { registerMatchers, type ConformOptions } from './vitest/matchers.ts';
 
 export { conformanceSuite } from './vitest/conformanceSuite.ts';
 export type { SuiteOptions } from './vitest/conformanceSuite.ts';
+export type { GuidedBudget } from './replay/guided/walkLimits.ts';
 export { bisimPlugin } from './vitest/specFilesPlugin.ts';
 export { registerMatchers };
 export type { ConformOptions };

@@ -44,8 +44,11 @@ export interface Program {
   act(action: number, now: readonly Value[], given: readonly Value[], found: () => void): void;
   /** The guards of those actions, by number; empty unless the program was loaded with `reportsGuards`. */
   readonly guards: readonly Span[];
-  /** From now on, `act` calls `evaluated` with the outcome of each guard. */
-  watchGuards(evaluated: (guard: number, holds: boolean) => void): void;
+  /**
+   * From now on, `act` calls `evaluated` with the outcome of each guard, and continues with the value
+   * that it returns. `isBranch` marks the condition of an IF, a CASE or an implication.
+   */
+  watchGuards(evaluated: (guard: number, holds: boolean, isBranch: boolean) => boolean): void;
   /** The action that leads from one state to the other, or undefined; `only` this one, if given. */
   judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
   /** Sets the two states on which claims are evaluated, outside a search. */

@@ -55,36 +55,35 @@ export async function guidedTests(binding: CodeBinding, o: GuidedCheck): Promise
     return void it.skip('guided walks (no Java: it is needed to parse the spec)');
   const timeout = timeoutBeyond(walkLimits(o.guided ?? {}), o.timeoutMs);
   let answer: Promise<GuidedAnswer> | undefined;
-  const test = (title: string, check: (answer: GuidedAnswer) => string | void): void =>
+  const run = (signal: AbortSignal): Promise<GuidedAnswer> =>
+    (answer ??= walked(binding, o, signal));
+  it(
+    'guided walks find no mismatch (not exhaustive)',
+    async ({ signal, annotate }) => {
+      const { verdict, failures, reason, steps, guided } = await run(signal);
+      if (verdict === 'ok')
+        return void (await annotate(`${steps} steps, ${guidedSummary(guided)}`));
+      const again = `again: seed ${o.seed ?? 1}, with guided: { steps: ${steps + 1} }`;
+      throw new ConformanceError(`${failures[0]?.failure.text ?? reason}\n${again}`);
+    },
+    timeout,
+  );
+  const ifPassed = (title: string, check: (passed: GuidedAnswer) => void): void =>
     it(
       title,
-      async ({ signal, annotate }) => {
-        const note = check(await (answer ??= walked(binding, o, signal)));
-        if (note !== undefined) await annotate(note);
+      async ({ signal, skip }) => {
+        const result = await run(signal);
+        if (result.verdict !== 'ok') skip('the walks ended early');
+        check(result);
       },
       timeout,
     );
-  test('guided walks find no mismatch (not exhaustive)', ({
-    verdict,
-    failures,
-    reason,
-    steps,
-    guided,
-  }) => {
-    if (verdict === 'ok') return `${steps} steps, ${guidedSummary(guided)}`;
-    const again = `again: seed ${o.seed ?? 1}, with guided: { steps: ${steps + 1} }`;
-    throw new ConformanceError(`${failures[0]?.failure.text ?? reason}\n${again}`);
-  });
-  test('the walks take every action', ({ verdict, guided }) => {
-    if (verdict !== 'ok') return 'not checked: the walks ended early';
+  ifPassed('the walks take every action', ({ guided }) => {
     const missed = untakenActions(guided).filter((action) => o.mayMiss?.includes(action) !== true);
     expect(missed, 'actions that no walk took and that mayMiss does not list').toEqual([]);
-    return undefined;
   });
-  test('the walks reject a corrupted model', ({ verdict, knownBad }) => {
-    if (verdict !== 'ok') return 'not checked: the walks ended early';
+  ifPassed('the walks reject a corrupted model', ({ knownBad }) => {
     expect(knownBad.length, 'known-bad cases').toBeGreaterThan(0);
     expect(knownBad.filter(({ rejected }) => !rejected)).toEqual([]);
-    return undefined;
   });
 }

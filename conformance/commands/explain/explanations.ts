@@ -2,6 +2,7 @@
  * What a result came to, in words, by the verb it is of. What must hold: nothing is said that the
  * result does not hold; whatever failed has its place and the command that repeats it.
  */
+import { guidedSummary } from '../../report/guidedText.ts';
 import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
 import type { DoctorReport } from '../../report/schemas/doctorReport.ts';
 import type { ErrorReport } from '../../report/schemas/errorReport.ts';
@@ -113,7 +114,8 @@ function ofReplay(report: ReplayReport): Explanation {
     repeat,
   }));
   const blind = knownBad.filter(({ rejected }) => !rejected);
-  const summary = `${inWords(verdict)}: ${binding} against ${model}, ${replayed} of ${edges} edges`;
+  const covered = report.guided ? guidedSummary(report.guided) : `${replayed} of ${edges} edges`;
+  const summary = `${inWords(verdict)}: ${binding} against ${model}, ${covered}`;
   const reason = report.reason === null || failures.length > 0 ? [] : [report.reason];
   const next = blind.map(
     ({ check, what }) => `The check ${check} missed an injected fault: ${what}.`,

@@ -11,12 +11,12 @@ export class Guards {
   readonly #numbers = new Map<string, number>();
 
   /** Wraps `js`, the truth value of `term`. An operator that is inlined twice keeps one number per guard. */
-  reporting(c: Compiler, term: Term, js: string): string {
+  reporting(c: Compiler, term: Term, js: string, isBranch: boolean): string {
     const { free, readsState } = c.analysis.needs(term);
     const isConstant = free.size === 0 && !readsState;
     if (isConstant || [...free].some(isGivenId)) return js;
     const key = JSON.stringify(term.span);
     if (!this.#numbers.has(key)) this.#numbers.set(key, this.spans.push(term.span) - 1);
-    return `guard(${this.#numbers.get(key)}, ${js})`;
+    return `onGuard(${this.#numbers.get(key)}, ${js}, ${isBranch})`;
   }
 }

@@ -174,9 +174,9 @@ export class Steps {
     this.#c.code.block(`if (${this.#guard(term, scope)})`, then);
   }
 
-  #guard(term: Term, scope: Scope): string {
+  #guard(term: Term, scope: Scope, isBranch = false): string {
     const truth = this.#c.truth(term, scope);
-    return this.#guards?.reporting(this.#c, term, truth) ?? truth;
+    return this.#guards?.reporting(this.#c, term, truth, isBranch) ?? truth;
   }
 
   #builtin(term: Extract<Term, { kind: 'builtin' }>, scope: Scope, then: Then): void {
@@ -282,7 +282,7 @@ export class Steps {
   ): void {
     const { code } = this.#c;
     this.#once(then, (next) => {
-      code.block(`if (${this.#guard(condition, scope)})`, () => yes(next));
+      code.block(`if (${this.#guard(condition, scope, true)})`, () => yes(next));
       code.block('else', () => (no === undefined ? next() : no(next)));
     });
   }

@@ -4,7 +4,7 @@
  */
 import { mix } from '../../engine/value/hash.ts';
 import { type Domain, Fcn, hashOf, SetValue } from '../../engine/value/value.ts';
-import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
+import type { Preview, SteppedModel, Visit } from './steppedModel.ts';
 
 /** Hashes of features that share one weight. */
 export interface FeatureGroup {
@@ -22,10 +22,11 @@ const kinds = {
   context: 6,
   guard: 7,
   enabled: 8,
+  nearMiss: 9,
 };
 
-/** Chosen with `npm run bench -- guided`. Results change little within a factor of three. */
-const weights = { action: 3, branch: 1, writes: 1, processes: 1, context: 1, checks: 10 };
+/** Chosen with `npm run bench -- guided`. */
+const weights = { action: 4, branch: 1, writes: 1, processes: 1, context: 1, checks: 5 };
 
 /** Scaled so that a step does not win merely by touching many variables. */
 const group = (weight: number, features: readonly number[]): FeatureGroup => ({
@@ -58,11 +59,13 @@ export class Features {
     ];
   }
 
-  /** What checking a state would exercise: its guard outcomes, and the branches of its enabled actions. */
-  ofChecks({ outcomes, steps }: Successors): FeatureGroup {
+  /** What checking a state would exercise: guard outcomes, enabled branches and nearly enabled actions. */
+  ofChecks({ outcomes, steps, nearMisses }: Preview): FeatureGroup {
     const features = new Set(outcomes.map((outcome) => mix(kinds.guard, outcome)));
     for (const { label, branch } of steps)
       features.add(mix(mix(kinds.enabled, this.#actions[label]!), branch));
+    for (const { label, guard } of nearMisses)
+      features.add(mix(mix(kinds.nearMiss, this.#actions[label]!), guard));
     return { weight: weights.checks, features: [...features] };
   }
 }

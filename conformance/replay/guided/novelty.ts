@@ -2,7 +2,6 @@
  * Count-based novelty search. A walk takes the step whose features have been seen least often, and
  * ends when a step that some walk passed by is much more novel; the next walk resumes there.
  */
-import { NoValue } from '../../engine/refused.ts';
 import { mix } from '../../engine/value/hash.ts';
 import type { Random } from '../random.ts';
 import { type FeatureGroup, Features } from './features.ts';
@@ -37,7 +36,7 @@ const visitedMax = 4_000_000;
 const startsMax = 500;
 
 /** Looking ahead evaluates the model in a state that may never be checked, so it is rationed. */
-const lookahead = { initial: 100, perStep: 0.25, perDiscovery: 20 };
+const lookahead = { initial: 100, perStep: 0.25, perDiscovery: 8 };
 
 /**
  * Novelty never repeats a model state, but bugs in code with more state than its model may need that.
@@ -56,6 +55,8 @@ export class NoveltyStrategy implements Strategy {
   /** The features that looking ahead has found. */
   readonly #discovered = new Set<number>();
   #lookaheads = lookahead.initial;
+  /** Those of the state that was chosen last, if it was previewed. */
+  #checks: FeatureGroup | undefined;
   #guidedSteps = 0;
   #isUniform = false;
 
@@ -77,7 +78,7 @@ export class NoveltyStrategy implements Strategy {
 
   next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined {
     if (this.#isUniform) return uniformStrategy(this.#random).next(at, successors, options);
-    this.#count(this.#features.ofChecks(successors));
+    this.#count(this.#checks ?? this.#features.ofChecks({ ...successors, nearMisses: [] }));
     const candidates = options
       .filter((step) => !this.#visited.has(this.#keyOf(step)))
       .map((step) => this.#candidate(step));
@@ -85,7 +86,7 @@ export class NoveltyStrategy implements Strategy {
     for (const candidate of candidates.sort(bestFirst))
       if (this.#lookaheads >= 1) this.#lookAhead(candidate);
     const [best] = candidates.sort(bestFirst);
-    const resumeCost = this.#isRunning ? 2 + at.depth : 1;
+    const resumeCost = 2 + (this.#isRunning ? at.depth : 0);
     const continues =
       best !== undefined && this.#frontier.peek(best.score * resumeCost) === undefined;
     for (const candidate of candidates.slice(continues ? 1 : 0)) this.#frontier.add(candidate);
@@ -106,21 +107,17 @@ export class NoveltyStrategy implements Strategy {
   }
 
   #lookAhead(candidate: Candidate): void {
-    try {
-      candidate.checks = this.#features.ofChecks(this.#model.successors(candidate.visit));
-    } catch (error) {
-      // The walk that gets there reports it, unless the state violates an invariant first.
-      if (!(error instanceof NoValue)) throw error;
-      this.#lookaheads = 0;
-      return;
-    }
+    const preview = this.#model.preview(candidate.visit);
+    if (preview === undefined) return void (this.#lookaheads = -Infinity);
+    candidate.checks = this.#features.ofChecks(preview);
     const known = this.#discovered.size;
     for (const feature of candidate.checks.features) this.#discovered.add(feature);
     this.#lookaheads += this.#discovered.size > known ? lookahead.perDiscovery : -1;
     candidate.score = this.#score(candidate);
   }
 
-  #choose({ visit, key, groups }: Candidate): Visit {
+  #choose({ visit, key, groups, checks }: Candidate): Visit {
+    this.#checks = checks;
     if (this.#visited.size >= visitedMax) this.#visited.clear();
     this.#visited.add(key);
     this.#guidedSteps += 1;

@@ -113,7 +113,7 @@ class Walk {
     const graph = this.#graph;
     const { first, nodes } = this.#session;
     // Graph replay asks for every initial state too.
-    if (!nodes.includes(first) && this.#session.world.binding.refines !== true) {
+    if (!nodes.includes(first) && !this.#session.mayDecline) {
       throw new Rejected({
         kind: 'init',
         summary: 'the model has an initial state in which the code does not start',
@@ -212,20 +212,24 @@ class Walk {
       session.moved(edges, done, choice);
       return true;
     }
-    if (!(await stays(session, edge))) return this.#refused(edge);
-    this.#run.coverage.took(label);
-    return true;
+    if (await stays(session, edge)) {
+      this.#run.coverage.took(label);
+      return true;
+    }
+    if (!session.mayDecline) this.#refused(edge);
+    await session.declined(call.label);
+    return false;
   }
 
-  #refused(edge: number): false {
+  /** Throws unless the refusal only shows that hidden variables have other values. */
+  #refused(edge: number): void {
     const [session, graph] = [this.#session, this.#graph];
     const { world } = session;
-    if (world.binding.refines === true) return false;
     const label = graph.edgeLabel[edge]!;
     const unable = session.nodes.filter((node) => edgesOf(world, [node], label).length === 0);
     if (unable.length > 0) {
       session.nodes = unable;
-      return false;
+      return;
     }
     const name = callText(graph, graph.labels[label]!);
     // The report follows the path to the first node, which the edge must continue.

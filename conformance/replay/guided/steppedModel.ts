@@ -4,7 +4,7 @@
  */
 import { loadProgram } from '../../engine/loadProgram.ts';
 import type { Program } from '../../engine/program.ts';
-import { LimitReached, Refused } from '../../engine/refused.ts';
+import { isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
@@ -16,6 +16,7 @@ import { leavesOf } from '../../spec/declarations.ts';
 import type { ActionInstance } from '../../spec/instances.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { Span } from '../../spec/syntax.ts';
+import { GuardTrail } from './guardTrail.ts';
 import type { GuidedModel } from './guidedModel.ts';
 
 export type State = readonly Value[];
@@ -46,6 +47,18 @@ export interface Successors {
   readonly outcomes: readonly number[];
 }
 
+/** What checking a state would exercise. It serves guidance only, and may be incomplete. */
+export interface Preview {
+  readonly outcomes: readonly number[];
+  readonly steps: readonly Pick<Visit, 'label' | 'branch'>[];
+  /** Steps that a single false guard disables. Only such a state exposes code that lacks that guard. */
+  readonly nearMisses: readonly {
+    readonly label: number;
+    readonly branch: number;
+    readonly guard: number;
+  }[];
+}
+
 /** Where a walk gets its steps from. The negative controls substitute a corrupted source. */
 export type StepSource = (from: Visit) => Successors;
 
@@ -57,6 +70,8 @@ interface Label {
 }
 
 const initialStatesMax = 1_000_000;
+/** Behind a false guard, an action may be arbitrarily expensive. */
+const previewMsMax = 2_000;
 
 export function fingerprintOf(state: State): number {
   let [low, high] = [0, 1];
@@ -110,10 +125,7 @@ export class SteppedModel {
   readonly #calls: readonly Label[];
   readonly #checksDeadlock: boolean;
   readonly #allowance: Allowance;
-  /** The guard outcomes that lead to the current point of the evaluation. */
-  readonly #trail: number[] = [];
-  readonly #trailIndex: Int32Array;
-  #outcomes = new Set<number>();
+  #trail = new GuardTrail(false);
 
   constructor(program: Program, { prepared, allowance }: GuidedModel) {
     const { spec, cfg, arguments: run } = prepared;
@@ -131,8 +143,7 @@ export class SteppedModel {
     );
     this.#checksDeadlock = cfg.checkDeadlock !== false;
     this.#allowance = allowance;
-    this.#trailIndex = new Int32Array(program.guards.length);
-    program.watchGuards((guard, holds) => this.#evaluated(guard, holds));
+    program.watchGuards((guard, holds, isBranch) => this.#trail.evaluated(guard, holds, isBranch));
   }
 
   /** The names of the cfg's invariants and properties that `violation` checks. */
@@ -191,14 +202,14 @@ export class SteppedModel {
       for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
       steps.push(step);
     };
-    this.#outcomes = new Set();
+    this.#trail = new GuardTrail(false);
     this.#evaluate(from.state, () => {
       const end = only === undefined ? this.#calls.length : only + 1;
       for (label = only ?? 0; label < end; label++) {
         const { disjuncts, given } = this.#calls[label]!;
         first = steps.length;
         for (const disjunct of disjuncts) {
-          this.#trail.length = 0;
+          this.#trail.beginAction();
           this.#program.act(disjunct, from.state, given, add);
         }
       }
@@ -207,8 +218,41 @@ export class SteppedModel {
       steps,
       isBound: stepConstraints.length > 0 && allowed === 0,
       isDeadlock: this.#checksDeadlock && found === 0,
-      outcomes: [...this.#outcomes],
+      outcomes: [...this.#trail.outcomes],
     };
+  }
+
+  /** Undefined if the state is too costly to preview. */
+  preview({ state }: Visit): Preview | undefined {
+    const trail = (this.#trail = new GuardTrail(true));
+    const steps: Preview['steps'][number][] = [];
+    const nearMisses: Preview['nearMisses'][number][] = [];
+    const evaluate = (label: number, disjunct: number): void => {
+      trail.beginAction();
+      try {
+        this.#program.act(disjunct, state, this.#calls[label]!.given, () => {
+          const { branch, waivedGuard: guard } = trail;
+          if (guard === undefined) steps.push({ label, branch });
+          else nearMisses.push({ label, branch, guard });
+        });
+      } catch (error) {
+        // Behind a false guard an expression may well have no value. Other errors recur when the state is visited.
+        if (error instanceof LimitReached || !(isForTlc(error) || error instanceof RangeError))
+          throw error;
+        const { waivedGuard: guard } = trail;
+        if (guard !== undefined) nearMisses.push({ label, branch: 0, guard });
+      }
+    };
+    try {
+      withinLate({ ...this.#allowance, timeoutMs: previewMsMax }, () => {
+        for (let label = 0; label < this.labels.length; label++)
+          for (const disjunct of this.#calls[label]!.disjuncts) evaluate(label, disjunct);
+      });
+    } catch (error) {
+      if (error instanceof LimitReached) return undefined;
+      throw error;
+    }
+    return { outcomes: [...trail.outcomes], steps, nearMisses };
   }
 
   /** The name of an invariant or action property that the state or its last step violates. */
@@ -223,20 +267,9 @@ export class SteppedModel {
 
   #step(parent: Visit, label: number, isInside: boolean): Visit {
     const state = [...this.#program.next];
-    let branch = 0;
-    for (const outcome of this.#trail) branch = mix(outcome, branch);
+    const { branch } = this.#trail;
     const depth = parent.depth + 1;
     return { state, fingerprint: fingerprintOf(state), parent, label, branch, depth, isInside };
-  }
-
-  #evaluated(guard: number, holds: boolean): void {
-    const trail = this.#trail;
-    const outcome = 2 * guard + Number(holds);
-    const index = this.#trailIndex[guard]!;
-    // The same guard again: the search has backtracked to it, for the next element of a set.
-    if (index < trail.length && trail[index]! >> 1 === guard) trail.length = index;
-    this.#trailIndex[guard] = trail.push(outcome) - 1;
-    this.#outcomes.add(outcome);
   }
 
   #evaluate<T>(now: State, work: () => T): T {

@@ -128,6 +128,26 @@ describe.skipIf(!hasJava)('in watch mode', () => {
   }, 600_000);
 });
 
+describe.skipIf(!hasJava)('in guided mode', () => {
+  it('passes correct code as a sample, and shows the shrunk failure of wrong code', async () => {
+    const test = `import { conformanceSuite } from 'bisim/vitest';
+import { lock } from './lockBinding.ts';
+const options = { mode: 'guided', guided: { steps: 100 } } as const;
+conformanceSuite(lock, options);
+conformanceSuite({ ...lock, name: 'stuck', actions: { ...lock.actions, Grant: () => undefined } }, options);
+`;
+    write('test/guided.test.ts', test);
+    try {
+      const { stdout, stderr } = await ended(start(['run', 'guided']));
+      expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
+      expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*path \(1 step\)/);
+      expect(stdout).toMatch(/Tests +1 failed \| 3 passed \| 2 skipped/);
+    } finally {
+      rmSync(path('test/guided.test.ts'));
+    }
+  }, 180_000);
+});
+
 describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 

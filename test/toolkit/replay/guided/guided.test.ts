@@ -140,6 +140,15 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(stopped).toMatchObject({ verdict: 'unknown', guided: { endedBy: 'interruption' } });
   });
 
+  it('find a bug that uniform walks would reach once in 4 ** 30 attempts', async () => {
+    const actions = {
+      Climb: (state: Mail) => ({ ...state, sent: state.sent + (state.sent === 30 ? 2 : 1) }),
+      Fall: (state: Mail) => ({ ...state, sent: 0 }),
+    };
+    const { failures } = await walk({ ...pureMail(), actions, choices: {} }, { cfg: 'Ladder' });
+    expect(failures).toMatchObject([{ kind: 'forbidden', action: 'Climb', steps: 30 }]);
+  });
+
   it('let code that refines the spec refuse a step, but not add one', async () => {
     expect((await walk({ ...runningMail('stalls'), refines: true })).verdict).toBe('ok');
     const { failures } = await walk(

@@ -34,6 +34,9 @@ Few == sent < 4
 Stays == [][last'["b"] = last["b"]]_vars
 Small == sent < 3
 Undefined == sent = 2 => last["z"] = 0
+Climb == sent' = sent + 1 /\\ UNCHANGED <<msgs, last, coin>>
+Fall(u) == sent' = 0 /\\ UNCHANGED <<msgs, last, coin>>
+Ladder == Init /\\ [][Climb \\/ \\E u \\in Users : Fall(u)]_vars
 ====
 `,
   'specs/Mail.cfg': cfg(),
@@ -42,6 +45,7 @@ Undefined == sent = 2 => last["z"] = 0
   'specs/Constrained.cfg': cfg('CONSTRAINT Small'),
   'specs/Bounded.cfg': cfg('ACTION_CONSTRAINT Small'),
   'specs/Undefined.cfg': cfg('INVARIANT Undefined'),
+  'specs/Ladder.cfg': cfg('').replace('Spec', 'Ladder'),
   'specs/Nobody.cfg': cfg().replace('"a", "b", "c"', '"nobody"'),
 };
 
