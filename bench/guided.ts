@@ -1,0 +1,141 @@
+/**
+ * Guided against uniform walks on our code mutants: steps and CPU time until a walk finds the bug.
+ * Both get the same CPU budget, the same checks and the same seeds, and run in turns.
+ *
+ * npm run bench -- guided [--only TEXT] [--on MODEL] [--seeds 5] [--seconds 1] [--verbose]
+ *
+ * Each mutant runs on the model that kills it in `verify`, or with --on, on that model.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { type AnyBinding, loadBinding } from '../conformance/binding/loadBinding.ts';
+import { findConfig, loadConfig } from '../conformance/config.ts';
+import { loadProject, type Model, type Mutant } from '../conformance/model/project.ts';
+import { withCodeMutant } from '../conformance/mutate/codeMutant.ts';
+import { columns, grouped } from '../conformance/report/columns.ts';
+import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
+import { type Kill, type Race, raceOn, strategies } from './guided/race.ts';
+
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: 'string', default: '' },
+    on: { type: 'string' },
+    seeds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '1' },
+    verbose: { type: 'boolean', default: false },
+  },
+});
+
+/** A mutant's medians over the seeds; infinite where most seeds missed it. */
+interface Result {
+  readonly mutant: Mutant;
+  readonly guided: Kill;
+  readonly uniform: Kill;
+}
+
+function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => (a === b ? 0 : a - b));
+  return (sorted[sorted.length >> 1]! + sorted[(sorted.length - 1) >> 1]!) / 2;
+}
+
+async function measure(mutant: Mutant, binding: AnyBinding, race: Race): Promise<Result> {
+  const kills = { guided: [] as Kill[], uniform: [] as Kill[] };
+  for (let seed = 1; seed <= Number(flags.seeds); seed++)
+    for (const strategy of strategies)
+      kills[strategy].push(
+        await race(binding, { strategy, seed, cpuMs: 1000 * Number(flags.seconds) }),
+      );
+  const typical = (all: readonly Kill[]): Kill => ({
+    steps: median(all.map(({ steps }) => steps)),
+    cpuMs: median(all.map(({ cpuMs }) => cpuMs)),
+  });
+  return { mutant, guided: typical(kills.guided), uniform: typical(kills.uniform) };
+}
+
+const shown = (value: number): string =>
+  Number.isFinite(value) ? grouped(Math.round(value)) : 'over';
+
+function row(title: string, results: readonly Result[]): string[] {
+  const both = (cell: (kills: readonly Kill[]) => string): string[] =>
+    strategies.map((strategy) => cell(results.map((each) => each[strategy])));
+  // A mutant that neither kills, or that fails in the initial state, is a tie.
+  const ratios = results.map(({ guided, uniform }) =>
+    guided.steps === uniform.steps ? 1 : Math.max(1, guided.steps) / Math.max(1, uniform.steps),
+  );
+  return [
+    title,
+    String(results.length),
+    ...both((kills) => String(kills.filter(({ steps }) => Number.isFinite(steps)).length)),
+    ...both((kills) => shown(median(kills.map(({ steps }) => steps)))),
+    ...both((kills) => shown(median(kills.map(({ cpuMs }) => cpuMs)))),
+    median(ratios).toFixed(2),
+  ];
+}
+
+const transpiled = cacheFolder('transpiled');
+const project = await loadProject(
+  await loadConfig(findConfig(import.meta.dirname), transpiled),
+  transpiled,
+);
+const chosen = project.models.find(({ name }) => name === flags.on);
+if (flags.on !== undefined && chosen === undefined)
+  throw new Error(`there is no model ${flags.on}`);
+const mutants = project.mutants
+  .filter(
+    ({ kind, model }) => kind === 'code' && `${model.room}/${model.name}`.includes(flags.only),
+  )
+  .filter(({ model }) => chosen === undefined || model.binding?.path === chosen.binding?.path);
+const temporary = mkdtempSync(join(tmpdir(), 'bisim-bench-'));
+const races = new Map<Model, Race>();
+const results: Result[] = [];
+try {
+  for (const mutant of mutants) {
+    const { root, libraries } = project;
+    const model = chosen ?? mutant.model;
+    const { closure, path } = model.binding!;
+    if (!races.has(model))
+      races.set(model, await raceOn(model, libraries, await loadBinding(path, transpiled)));
+    const staging = {
+      patch: mutant.row,
+      file: resolve(root, mutant.row.file),
+      root,
+      closure,
+      temporary,
+    };
+    const binding = await withCodeMutant(staging, (entry) =>
+      loadBinding(entry, join(temporary, 'transpiled')),
+    );
+    const result = await measure(mutant, binding, races.get(model)!);
+    results.push(result);
+    if (flags.verbose)
+      process.stderr.write(`${row(`${model.name} ${mutant.row.id}`, [result]).join('\t')}\n`);
+  }
+} finally {
+  rmSync(temporary, { recursive: true, force: true });
+}
+
+const rooms = [...new Set(mutants.map(({ model }) => model.room))];
+const table = [
+  ['', 'mutants', 'killed', '', 'median steps', '', 'median CPU ms', '', 'median ratio'],
+  ['', '', ...strategies, ...strategies, ...strategies, 'of steps'],
+  ...rooms.map((room) =>
+    row(
+      room,
+      results.filter(({ mutant }) => mutant.model.room === room),
+    ),
+  ),
+  row(
+    'uniform needs over 100 steps',
+    results.filter(({ uniform }) => uniform.steps > 100),
+  ),
+  row(
+    'not killed in the initial state',
+    results.filter(({ uniform }) => uniform.steps > 0),
+  ),
+  row('all', results),
+];
+process.stdout.write(
+  `${columns(table, { indent: '', right: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
+);

@@ -1,0 +1,95 @@
+/** Walks one model on one binding until the first failure, with the toolkit as it is built. */
+import type { AnyBinding } from '../../conformance/binding/loadBinding.ts';
+import type { Model } from '../../conformance/model/project.ts';
+import type * as GuidedModel from '../../conformance/replay/guided/guidedModel.ts';
+import type * as GuidedWalks from '../../conformance/replay/guided/guidedWalks.ts';
+import type * as Novelty from '../../conformance/replay/guided/novelty.ts';
+import type * as Pure from '../../conformance/replay/guided/pureWalker.ts';
+import type * as Stepped from '../../conformance/replay/guided/steppedModel.ts';
+import type * as Strategy from '../../conformance/replay/guided/strategy.ts';
+import { walkLimits } from '../../conformance/replay/guided/walkLimits.ts';
+import type * as Run from '../../conformance/replay/guided/walkRun.ts';
+import { Random } from '../../conformance/replay/random.ts';
+import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
+
+const built = new URL('../../dist/conformance/replay/guided/', import.meta.url).href;
+const load = async <T>(name: string): Promise<T> => (await import(`${built}${name}.js`)) as T;
+const { guidedModel } = await load<typeof GuidedModel>('guidedModel');
+const { replayOptionsOf, startsOf } = await load<typeof GuidedWalks>('guidedWalks');
+const { NoveltyStrategy } = await load<typeof Novelty>('novelty');
+const { PureWalker } = await load<typeof Pure>('pureWalker');
+const { loadSteppedModel } = await load<typeof Stepped>('steppedModel');
+const { uniformStrategy } = await load<typeof Strategy>('strategy');
+const { WalkRun } = await load<typeof Run>('walkRun');
+
+export const strategies = ['guided', 'uniform'] as const;
+
+/** Both are infinite if the budget ran out first. */
+export interface Kill {
+  readonly steps: number;
+  readonly cpuMs: number;
+}
+
+interface RaceOptions {
+  readonly strategy: (typeof strategies)[number];
+  readonly seed: number;
+  readonly cpuMs: number;
+}
+
+export type Race = (binding: AnyBinding, options: RaceOptions) => Promise<Kill>;
+
+const warmUpMs = 200;
+
+/** Throws if walks reject the `original` binding, since every mutant would then seem killed. */
+export async function raceOn(
+  from: Model,
+  libraryPaths: readonly string[],
+  original: AnyBinding,
+): Promise<Race> {
+  const given = await guidedModel(
+    { ...from, libraryPaths },
+    {
+      cache: cacheFolder('results'),
+      signal: new AbortController().signal,
+      timeoutMs: 60_000,
+      memoryMb: 2_048,
+    },
+  );
+  const model = await loadSteppedModel(given);
+  const starts = startsOf(model);
+  const options = replayOptionsOf(given);
+  const limits = walkLimits({ seconds: Infinity });
+  const race: Race = async (binding, o) => {
+    const begun = process.cpuUsage();
+    const cpuMs = (): number => {
+      const { user, system } = process.cpuUsage(begun);
+      return (user + system) / 1000;
+    };
+    const spent = new AbortController();
+    const onProgress = (): void => (cpuMs() > o.cpuMs ? spent.abort() : undefined);
+    const random = new Random(o.seed);
+    const strategy =
+      o.strategy === 'guided'
+        ? new NoveltyStrategy(model, random, { starts, isRunning: false })
+        : uniformStrategy(random);
+    const run = new WalkRun({
+      model,
+      starts,
+      strategy,
+      random,
+      limits,
+      signal: spent.signal,
+      onProgress,
+    });
+    const finding = await run.run(new PureWalker(run, binding, options));
+    if (finding !== undefined && !('failure' in finding))
+      throw new Error(`${from.name} violates its cfg`);
+    return finding ? { steps: run.steps, cpuMs: cpuMs() } : { steps: Infinity, cpuMs: Infinity };
+  };
+  for (const strategy of strategies) {
+    const { steps } = await race(original, { strategy, seed: 0, cpuMs: warmUpMs });
+    if (Number.isFinite(steps))
+      throw new Error(`${strategy} walks reject the unchanged code on ${from.name}`);
+  }
+  return race;
+}
