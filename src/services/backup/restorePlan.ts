@@ -107,8 +107,10 @@ class Planner {
           'group. Check that it is mounted, and that `archive` in region.json names it.',
       );
     }
-    if (this.#atMs < (owner?.sinceMs ?? -Infinity)) {
-      findings.lacks(`everything before ${timeText(owner!.sinceMs!)}, when it was started`);
+    // An archive that was filled afterwards has the older writes with the time at which that happened.
+    const firstMs = owner?.sinceMs && !bounds?.lower && (bounds?.upper.atMs ?? owner.sinceMs);
+    if (typeof firstMs === 'number' && this.#atMs < firstMs) {
+      findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
     } else if (bounds === undefined) {
       if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
     } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {

@@ -103,6 +103,7 @@ export class TableHistory {
 
   /** Whether it can tell how a table was at a time, as far as is known yet. `groups`: all that it has now. */
   async tells(groups: readonly Group[], atMs: number): Promise<boolean> {
+    if (atMs < ((await this.#archive.owner())?.sinceMs ?? 0)) return false;
     const slots = new Map<Group, number>();
     for (const each of groups) {
       const parent = parentOf(groups, each);

@@ -183,7 +183,11 @@ export class ArchiveMarker {
     const mark = publish(observed, this.#archived);
     if (mark === undefined)
       return `group ${missing(observed.at(-1)!, this.#archived)[0]} is not archived`;
-    if (owner === undefined) return 'no node has claimed the archive';
+    if (owner === undefined) {
+      // A leader that is asked writes the owner record, if the archive matches its log.
+      if (overdue !== undefined) await this.#request([...mark.reach.keys()].slice(0, 1));
+      return 'no node has claimed the archive';
+    }
     await this.#write(await this.#withEnded(mark), head?.throughMs);
     if (owner.marked !== true) await this.#archive.own({ ...owner, marked: true });
     this.#observed = this.#observed.filter(({ endedMs }) => endedMs > mark.endedMs);

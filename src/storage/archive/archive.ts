@@ -424,6 +424,23 @@ export class Archive {
     await this.#store.put(lostName(group, range), sealJson(lostKind, range));
   }
 
+  /**
+   * Lists the slots between the end of the log and a later snapshot as lost, so that the log can continue
+   * from the snapshot. Times in between resolve to a lost slot, and so fail instead of giving older data.
+   */
+  async skipTo(group: number, snapshot: Mark): Promise<void> {
+    const listed = await this.#listed(group);
+    const [first, last] = [lastOf(listed) + 1, snapshot.slot];
+    if (listed.length === 0 || first > last) return;
+    const fromMs = (listed.flatMap(({ marks = [] }) => marks).at(-1)?.atMs ?? 0) + 1;
+    const marks = [
+      { slot: first, atMs: fromMs },
+      { slot: last, atMs: Math.max(fromMs, snapshot.atMs) },
+    ];
+    await this.giveUp(group, { first, last });
+    await this.#list(group).write([...listed, { first, last, digest: '', marks }]);
+  }
+
   /** Mends a damaged or lost segment with what a live replica holds of its slots. */
   async mend(group: number, entries: readonly ArchivedEntry[]): Promise<boolean> {
     const bytes = encodeSegment(group, entries);

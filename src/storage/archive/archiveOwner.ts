@@ -8,7 +8,7 @@ import type { Identity } from '../identity.ts';
 import type { FileKind } from '../fileFormat.ts';
 
 export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
-  /** It was found empty by a node that started then, and knows nothing of earlier times. */
+  /** When it was found empty by a region that had already run. It knows nothing of earlier times. */
   readonly sinceMs?: number;
   /** Completeness marks were published, so their absence is a loss. */
   readonly marked?: boolean;

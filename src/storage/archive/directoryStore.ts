@@ -47,6 +47,14 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     );
     return isThere ? making(folder) : undefined;
   };
+  /** A folder that was opened may be gone since, with the disk that it was on. */
+  const retried = <T>(folder: string, work: () => Promise<T>): Promise<T> =>
+    work().catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT' || !opened.delete(folder)) throw error;
+      return work();
+    });
+  const listIn = (folder: string, prefix: string, max: number, after: string): Promise<string[]> =>
+    retried(folder, async () => (await existing(folder))?.list(prefix, max, after) ?? []);
   /** Of a prefix that does not tell the folder: those of all that begin so. */
   const listAll = async (prefix: string, max: number, after: string): Promise<string[]> => {
     const folders = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
@@ -57,18 +65,17 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     for (const folder of folders.filter((each) => each.startsWith(prefix)).sort()) {
       if (names.length >= max) break;
       if (folder < after.slice(0, folderLength)) continue;
-      const store = await existing(folder);
-      for (const name of (await store?.list(folder, max, after)) ?? []) names.push(name);
+      for (const name of await listIn(folder, folder, max, after)) names.push(name);
     }
     return names;
   };
   return {
-    put: async (name, bytes) => (await making(folderOf(name))).put(name, bytes),
+    put: async (name, bytes) => retried(folderOf(name), async () => (await making(folderOf(name))).put(name, bytes)),
     get: async (name) => (await existing(folderOf(name)))?.get(name),
     list: async (prefix, max = Infinity, after = '') =>
       prefix.length < folderLength
         ? listAll(prefix, max, after)
-        : ((await existing(folderOf(prefix)))?.list(prefix, max, after) ?? []),
-    delete: async (name) => (await existing(folderOf(name)))?.delete(name),
+        : listIn(folderOf(prefix), prefix, max, after),
+    delete: async (name) => retried(folderOf(name), async () => (await existing(folderOf(name)))?.delete(name)),
   };
 }

@@ -28,6 +28,9 @@ export interface ArchiveClaimOptions {
   readonly replicas: ReadonlyMap<number, ArchivedReplica>;
   /** It was found to be another region's before anything had to be archived. */
   readonly foreign: (error: ForeignArchive) => void;
+  /** The region begins with this process, so an empty archive has lost nothing. */
+  readonly fresh?: boolean;
+  readonly wallMs?: () => number;
 }
 
 /** Once a node has begun, and again and again, it is looked whose the archive is. */
@@ -49,6 +52,7 @@ export class ArchiveClaim {
   #fault: Error | undefined;
   #timer: Timer;
   #closed = false;
+  #wasOwned = false;
 
   constructor(o: ArchiveClaimOptions) {
     this.#o = o;
@@ -91,6 +95,7 @@ export class ArchiveClaim {
       );
     }
     this.#ownedUntilMs = clock.nowMs() + ownerMs;
+    this.#wasOwned = true;
     return true;
   }
 
@@ -107,8 +112,14 @@ export class ArchiveClaim {
    * region's; undefined: it is led here no more.
    */
   async through(group: number): Promise<number | undefined> {
-    const isOwned = await this.isOwned();
+    const isCached = this.#o.clock.nowMs() < this.#ownedUntilMs;
+    let isOwned = await this.isOwned();
     const through = await this.#o.archive.through(group);
+    // An empty archive may have taken the place of the one that was seen.
+    if (through === 0 && isCached) {
+      this.#ownedUntilMs = -Infinity;
+      isOwned = await this.isOwned();
+    }
     const isSame = through > 0 && (await this.#isSame(group, through));
     if (this.#o.replicas.get(group)?.serving !== true) return undefined;
     if (!isOwned) await this.#own(isSame);
@@ -117,20 +128,22 @@ export class ArchiveClaim {
 
   /** An archive without an owner becomes this region's where it is empty, or agrees with the logs. */
   async #own(isSame: boolean): Promise<void> {
-    const { archive, clock, where, owner } = this.#o;
+    const { archive, clock, where, owner, fresh, wallMs } = this.#o;
     const ours = owner();
     if (ours.history === '') {
       // As it was before there were owners: what a group itself has archived is its own.
       if (isSame) return;
       throw new ForeignArchive(this.#unnamed);
     }
-    if (!isSame && !(await archive.isEmpty()) && !(await this.#isAnySame())) {
+    const isEmpty = !isSame && (await archive.isEmpty());
+    if (!isSame && !isEmpty && !(await this.#isAnySame())) {
       throw new ForeignArchive(
         `the archive at ${where} has no owner record, and its contents ` +
           `cannot be matched to ${named(ours)}. ${next}.`,
       );
     }
-    await archive.own(ours);
+    const isLate = isEmpty && wallMs !== undefined && (fresh !== true || this.#wasOwned);
+    await archive.own({ ...ours, ...(isLate && { sinceMs: wallMs() }) });
     // Another region may have found it empty at the same time: the last one that wrote has it.
     await sleep(clock, settleMs);
     await this.isOwned();

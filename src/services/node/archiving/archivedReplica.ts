@@ -27,6 +27,8 @@ export interface Progress {
   pauseMs: number;
   notBeforeMs: number;
   queued: boolean;
+  /** `through` is to be read from the archive again, which may have lost it. */
+  isUnchecked?: boolean;
   /** Why it came to nothing last. */
   failed: Error | undefined;
   waiters: ((through: number) => void)[];

@@ -8,6 +8,7 @@ import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
 import { pieceBytes } from '../../../storage/inPieces.ts';
+import { sleep } from '../../../world/clock.ts';
 import type { Timer } from '../../../world/clock.ts';
 import { entryOf } from './archivedCommand.ts';
 import type { ArchivedReplica, Progress } from './archivedReplica.ts';
@@ -18,6 +19,7 @@ import type { ChildItems } from './childArchive.ts';
 import { ChosenMarks } from './chosenMarks.ts';
 import { Keeping } from './keeping.ts';
 import type { KeepingOptions } from './keeping.ts';
+import { seedArchive } from './seedArchive.ts';
 import type { ArchiveClaim } from './archiveClaim.ts';
 import { usualLimits } from '../../replica/limits.ts';
 
@@ -51,6 +53,8 @@ const sweepMs = 500;
 const jobsMax = 4;
 /** Of groups whose segments have more together only one is worked on: they wait for the disk anyway. */
 const togetherBytesMax = 1 << 20;
+/** A slow archive delays the deletion of a group by no more than this. */
+const flushMs = 500;
 const pauseMs = 1_000;
 const pauseMsMax = 60_000;
 
@@ -137,6 +141,8 @@ export class Archiver {
   /** A replica has come to lead, or leads no more, or knows more of its log to be chosen. */
   changed(group: number): void {
     this.#open.add(group);
+    // Before any client hears of it, so that the times of different groups follow cause and effect.
+    this.#mark(group, this.#o.replicas.get(group));
   }
 
   /** Archives what is chosen of a group now; gives how far the archive lists it then. */
@@ -147,9 +153,21 @@ export class Archiver {
       progress.waiters.push(done);
       this.#waiters += 1;
       progress.notBeforeMs = 0;
+      progress.isUnchecked = true;
       this.#enqueue(group, progress);
       this.#next();
     });
+  }
+
+  /** Before a group that is led here is dropped: its last writes would otherwise be in no archive. */
+  async flush(group: number): Promise<void> {
+    const replica = this.#o.replicas.get(group);
+    if (replica?.serving !== true) return;
+    const { log, commit } = replica.state;
+    if (isEmpty(log, this.archivedOf(group), commit)) return;
+    const done = new AbortController();
+    await Promise.race([this.request(group), sleep(this.#o.clock, flushMs, done.signal)]);
+    done.abort();
   }
 
   #progressOf(group: number): Progress {
@@ -306,7 +324,10 @@ export class Archiver {
 
   async #archive(group: number, progress: Progress): Promise<void> {
     const { archive, replicas } = this.#o;
-    progress.through ??= await this.#through(group);
+    if (progress.through === undefined || progress.isUnchecked === true) {
+      progress.isUnchecked = false;
+      progress.through = await this.#through(group);
+    }
     if (progress.through === undefined) return;
     const { commit: upTo = 0, log: now } = replicas.get(group)?.state ?? {};
     const mayWait =
@@ -321,9 +342,12 @@ export class Archiver {
       const log = replicas.get(group)?.state.log;
       if (log === undefined) return;
       // Another leader may have archived since, and dropped what it archived.
-      if (progress.through < log.base) progress.through = await archive.through(group);
+      if (progress.through < log.base) {
+        progress.through = await this.#reaching(group, log.base, progress);
+        continue;
+      }
       const after = progress.through;
-      const entries = await this.#segment(group, log, { after, upTo });
+      const entries = await this.#segment(log, { after, upTo });
       progress.through = await archive.add(group, entries, {
         turn: (bytes) => this.#pace.turn(bytes),
         marks: this.#marks.upTo(group, { slot: after + entries.length, atMs: this.#o.wallMs() }),
@@ -349,18 +373,24 @@ export class Archiver {
     return childBegins(archive.snapshots(group), itemsOf(group), this.#o.wallMs);
   }
 
+  /** How far the archive goes, at least to `base`. A loss is reported once, and repaired on the retry. */
+  async #reaching(group: number, base: number, { failed }: Progress): Promise<number> {
+    const { archive, itemsOf, wallMs } = this.#o;
+    const through = await archive.lastHeld(group);
+    if (through >= base) return through;
+    if (failed instanceof ArchiveBehind && itemsOf !== undefined)
+      return seedArchive(archive, { group, items: itemsOf(group), base, wallMs });
+    throw new ArchiveBehind(
+      `the archive of group ${group} has lost slots: it ends at slot ${through}, but the group's ` +
+        `logs begin after slot ${base}. It will be seeded again from this replica; the times in ` +
+        'between cannot be restored.',
+    );
+  }
+
   async #segment(
-    group: number,
     log: CommandLog,
     { after, upTo }: { readonly after: number; readonly upTo: number },
   ): Promise<ArchivedEntry[]> {
-    if (after < log.base) {
-      throw new ArchiveBehind(
-        `the archive of group ${group} has lost slots: it ends at slot ${after}, but the group's ` +
-          `logs begin after slot ${log.base}. Restore the archive's objects; the group cannot be ` +
-          'archived until then.',
-      );
-    }
     const entries: ArchivedEntry[] = [];
     let [bytes, rested] = [0, 0];
     for (let slot = after + 1; slot <= upTo && bytes < segmentBytesMax; slot += 1) {

@@ -31,10 +31,11 @@ export interface ArchivingNode {
   readonly wallMs?: () => number;
   readonly archive?: Archiving;
   readonly limits?: Limits;
+  readonly fresh?: boolean;
 }
 
 export function archiverOf(
-  { region, clock, archive, wallMs = clock.nowMs, limits }: ArchivingNode,
+  { region, clock, archive, wallMs = clock.nowMs, limits, fresh = false }: ArchivingNode,
   introductions: Introductions,
   replicas: ReadonlyMap<number, Replica>,
   itemsOf: (group: number) => ChildItems,
@@ -44,7 +45,7 @@ export function archiverOf(
   const of = { archive: to, clock, replicas };
   const owner = () => introductions.terms;
   const where = placeOf(region.archive);
-  const claim = new ArchiveClaim({ ...of, where, owner, foreign: failing });
+  const claim = new ArchiveClaim({ ...of, where, owner, foreign: failing, fresh, wallMs });
   const keepMs = (region.backupDays ?? usualBackupDays) * dayMs;
   const listed = (group: number): void => replicas.get(group)?.wake();
   return new Archiver({

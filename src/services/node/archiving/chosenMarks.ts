@@ -8,6 +8,9 @@ import type { Mark } from '../../../storage/archive/archiveManifest.ts';
 /** Of slots that the log has dropped: their segment may have been written, and not been listed with its times. */
 const droppedMax = 32;
 
+/** One mark is kept for each half second of the wall clock, so a whole second cuts all groups alike. */
+const periodOf = ({ atMs }: Mark): number => Math.ceil(atMs / 500);
+
 export class ChosenMarks {
   readonly #groups = new Map<number, Mark[]>();
 
@@ -17,7 +20,9 @@ export class ChosenMarks {
     const last = marks.at(-1);
     if (slot <= (last?.slot ?? 0)) return;
     this.#groups.set(group, marks);
-    marks.push({ slot, atMs: Math.max(atMs, last?.atMs ?? 0) });
+    const mark = { slot, atMs: Math.max(atMs, last?.atMs ?? 0) };
+    if (last !== undefined && periodOf(last) === periodOf(mark)) marks.pop();
+    marks.push(mark);
     marks.splice(0, marks.findIndex((mark) => mark.slot > base) - droppedMax);
   }
 

@@ -293,7 +293,7 @@ describe('the archiver', () => {
     );
     await pass(2 * segmentAgeMs);
     expect(told[0]).toMatch(
-      /group 1 has lost slots: it ends at slot 0, .* begin after slot 6.*Restore/,
+      /group 1 has lost slots: it ends at slot 0, .* begin after slot 6.*seeded again/,
     );
     expect([archiver.archivedOf(1), await archive.through(1)]).toEqual([0, 0]);
   });
