@@ -33,7 +33,12 @@ export default defineConfig({
       code: ['src/protocol'],
     },
     { title: 'Secondary indexes', specs: 'specs/indexes' },
-    { title: 'Point-in-time recovery', specs: 'specs/backup' },
+    {
+      title: 'Point-in-time recovery',
+      specs: 'specs/backup',
+      binding: ['test/conformance/pointInTime.ts', 'test/conformance/regionRestore.ts'],
+      code: ['src/protocol', 'src/services/backup', 'src/storage'],
+    },
     {
       title: 'Replica placement',
       specs: 'specs/placement',

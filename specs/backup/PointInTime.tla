@@ -23,14 +23,15 @@ Latest == TimeMax + 1
 VARIABLES
   now,       \* the second that is passing
   logs,      \* of each group, by the place at which it begins
-  archived,  \* of each group: the first and the last slot that the archive has
+  archived,  \* of each group: its first and last slot there, and when a child's began
   past,      \* the table at the end of each second; the code has no such thing
   point,     \* what is asked for, and the slots that are waited for
+  acknowledged, \* the table at the request; the code has no such thing
   restored   \* of each place, what the groups have given
 
-vars == <<now, logs, archived, past, point, restored>>
+vars == <<now, logs, archived, past, point, acknowledged, restored>>
 
-NotArchived == [first |-> 0, last |-> 0]
+NotArchived == [first |-> 0, last |-> 0, at |-> 0]
 NoPoint == [status |-> "none"]
 
 Init ==
@@ -39,6 +40,7 @@ Init ==
   /\ archived = [g \in {1} |-> NotArchived]
   /\ past = <<>>
   /\ point = NoPoint
+  /\ acknowledged = <<>>
   /\ restored = <<>>
 
 -----------------------------------------------------------------------------
@@ -81,19 +83,19 @@ ItemGiven(g, p) ==
 Has(g, p) == g <= p /\ p < Until(g, SlotOf(g))
 Reaches == \A g \in point.groups : archived[g].last >= point.slots[g]
 IsBorn(g) == IF g = 1 THEN TRUE ELSE archived[g] # NotArchived
-Tells(g) == SlotOf(g) >= archived[g].first
+Tells(g) == point.time = Latest \/ archived[g].at <= point.time
 
 -----------------------------------------------------------------------------
 Advance ==
   /\ now <= TimeMax
   /\ now' = now + 1
   /\ past' = Append(past, Table)
-  /\ UNCHANGED <<logs, archived, point, restored>>
+  /\ UNCHANGED <<logs, archived, point, acknowledged, restored>>
 
 Write(p) ==
   /\ Writes < WritesMax
   /\ logs' = With(logs, OwnerOf(p), Appended(OwnerOf(p), "write", p))
-  /\ UNCHANGED <<now, archived, past, point, restored>>
+  /\ UNCHANGED <<now, archived, past, point, acknowledged, restored>>
 
 (* It takes a slot, and the child's log goes on from there. *)
 Split(p) ==
@@ -101,28 +103,30 @@ Split(p) ==
   /\ LET log == Appended(OwnerOf(p), "split", p)
      IN logs' = With(With(logs, OwnerOf(p), log), p, log)
   /\ archived' = With(archived, p, NotArchived)
-  /\ UNCHANGED <<now, past, point, restored>>
+  /\ UNCHANGED <<now, past, point, acknowledged, restored>>
 
 (* All that a group has chosen; of a child at first as a snapshot. *)
 Archive(g) ==
   /\ g \in Groups /\ archived[g].last < Len(logs[g])
   /\ archived' = [archived EXCEPT ![g] =
        [first |-> IF IsBorn(g) THEN @.first ELSE Len(logs[g]),
-        last |-> Len(logs[g])]]
-  /\ UNCHANGED <<now, logs, past, point, restored>>
+        last |-> Len(logs[g]),
+        at |-> IF IsBorn(g) THEN @.at ELSE now]]
+  /\ UNCHANGED <<now, logs, past, point, acknowledged, restored>>
 
 (* A client names a second that is over, or none. *)
 Request(time) ==
   /\ point = NoPoint /\ (time < now \/ time = Latest)
   /\ point' = [status |-> "asked", time |-> time, groups |-> Groups,
-               slots |-> <<>>, acknowledged |-> Table]
+               slots |-> <<>>]
+  /\ acknowledged' = Table
   /\ UNCHANGED <<now, logs, archived, past, restored>>
 
 (* The groups tell how far they are, one after the other. *)
 Mark(g) ==
   /\ point.status = "asked" /\ g \in point.groups \ DOMAIN point.slots
   /\ point' = [point EXCEPT !.slots = With(@, g, Len(logs[g]))]
-  /\ UNCHANGED <<now, logs, archived, past, restored>>
+  /\ UNCHANGED <<now, logs, archived, past, acknowledged, restored>>
 
 (* A time between a split and the child's snapshot is refused. *)
 Restore ==
@@ -135,7 +139,7 @@ Restore ==
                {[group |-> g, item |-> ItemGiven(g, p)] :
                   g \in {g \in Chain(1) : Has(g, p)}}]
      ELSE point' = [point EXCEPT !.status = "refused"] /\ UNCHANGED restored
-  /\ UNCHANGED <<now, logs, archived, past>>
+  /\ UNCHANGED <<now, logs, archived, past, acknowledged>>
 
 Next ==
   \/ Advance
@@ -160,5 +164,5 @@ PrefixInv ==
 (* One without a time has all that was acknowledged before its request. *)
 AcknowledgedInv ==
   \A p \in DOMAIN restored : \A given \in restored[p] :
-    point.time = Latest => given.item >= point.acknowledged[p]
+    point.time = Latest => given.item >= acknowledged[p]
 =============================================================================

@@ -9,7 +9,7 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 const refuse = (): Promise<void> => Promise.reject(new Error('who looks changes nothing'));
 
 /** As it is now, and at once. */
-function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
+export function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
   const all = new Map(objects);
   const names = [...all.keys()].sort();
   return {

@@ -74,7 +74,7 @@ export class TableHistory {
   readonly #archive: Archive;
   readonly #scratch: () => Promise<Scratch>;
 
-  constructor({ store, scratch }: ArchiveAccess) {
+  constructor({ store, scratch }: Pick<ArchiveAccess, 'store' | 'scratch'>) {
     this.#archive = new Archive(store);
     this.#scratch = scratch;
   }

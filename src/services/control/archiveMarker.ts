@@ -63,7 +63,8 @@ export class ArchiveMarker {
   #previousMs = 0;
   #observed: readonly Observed[] = [];
   #owner: ArchiveOwner | undefined;
-  #groups: readonly number[] = [];
+  /** Groups that have held data and still had a leader in the last pass, though they may be ending. */
+  readonly #known = new Set<number>();
   readonly #leaders = new Map<number, string>();
   readonly #ended = new Map<number, Ended>();
   /** The last slot that the archive is known to hold of each group, least recently read first. */
@@ -121,7 +122,7 @@ export class ArchiveMarker {
     this.#state = state;
     if (state.previous === previous) return;
     this.#noteEnded(previous, state.previous!);
-    this.#groups = groups;
+    for (const group of groups) this.#known.add(group);
     if (mark !== undefined)
       this.#keep({ ...mark, atMs: this.#previousMs, reachMs: wallMs(), endedMs: clock.nowMs() });
     [this.#previousMs, this.#beganMs] = [beganMs, undefined];
@@ -142,8 +143,10 @@ export class ArchiveMarker {
   }
 
   #noteEnded(previous: Slots | undefined, pass: Slots): void {
-    for (const group of this.#groups) {
-      const slot = pass.has(group) ? undefined : previous?.get(group);
+    for (const group of this.#known) {
+      if (pass.has(group)) continue;
+      this.#known.delete(group);
+      const slot = previous?.get(group);
       if (slot !== undefined) this.#ended.set(group, { slot, goneMs: this.#o.wallMs() });
     }
   }

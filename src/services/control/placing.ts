@@ -24,6 +24,7 @@ import { emptyNodes } from './emptyNodes.ts';
 import { FirstRanges } from './firstRanges.ts';
 import { newMembers } from './members.ts';
 import { NodeAsks } from './nodeAsks.ts';
+import { leaderOf } from './splitter.ts';
 import { StrayGroups } from './strayGroups.ts';
 
 export interface PlacingOptions {
@@ -274,6 +275,12 @@ export class Placing {
     return this.#all.some(({ record }) => record.id !== id && record.groups.some(isHere));
   }
 
+  /** A restore to just before a table's deletion needs its last writes, which would go with the log. */
+  async #archive(group: number, seen: readonly (NodeStatus | undefined)[]): Promise<void> {
+    const leader = this.#o.region.archive && leaderOf(seen, group);
+    if (leader !== undefined) await this.#nodes.ask(leader, group, { kind: 'archive' }, askMs);
+  }
+
   /** Whoever does not answer may hold one: as long as that is one node, nobody is elected by it. */
   async #end(
     kept: Kept,
@@ -282,8 +289,9 @@ export class Placing {
   ): Promise<Placement | undefined> {
     const nodes = this.#o.region.nodes.map((node) => node.id);
     const dropped = await Promise.all(
-      ending.map(({ number }) => {
+      ending.map(async ({ number }) => {
         const isLeft = this.#isOfAnother(kept.record.id, number);
+        await this.#archive(number, seen);
         const empty = emptyNodes(this.#o.region.nodes, seen, number);
         const drop = async (node: string): Promise<boolean> => {
           if (isLeft || empty === undefined) return isLeft;

@@ -58,7 +58,7 @@ function refusedOnly(error: unknown): void {
   if (!(error instanceof SplitRefused)) throw error;
 }
 
-function leaderOf(seen: Seen, group: number): string | undefined {
+export function leaderOf(seen: Seen, group: number): string | undefined {
   const leads = (each: GroupStatus): boolean => each.group === group && each.serving;
   return seen.find((status) => status?.groups.some(leads))?.node;
 }

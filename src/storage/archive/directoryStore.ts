@@ -70,12 +70,14 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     return names;
   };
   return {
-    put: async (name, bytes) => retried(folderOf(name), async () => (await making(folderOf(name))).put(name, bytes)),
+    put: async (name, bytes) =>
+      retried(folderOf(name), async () => (await making(folderOf(name))).put(name, bytes)),
     get: async (name) => (await existing(folderOf(name)))?.get(name),
     list: async (prefix, max = Infinity, after = '') =>
       prefix.length < folderLength
         ? listAll(prefix, max, after)
         : listIn(folderOf(prefix), prefix, max, after),
-    delete: async (name) => retried(folderOf(name), async () => (await existing(folderOf(name)))?.delete(name)),
+    delete: async (name) =>
+      retried(folderOf(name), async () => (await existing(folderOf(name)))?.delete(name)),
   };
 }

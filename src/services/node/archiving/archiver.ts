@@ -8,7 +8,6 @@ import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
 import { pieceBytes } from '../../../storage/inPieces.ts';
-import { sleep } from '../../../world/clock.ts';
 import type { Timer } from '../../../world/clock.ts';
 import { entryOf } from './archivedCommand.ts';
 import type { ArchivedReplica, Progress } from './archivedReplica.ts';
@@ -53,8 +52,6 @@ const sweepMs = 500;
 const jobsMax = 4;
 /** Of groups whose segments have more together only one is worked on: they wait for the disk anyway. */
 const togetherBytesMax = 1 << 20;
-/** A slow archive delays the deletion of a group by no more than this. */
-const flushMs = 500;
 const pauseMs = 1_000;
 const pauseMsMax = 60_000;
 
@@ -157,17 +154,6 @@ export class Archiver {
       this.#enqueue(group, progress);
       this.#next();
     });
-  }
-
-  /** Before a group that is led here is dropped: its last writes would otherwise be in no archive. */
-  async flush(group: number): Promise<void> {
-    const replica = this.#o.replicas.get(group);
-    if (replica?.serving !== true) return;
-    const { log, commit } = replica.state;
-    if (isEmpty(log, this.archivedOf(group), commit)) return;
-    const done = new AbortController();
-    await Promise.race([this.request(group), sleep(this.#o.clock, flushMs, done.signal)]);
-    done.abort();
   }
 
   #progressOf(group: number): Progress {

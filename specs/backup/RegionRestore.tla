@@ -1,0 +1,200 @@
+--------------------------- MODULE RegionRestore ---------------------------
+(***************************************************************************)
+(* A whole region is restored from its archive.  Each group archives at    *)
+(* its own pace, so the control plane publishes completeness marks.  It    *)
+(* reads every group's commit slot in two consecutive passes, `slots` and  *)
+(* `reach`.  Neither pass is a consistent cut, but the state of the region *)
+(* between them is, and it lies between the two.  A mark is published once *)
+(* the archive holds `reach`, and so tells a lost group from an idle one.  *)
+(*                                                                         *)
+(* A restore takes the cut that the leaders' clocks suggest, bounds it by  *)
+(* two marks, and adds the steps that its transactions depend on.  Index   *)
+(* updates between the marks are queued again.  Clocks are arbitrary here: *)
+(* they decide which cut is restored, never whether it is consistent.      *)
+(* The code is src/protocol/regionRestore.ts.                              *)
+(*                                                                         *)
+(* Left out, and why that is safe:                                         *)
+(*  - Replicas: only a serving leader reports its slot (Replication).      *)
+(*  - Cancelled transactions, which change no item, and the recovery that  *)
+(*    ends a transaction after the restore (Transaction).                  *)
+(*  - Splits (PointInTime): the code refuses a cut that has half of one,   *)
+(*    and a child's first snapshot is treated like the one of Seed.        *)
+(***************************************************************************)
+EXTENDS Naturals, Sequences, FiniteSets
+
+CONSTANTS
+  Workload,   \* "transfer" or "index"
+  PassesMax,
+  Lags,       \* FALSE: a step is archived as it is chosen
+  LossesMax
+
+(* The phases of each group's steps, in log order.  A step waits for all   *)
+(* steps of earlier phases.  A transfer prepares (1), decides (2),         *)
+(* releases (3) and finishes (4), with its ledger in group 1.  An indexed  *)
+(* write queues an update (1), which is applied (2) and dequeued (3).      *)
+Script == IF Workload = "transfer" THEN << <<1, 2, 3, 4>>, <<1, 3>> >>
+                                   ELSE << <<1, 3>>, <<2>> >>
+Groups == DOMAIN Script
+Steps == {s \in Groups \X (1..4) : s[2] <= Len(Script[s[1]])}
+Phase(s) == Script[s[1]][s[2]]
+In(s, cut) == s[2] <= cut[s[1]]
+Zero == [g \in Groups |-> 0]
+Origin == [slots |-> Zero, reach |-> Zero]
+
+VARIABLES
+  chosen,    \* each group's commit slot
+  archived,  \* each group's snapshot slot (0: none) and last archived slot
+  losses,
+  pass,      \* the slots that the current pass has read
+  passes,    \* the passes that have ended
+  marks,     \* the published marks
+  result
+
+vars == <<chosen, archived, losses, pass, passes, marks, result>>
+
+NotArchived == [first |-> 0, last |-> 0]
+NoResult == [status |-> "none"]
+
+Init ==
+  /\ chosen = Zero
+  /\ archived = [g \in Groups |-> NotArchived]
+  /\ losses = 0
+  /\ pass = <<>>
+  /\ passes = <<>>
+  /\ marks = {}
+  /\ result = NoResult
+
+-----------------------------------------------------------------------------
+Min(a, b) == IF a < b THEN a ELSE b
+Max(a, b) == IF a > b THEN a ELSE b
+MarkOf(i) == [slots |-> passes[i], reach |-> passes[i + 1]]
+
+Missing(mark) == {g \in Groups : archived[g].last < mark.reach[g]}
+
+Precedes(lower, upper) == \A g \in Groups : lower.reach[g] <= upper.slots[g]
+
+Bounded(byClock, lower, upper) ==
+  [g \in Groups |-> Max(lower.reach[g], Min(byClock[g], upper.slots[g]))]
+
+(* The steps between two marks that the archive has as log entries. *)
+Window(lower, upper) ==
+  {s \in Steps : /\ ~In(s, lower.slots) /\ In(s, upper.reach)
+                 /\ s[2] > archived[s[1]].first}
+
+(* The least cut above `cut` that has the earlier phases of its steps. *)
+RECURSIVE Closed(_, _)
+Closed(cut, steps) ==
+  LET due == {s \in steps : /\ ~In(s, cut)
+                            /\ \E t \in steps : In(t, cut) /\ Phase(t) > Phase(s)}
+  IN IF due = {} THEN cut
+     ELSE LET s == CHOOSE s \in due : TRUE
+          IN Closed([cut EXCEPT ![s[1]] = s[2]], steps)
+
+(* The index may be ahead of the cut, or lack an update that was dequeued. *)
+IsRequeued(s, cut) ==
+  \/ Phase(s) = 1 /\ ~In(s, cut)
+  \/ Phase(s) = 3 /\ In(s, cut)
+
+(* Nothing moved between the passes, so the region was in this very state. *)
+IsSettled(cut, upper) == cut = upper.reach
+
+(* A snapshot hides steps of the window: the restore warns of that. *)
+IsProved(lower, cut, upper) ==
+  \/ IsSettled(cut, upper)
+  \/ \A g \in Groups : archived[g].first <= lower.slots[g]
+
+Restored(byClock, lower, upper) ==
+  LET start == Bounded(byClock, lower, upper)
+      steps == IF IsSettled(start, upper) THEN {} ELSE Window(lower, upper)
+      cut == IF Workload = "transfer" THEN Closed(start, steps) ELSE start
+      Held(g) == Min(Max(cut[g], archived[g].first), archived[g].last)
+  IN IF Missing(upper) # {} \/ \E g \in Groups : cut[g] < archived[g].first
+     THEN [status |-> "refused"]
+     ELSE [status |-> IF IsProved(lower, start, upper) THEN "proved" ELSE "warned",
+           cut |-> [g \in Groups |-> Held(g)],
+           requeued |-> Workload = "index" /\ \E s \in steps : IsRequeued(s, cut),
+           promised |-> start]
+
+-----------------------------------------------------------------------------
+Take(g) ==
+  LET s == <<g, chosen[g] + 1>> IN
+  /\ result = NoResult /\ s \in Steps
+  /\ \A t \in Steps : Phase(t) < Phase(s) => In(t, chosen)
+  /\ chosen' = [chosen EXCEPT ![g] = @ + 1]
+  /\ archived' = IF Lags THEN archived ELSE [archived EXCEPT ![g].last = @ + 1]
+  /\ UNCHANGED <<losses, pass, passes, marks, result>>
+
+Archive(g) ==
+  /\ result = NoResult /\ archived[g].last < chosen[g]
+  /\ archived' = [archived EXCEPT ![g].last = chosen[g]]
+  /\ UNCHANGED <<chosen, losses, pass, passes, marks, result>>
+
+Lose(g) ==
+  /\ result = NoResult /\ losses < LossesMax /\ archived[g] # NotArchived
+  /\ archived' = [archived EXCEPT ![g] = NotArchived]
+  /\ losses' = losses + 1
+  /\ UNCHANGED <<chosen, pass, passes, marks, result>>
+
+(* The leader's log no longer reaches back: its items become a snapshot. *)
+Seed(g) ==
+  /\ result = NoResult /\ losses > 0
+  /\ archived[g] = NotArchived /\ chosen[g] > 0
+  /\ archived' = [archived EXCEPT ![g] = [first |-> chosen[g], last |-> chosen[g]]]
+  /\ UNCHANGED <<chosen, losses, pass, passes, marks, result>>
+
+Observe(g) ==
+  /\ result = NoResult /\ Len(passes) < PassesMax /\ g \notin DOMAIN pass
+  /\ LET read == [h \in DOMAIN pass \cup {g} |-> IF h = g THEN chosen[g] ELSE pass[h]]
+     IN IF DOMAIN read = Groups THEN pass' = <<>> /\ passes' = Append(passes, read)
+                                ELSE pass' = read /\ UNCHANGED passes
+  /\ UNCHANGED <<chosen, archived, losses, marks, result>>
+
+Publish(i) ==
+  /\ result = NoResult /\ i < Len(passes) /\ i \notin marks
+  /\ Missing(MarkOf(i)) = {}
+  /\ marks' = marks \cup {i}
+  /\ UNCHANGED <<chosen, archived, losses, pass, passes, result>>
+
+(* Between marks i (0: the region's origin) and j, where the clocks suggest *)
+(* slots a and b.  Only the result matters afterwards.                      *)
+Restore(i, j, a, b) ==
+  LET lower == IF i = 0 THEN Origin ELSE MarkOf(i) IN
+  /\ result = NoResult /\ j \in marks /\ i \in marks \cup {0}
+  /\ Precedes(lower, MarkOf(j))
+  /\ result' = Restored(<<a, b>>, lower, MarkOf(j))
+  /\ chosen' = Zero /\ archived' = [g \in Groups |-> NotArchived] /\ losses' = 0
+  /\ pass' = <<>> /\ passes' = <<>> /\ marks' = {}
+
+Next ==
+  \/ \E g \in Groups : Take(g)
+  \/ \E g \in Groups : Archive(g)
+  \/ \E g \in Groups : Lose(g)
+  \/ \E g \in Groups : Seed(g)
+  \/ \E g \in Groups : Observe(g)
+  \/ \E i \in 1..(PassesMax - 1) : Publish(i)
+  \/ \E i \in 0..(PassesMax - 1), j \in 1..(PassesMax - 1),
+        a \in 0..Len(Script[1]), b \in 0..Len(Script[2]) : Restore(i, j, a, b)
+
+Spec == Init /\ [][Next]_vars
+
+-----------------------------------------------------------------------------
+IsRestored == result.status \in {"proved", "warned"}
+
+(* An archive that has lost nothing holds what its marks say. *)
+MarkInv == losses = 0 => \A i \in marks, g \in Groups : archived[g].last >= passes[i + 1][g]
+
+(* A restore that succeeds has all that it promises. *)
+CompleteInv == IsRestored => \A g \in Groups : result.cut[g] >= result.promised[g]
+
+(* The transfer is in a state that it could have had in the running region. *)
+WholeInv ==
+  result.status = "proved" /\ Workload = "transfer" =>
+    \A s, t \in Steps : In(t, result.cut) /\ Phase(s) < Phase(t) => In(s, result.cut)
+
+(* The index has the entry if and only if the table has the item, or an *)
+(* update is queued that will make it so.                               *)
+IndexInv ==
+  result.status = "proved" /\ Workload = "index" =>
+    \/ result.requeued \/ result.cut[1] = 1
+    \/ (result.cut[1] > 0) = (result.cut[2] > 0)
+=============================================================================

@@ -1,0 +1,22 @@
+/**
+ * Starts a group's archive again when it has lost slots that the logs no longer have. The leader's items
+ * become a snapshot, from which the log continues. Nothing that the archive still has is removed.
+ */
+import type { Archive } from '../../../storage/archive/archive.ts';
+import { addFirstSnapshot } from './childArchive.ts';
+import type { ChildItems } from './childArchive.ts';
+
+export interface SeedOptions {
+  readonly group: number;
+  readonly items: ChildItems;
+  /** The slot after which the leader's log begins. */
+  readonly base: number;
+  readonly wallMs: () => number;
+}
+
+/** Returns the slot after which the log is archived from now on. */
+export async function seedArchive(archive: Archive, o: SeedOptions): Promise<number> {
+  const birth = await addFirstSnapshot(archive.snapshots(o.group), o);
+  await archive.skipTo(o.group, birth);
+  return birth.slot;
+}

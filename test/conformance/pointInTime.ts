@@ -1,0 +1,125 @@
+/**
+ * Binding of specs/backup/PointInTime.tla to the code that restores tables: TableHistory, reading a real
+ * archive of segments, manifests and snapshots. The other actions are its environment.
+ */
+import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
+import { isLost, TableHistory } from '../../src/services/backup/tableHistory.ts';
+import type { Point } from '../../src/services/backup/tableHistory.ts';
+import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
+import { archiveOf, placeOf, tableId, timeMs, writesAt } from './pointInTime/archivedTable.ts';
+import type { Entry, Upload } from './pointInTime/archivedTable.ts';
+
+interface Asked {
+  status: 'asked' | 'restored' | 'refused';
+  readonly time: number;
+  readonly groups: ReadonlySet<number>;
+  readonly slots: Map<number, number>;
+}
+
+interface World {
+  readonly places: readonly number[];
+  readonly writesMax: number;
+  readonly latest: number;
+  now: number;
+  /** By the place at which each group begins, which is also its number. */
+  readonly logs: Map<number, readonly Entry[]>;
+  readonly uploads: Upload[];
+  point: Asked | undefined;
+  restored: readonly ReadonlySet<{ readonly group: number; readonly item: number }>[];
+}
+
+const ownerOf = ({ logs }: World, place: number): number =>
+  Math.max(...[...logs.keys()].filter((group) => group <= place));
+
+function append(world: World, kind: Entry['kind'], place: number): readonly Entry[] {
+  const owner = ownerOf(world, place);
+  const log = [...world.logs.get(owner)!, { kind, place, at: world.now }];
+  world.logs.set(owner, log);
+  return log;
+}
+
+function archivedOf({ uploads }: World, g: number): { first: number; last: number; at: number } {
+  const own = uploads.filter(({ group }) => group === g);
+  const birth = g > 1 ? own[0] : undefined;
+  return { first: birth?.log.length ?? 0, last: own.at(-1)?.log.length ?? 0, at: birth?.now ?? 0 };
+}
+
+async function scratch(): Promise<Scratch> {
+  const engine = await memoryEngine();
+  return { engine, close: () => engine.close() };
+}
+
+async function restore(world: World): Promise<boolean> {
+  const { point: asked, places } = world;
+  if (asked?.status !== 'asked' || asked.slots.size < asked.groups.size) return false;
+  const history = new TableHistory({ store: await archiveOf(world.uploads, places), scratch });
+  const point: Point = {
+    table: tableId,
+    roots: [1],
+    slots: Object.fromEntries([...asked.slots].map(([group, slot]) => [group, slot + 1])),
+    ...(asked.time !== world.latest && { atMs: timeMs(asked.time) }),
+  };
+  if (!(await history.reaches(point))) return false;
+  const restored = places.map(() => new Set<{ group: number; item: number }>());
+  try {
+    for await (const { key, text } of history.held(point, new AbortController().signal)) {
+      const [group = 0, item = 0] = text.split(' ').map(Number);
+      restored[placeOf(key) - 1]!.add({ group, item });
+    }
+  } catch (error) {
+    // A job tries again after any error but a loss.
+    if (!isLost(error)) return false;
+    asked.status = 'refused';
+    return true;
+  }
+  [asked.status, world.restored] = ['restored', restored];
+  return true;
+}
+
+export const pointInTimeBinding = defineRunningBinding<World>({
+  name: 'pointInTime',
+  spec: 'specs/backup/PointInTime.tla',
+  hidden: ['past', 'acknowledged'],
+  start: ({ PlacesMax, WritesMax, TimeMax }) => ({
+    places: Array.from({ length: PlacesMax as number }, (_, i) => i + 1),
+    writesMax: WritesMax as number,
+    latest: (TimeMax as number) + 1,
+    now: 1,
+    logs: new Map([[1, []]]),
+    uploads: [],
+    point: undefined,
+    restored: [],
+  }),
+  actions: {
+    Advance: (world) => world.now < world.latest && (world.now += 1),
+    Write: (world, { p }: { readonly p: number }) => {
+      const counts = world.places.map((at) => writesAt(world.logs.get(ownerOf(world, at))!, at));
+      return counts.reduce((a, b) => a + b) < world.writesMax && append(world, 'write', p);
+    },
+    Split: (world, { p }: { readonly p: number }) =>
+      !world.logs.has(p) && world.logs.set(p, append(world, 'split', p)),
+    Archive: (world, { g }: { readonly g: number }) => {
+      const [log = [], after] = [world.logs.get(g), archivedOf(world, g).last];
+      return after < log.length && world.uploads.push({ group: g, after, log, now: world.now });
+    },
+    Request: (world, { time }: { readonly time: number }) => {
+      if (world.point !== undefined || (time >= world.now && time !== world.latest)) return false;
+      world.point = { status: 'asked', time, groups: new Set(world.logs.keys()), slots: new Map() };
+      return true;
+    },
+    Mark: ({ point, logs }, { g }: { readonly g: number }) => {
+      const isDue = point?.status === 'asked' && point.groups.has(g) && !point.slots.has(g);
+      return isDue && point.slots.set(g, logs.get(g)!.length);
+    },
+    Restore: restore,
+  },
+  observe: (world) => ({
+    now: world.now,
+    logs: world.logs,
+    archived: new Map([...world.logs.keys()].map((group) => [group, archivedOf(world, group)])),
+    point: world.point ?? { status: 'none' },
+    restored: world.restored,
+  }),
+  stop: () => undefined,
+});

@@ -1,0 +1,106 @@
+/**
+ * The groups of one table, and the real archive that they write. Slot 1 of the first group creates an
+ * item at every place, so real slots are one more than the spec's. An item's text names the group that
+ * holds it and counts its writes.
+ */
+import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
+import { init, split } from '../../../src/protocol/split.ts';
+import type { Range } from '../../../src/protocol/split.ts';
+import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { Archive } from '../../../src/storage/archive/archive.ts';
+import { diskStore } from '../../../src/storage/archive/objectStore.ts';
+import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
+import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
+import { inTable, placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
+import { rangeText } from '../../../src/storage/rangeText.ts';
+import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+
+export const tableId = '0123456789abcdef';
+
+export type Entry = {
+  readonly kind: 'write' | 'split';
+  readonly place: number;
+  readonly at: number;
+};
+
+/** One step Archive of the spec: a segment of the slots `after` one, or a child's first snapshot. */
+export interface Upload {
+  readonly group: number;
+  readonly after: number;
+  readonly log: readonly Entry[];
+  readonly now: number;
+}
+
+/** The spec's seconds are far enough apart for the archive's tolerance not to matter. */
+export const timeMs = (second: number): number => 10_000 * second;
+
+export const placeOf = (key: Uint8Array): number => Number(placeOfKey(Buffer.from(key).toString()));
+
+export const writesAt = (log: readonly Entry[], place: number): number =>
+  log.filter((entry) => entry.kind === 'write' && entry.place === place).length;
+
+const itemOf = (group: number, log: readonly Entry[], place: number): KeyValue => ({
+  key: inTable('', tableId) + place,
+  value: `${group} ${writesAt(log, place)}`,
+});
+
+/** What a group says of itself after a log, which for a child begins with its parent's. */
+function rangeOf(group: number, log: readonly Entry[]): Range {
+  let range = init({ table: tableId, group: 1, from: '', until: null });
+  for (const { kind, place } of log) {
+    if (kind !== 'split') continue;
+    const ask = { generation: range.generation, at: `${place}`, group: place, members: [] };
+    const { parent, child } = split(range, ask)!;
+    range = group >= place ? child : parent;
+  }
+  return range;
+}
+
+const rangeWrite = (group: number, log: readonly Entry[]): KeyValue => ({
+  key: rangeKey,
+  value: rangeText(rangeOf(group, log)),
+});
+
+async function addSegment(archive: Archive, { group, after, log }: Upload): Promise<void> {
+  const fresh = log.slice(after).map((entry, i) => ({ ...entry, slot: after + i + 2 }));
+  const entries = fresh.map(({ kind, place, slot }) => {
+    const then = log.slice(0, slot - 1);
+    const write = kind === 'write' ? itemOf(group, then, place) : rangeWrite(group, then);
+    return entryOf(slot, { kind: 'write', call: `${slot}`, ...write });
+  });
+  await archive.add(group, entries, {
+    marks: fresh.map(({ slot, at }) => ({ slot, atMs: timeMs(at) })),
+  });
+}
+
+async function addSnapshot(
+  archive: Archive,
+  { group, log, now }: Upload,
+  places: readonly number[],
+) {
+  const own = places.filter((place) => place >= group).map((place) => itemOf(group, log, place));
+  const items = async function* (): AsyncGenerator<Item> {
+    for (const { key, value } of [...own, rangeWrite(group, log)])
+      yield { key: Buffer.from(key), value: Buffer.from(value!) };
+  };
+  const slot = log.length + 1;
+  await archive.snapshots(group).add({ slot, sum: '', items: 0, bytes: 0 }, items());
+  await archive.snapshots(group).addBirth({ slot, atMs: timeMs(now) });
+}
+
+/** Only a restore reads the archive, so it is written when one is tried. */
+export async function archiveOf(
+  uploads: readonly Upload[],
+  places: readonly number[],
+): Promise<ObjectStore> {
+  const store = diskStore(memoryDisk());
+  const archive = new Archive(store);
+  const also = places.map((place) => itemOf(1, [], place));
+  const first = entryOf(1, { kind: 'write', call: '1', ...rangeWrite(1, []), also });
+  await archive.add(1, [first], { marks: [{ slot: 1, atMs: 0 }] });
+  for (const upload of uploads) {
+    if (upload.group > 1 && upload.after === 0) await addSnapshot(archive, upload, places);
+    else await addSegment(archive, upload);
+  }
+  return store;
+}

@@ -1,0 +1,134 @@
+/** Two groups that run the spec's workload, their archive, and a restore that composes the protocol's rules. */
+import * as protocol from '../../../src/protocol/regionRestore.ts';
+import type { Mark, Slots, State } from '../../../src/protocol/regionRestore.ts';
+
+export interface Held {
+  readonly first: number;
+  readonly last: number;
+}
+
+export type Result =
+  | { readonly status: 'none' | 'refused' }
+  | {
+      readonly status: 'proved' | 'warned';
+      readonly cut: readonly number[];
+      readonly requeued: boolean;
+      readonly promised: readonly number[];
+    };
+
+export interface Model {
+  readonly isTransfer: boolean;
+  readonly passesMax: number;
+  readonly lags: boolean;
+  readonly lossesMax: number;
+}
+
+/** Group `g` is at index `g - 1`. */
+export interface World {
+  readonly model: Model;
+  readonly chosen: readonly number[];
+  readonly archived: readonly Held[];
+  readonly losses: number;
+  readonly marker: State;
+  /** The marks that the passes have formed, and the numbers of those that are published. */
+  readonly observed: readonly Mark[];
+  readonly marks: readonly number[];
+  readonly result: Result;
+}
+
+type OfGroup = { readonly g: number };
+
+export const groups = [1, 2];
+const notArchived: Held = { first: 0, last: 0 };
+
+export const begin = (model: Model): World => ({
+  model,
+  chosen: [0, 0],
+  archived: [notArchived, notArchived],
+  losses: 0,
+  marker: protocol.init,
+  observed: [],
+  marks: [],
+  result: { status: 'none' },
+});
+
+export const isOver = ({ result }: World): boolean => result.status !== 'none';
+
+export const lastSlots = ({ archived }: World): Slots =>
+  new Map(groups.map((g) => [g, archived[g - 1]!.last]));
+
+function stepsOf({ isTransfer }: Model): readonly protocol.Step[] {
+  const script = isTransfer
+    ? [
+        [1, 2, 3, 4],
+        [1, 3],
+      ]
+    : [[1, 3], [2]];
+  return script.flatMap((phases, g) =>
+    phases.map((phase, i) => ({ group: g + 1, slot: i + 1, phase })),
+  );
+}
+
+const withHeld = (world: World, g: number, held: Held): World => ({
+  ...world,
+  archived: world.archived.with(g - 1, held),
+});
+
+export function take(world: World, { g }: OfGroup): World | undefined {
+  const chosen = world.chosen.with(g - 1, world.chosen[g - 1]! + 1);
+  const steps = stepsOf(world.model);
+  const isStep = steps.some(({ group, slot }) => group === g && slot === chosen[g - 1]);
+  const cut = new Map(groups.map((each) => [each, chosen[each - 1]!]));
+  if (isOver(world) || !isStep || !protocol.invariants.WholeInv(cut, steps)) return undefined;
+  return world.model.lags ? { ...world, chosen } : archive({ ...world, chosen }, { g });
+}
+
+export function archive(world: World, { g }: OfGroup): World | undefined {
+  const [held, last] = [world.archived[g - 1]!, world.chosen[g - 1]!];
+  return held.last < last ? withHeld(world, g, { ...held, last }) : undefined;
+}
+
+export function lose(world: World, { g }: OfGroup): World | undefined {
+  if (world.losses >= world.model.lossesMax || world.archived[g - 1]!.last === 0) return undefined;
+  return { ...withHeld(world, g, notArchived), losses: world.losses + 1 };
+}
+
+export function seed(world: World, { g }: OfGroup): World | undefined {
+  const slot = world.chosen[g - 1]!;
+  if (world.losses === 0 || world.archived[g - 1]!.last > 0 || slot === 0) return undefined;
+  return withHeld(world, g, { first: slot, last: slot });
+}
+
+/** The order of src/services/backup/restorePlan.ts. */
+function restored(world: World, byClock: readonly number[], lower: Mark, upper: Mark): Result {
+  const { model, archived } = world;
+  if (protocol.missing(upper, lastSlots(world)).length > 0) return { status: 'refused' };
+  const between = { lower, upper };
+  const start = new Map(groups.map((g) => [g, protocol.bounded(g, byClock[g - 1]!, between)]));
+  const isSettled = protocol.isSettled(start, upper);
+  const steps = stepsOf(model).filter(({ group, slot }) => {
+    const { after, last } = protocol.window(group, between);
+    return !isSettled && slot > Math.max(after, archived[group - 1]!.first) && slot <= last;
+  });
+  const cut = protocol.closed(start, model.isTransfer ? [steps] : []);
+  if (groups.some((g) => cut.get(g)! < archived[g - 1]!.first)) return { status: 'refused' };
+  const isHidden = groups.some((g) => archived[g - 1]!.first > protocol.window(g, between).after);
+  const queued = steps.filter(({ phase }) => !model.isTransfer && phase !== 2);
+  return {
+    status: isSettled || !isHidden ? 'proved' : 'warned',
+    cut: groups.map((g) => Math.min(cut.get(g)!, archived[g - 1]!.last)),
+    requeued: queued.some((s) => protocol.isRequeued({ ...s, isDequeued: s.phase === 3 }, cut)),
+    promised: [...start.values()],
+  };
+}
+
+export function restore(
+  world: World,
+  { i, j, a, b }: Readonly<Record<'i' | 'j' | 'a' | 'b', number>>,
+): World | undefined {
+  const { marks, observed } = world;
+  if (!marks.includes(j) || (i > 0 && !marks.includes(i))) return undefined;
+  const [lower, upper] = [observed[i - 1] ?? protocol.origin, observed[j - 1]!];
+  if (!protocol.precedes(lower, upper)) return undefined;
+  return { ...begin(world.model), result: restored(world, [a, b], lower, upper) };
+}

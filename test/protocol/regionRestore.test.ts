@@ -1,0 +1,48 @@
+/** What the models of RegionRestore are too small for: more groups, more transactions, groups that end. */
+import { describe, expect, it } from 'vitest';
+import { closed, init, observe, precedes, publish } from '../../src/protocol/regionRestore.ts';
+import type { Mark, Slots, Step } from '../../src/protocol/regionRestore.ts';
+
+/** Of the groups 1, 2 and so on. */
+const slotsOf = (...slots: number[]): Slots => new Map(slots.map((slot, i) => [i + 1, slot]));
+const markOf = (...slots: number[]): Mark => ({
+  slots: slotsOf(...slots),
+  reach: slotsOf(...slots),
+});
+
+describe('Observe', () => {
+  it('ends a pass once each group was seen with a leader, though never all at once', () => {
+    const groups = [1, 2];
+    const first = observe(init, { serving: slotsOf(3, 4), groups });
+    const half = observe(first.state, { serving: new Map([[2, 5]]), groups });
+    expect([first.mark, half.mark]).toEqual([undefined, undefined]);
+    const { mark } = observe(half.state, { serving: slotsOf(6), groups });
+    expect(mark).toEqual({ slots: slotsOf(3, 4), reach: slotsOf(6, 5) });
+  });
+});
+
+describe('Publish', () => {
+  it('takes the newest mark that the archive holds for every group', () => {
+    const observed = [markOf(1, 1), markOf(2, 1), markOf(2, 2)];
+    expect(publish(observed, slotsOf(9, 1))).toBe(observed[1]);
+    expect(publish(observed, slotsOf(9))).toBeUndefined();
+  });
+});
+
+describe('Restore', () => {
+  it('follows one transaction into another that stands before it in a log', () => {
+    const step = (group: number, slot: number, phase: number): Step => ({ group, slot, phase });
+    const transactions = [
+      [step(3, 7, 1), step(2, 4, 2)],
+      [step(2, 5, 1), step(1, 1, 2), step(2, 9, 3)],
+    ];
+    expect(closed(slotsOf(1, 0, 0), transactions)).toEqual(slotsOf(1, 5, 7));
+  });
+
+  it('is bounded by marks between which a group has ended', () => {
+    expect([precedes(markOf(1, 5), markOf(2)), precedes(markOf(3, 5), markOf(2))]).toEqual([
+      true,
+      false,
+    ]);
+  });
+});

@@ -1,0 +1,303 @@
+/** A region is restored from its archive: to a consistent cut, or not at all. */
+import { beforeAll, describe, expect, it } from 'vitest';
+import { FilledNode } from '../../../src/services/backup/filledNode.ts';
+import { planRestore } from '../../../src/services/backup/restorePlan.ts';
+import type { RestoreRequest } from '../../../src/services/backup/restorePlan.ts';
+import { restoreRegion } from '../../../src/services/backup/restoreRegion.ts';
+import type { Restored } from '../../../src/services/backup/restoreRegion.ts';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { Archive } from '../../../src/storage/archive/archive.ts';
+import { groupName } from '../../../src/storage/archive/archiveManifest.ts';
+import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
+import { newHistory } from '../../../src/storage/identity.ts';
+import { storeOf } from '../archiveWatch.ts';
+import {
+  bankTable as TableName,
+  claim,
+  createBank,
+  giveUp,
+  itemAt,
+  moneyOf,
+} from '../bankCalls.ts';
+import type { BankItem } from '../bankCalls.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { diskOf } from '../processDisk.ts';
+import { SeededRandom } from '../seededRandom.ts';
+import { configOf, hosts } from '../simulatedRegion.ts';
+
+type Objects = ReadonlyMap<string, Buffer>;
+
+const accounts = Array.from({ length: 12 }, (_, i) => `account ${i}`);
+const config = configOf(calmTimes, hosts);
+const latest = { atMs: Infinity };
+
+const add = (account: string, amount: number): object => ({
+  ...itemAt(account),
+  UpdateExpression: 'ADD money :amount',
+  ExpressionAttributeValues: { ':amount': { N: `${amount}` } },
+});
+
+/** Marks are published from the start, and the bank's accounts sum to zero. */
+async function openBank({ region, endpoints }: Calm) {
+  const control = region.controls[0]!;
+  control.beginMarking(region.objects.storeOf(control.life));
+  await endpoints.insist('CreateTable', { ...createBank, StreamSpecification: undefined });
+  for (const account of accounts) await endpoints.insist('UpdateItem', add(account, 0));
+  return { nowMs: control.life.wallMs, archive: () => new Map(region.objects.all) };
+}
+
+/** Transfers, and pairs of items that come and go together. */
+async function trade({ endpoints, seconds }: Calm, forSeconds: number): Promise<void> {
+  let isOver = false;
+  const clients = [0, 1, 2].map(async (client) => {
+    const random = new SeededRandom(client);
+    const own = accounts.filter((_, i) => i % 3 === client);
+    for (let n = 0; !isOver; n += 1, await seconds(0.03)) {
+      const [from, amount] = [random.between(0, 3), random.between(1, 50)];
+      const pair = n % 2 === 0 ? claim : giveUp;
+      const TransactItems = [
+        { Update: add(own[from % 4]!, -amount) },
+        { Update: add(own[(from + 1) % 4]!, amount) },
+        pair(`user ${client}`, `name ${client}`),
+        pair(`name ${client}`, `user ${client}`),
+      ];
+      await endpoints.insist('TransactWriteItems', { TransactItems });
+    }
+  });
+  await seconds(forSeconds);
+  isOver = true;
+  await Promise.all(clients);
+}
+
+interface Audit {
+  readonly restored: Restored;
+  readonly table: readonly BankItem[];
+  readonly index: readonly BankItem[];
+}
+
+/** Starts a region from what was restored, and reads it once it has finished what was under way. */
+function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
+  return inCalmRegion(async ({ region, endpoints, seconds }) => {
+    for (const machine of region.machines.values()) {
+      region.kill(machine.id);
+      machine.wipe();
+      machine.hasBegun = true;
+    }
+    const [from, life, random] = [storeOf(objects), region.lifeOn('control'), new SeededRandom(1)];
+    const restored = await restoreRegion(await planRestore(from, config, request), {
+      region: config,
+      from,
+      to: region.objects.storeOf(life),
+      history: newHistory(),
+      open: (id) => {
+        const { disk, tables, state } = region.machine(id);
+        const engine = (): ReturnType<typeof tables.open> => tables.open(life, state, random);
+        return FilledNode.on(diskOf(life, disk, state, random), engine);
+      },
+    });
+    life.end(true);
+    region.startAll();
+    await seconds(15);
+    const scan = async (more: object): Promise<readonly BankItem[]> => {
+      const { Items } = await endpoints.insist('Scan', { TableName, ...more });
+      return (Items as BankItem[]).sort((a, b) => a.k.S.localeCompare(b.k.S));
+    };
+    const table = await scan({ ConsistentRead: true });
+    return { restored, table, index: await scan({ IndexName: 'byMoney' }) };
+  });
+}
+
+function expectWhole({ restored, table, index }: Audit): void {
+  const held = table.filter(({ money }) => money !== undefined);
+  const partners = table.flatMap(({ partner }) => partner?.S ?? []);
+  expect([restored.warnings, restored.missing]).toEqual([[], []]);
+  expect([held.length, held.reduce((sum, item) => sum + moneyOf(item), 0)]).toEqual([12, 0]);
+  expect(table.flatMap(({ k, partner }) => (partner ? k.S : [])).sort()).toEqual(partners.sort());
+  expect(index).toEqual(held);
+}
+
+const without = (objects: Objects, isLost: (name: string) => boolean): Objects =>
+  new Map([...objects].filter(([name]) => !isLost(name)));
+
+const plan = (objects: Objects, request: RestoreRequest): ReturnType<typeof planRestore> =>
+  planRestore(storeOf(objects), config, request);
+
+const timeIn = (error: unknown): number => Date.parse(/through (\S+Z)/.exec(String(error))![1]!);
+
+describe('a region that is lost under transfers, with clocks that disagree', () => {
+  let objects: Objects;
+  let [tradeMs, lostMs] = [0, 0];
+  const ofTable = 1_000_002;
+
+  beforeAll(() =>
+    inCalmRegion(async (calm) => {
+      calm.region.machine('n1').clocks.setUs = 300_000;
+      calm.region.machine('n3').clocks.setUs = -400_000;
+      const { nowMs, archive } = await openBank(calm);
+      await calm.seconds(12);
+      tradeMs = nowMs();
+      await trade(calm, 14);
+      [objects, lostMs] = [archive(), nowMs()];
+    }),
+  );
+
+  const offsets = process.env['BISIM_LONG']
+    ? Array.from({ length: 60 }, (_, i) => 53 * i)
+    : [1_000, 1_730];
+  it.each(offsets)(
+    'has whole transactions and an equal index %i ms into them',
+    async (offsetMs) => {
+      const audit = await restore(objects, { atMs: tradeMs + offsetMs });
+      expectWhole(audit);
+      expect(audit.restored.atMs).toBe(tradeMs + offsetMs);
+    },
+  );
+
+  it('goes back from the time of the loss to the last one that all groups have', async () => {
+    const audit = await restore(objects, { atMs: lostMs });
+    expectWhole(audit);
+    expect(audit.table.some((item) => item.money && moneyOf(item) !== 0)).toBe(true);
+    expect(audit.restored.atMs).toBe((await plan(objects, latest)).atMs);
+    expect(audit.restored.atMs).toBeLessThan(lostMs);
+  });
+
+  it('refuses a time long after its archive ends, and names the last one', async () => {
+    const error = await plan(objects, { atMs: lostMs + 60_000 }).catch((thrown: unknown) => thrown);
+    expect(timeIn(error)).toBe((await plan(objects, latest)).atMs);
+  });
+
+  it('refuses to do without any one group, unless a partial restore is allowed', async () => {
+    for (const { number } of (await plan(objects, latest)).groups) {
+      const left = without(objects, (name) => name.startsWith(groupName(number)));
+      const lack = new RegExp(`slots 1 to \\d+ of group ${number}\\b`);
+      await expect(plan(left, latest)).rejects.toThrow(lack);
+      expect((await plan(left, { ...latest, allowPartial: true })).findings.missing[0]).toMatch(
+        lack,
+      );
+    }
+  });
+
+  it("refuses an older copy of one group's archive, and names a time that it has", async () => {
+    const older = new Map(without(objects, (name) => name.startsWith(groupName(ofTable))));
+    const store: ObjectStore = {
+      ...storeOf(older),
+      get: async (name) => older.get(name),
+      put: async (name, bytes) => void older.set(name, Buffer.from(bytes)),
+    };
+    const whole = new Archive(storeOf(objects));
+    for await (const { entries, marks } of whole.parts(
+      ofTable,
+      1,
+      (await whole.slotAt(ofTable, tradeMs))!,
+    ))
+      await new Archive(store).add(ofTable, entries, { marks });
+    const error = await plan(older, latest).catch((thrown: unknown) => thrown);
+    expect(String(error)).toContain(`of group ${ofTable}`);
+    expect((await plan(older, { atMs: timeIn(error) })).findings.missing).toEqual([]);
+  });
+
+  it('refuses a segment that is gone, and with the flag restores the other groups', async () => {
+    const segment = [...objects.keys()]
+      .filter((name) => name.startsWith(`${groupName(ofTable)}-`))
+      .sort()[1]!;
+    const left = without(objects, (name) => name === segment);
+    await expect(restore(left, latest)).rejects.toThrow(segment);
+    const { restored, table } = await restore(left, { ...latest, allowPartial: true });
+    expect(restored.missing).toEqual([expect.stringContaining(segment)]);
+    expect(table.length).toBeGreaterThan(6);
+  });
+
+  it('refuses an archive that has lost its marks, or everything', async () => {
+    const left = without(objects, (name) => name.includes('complete'));
+    await expect(plan(left, latest)).rejects.toThrow('its completeness marks');
+    await expect(plan(new Map(), { ...latest, allowPartial: true })).rejects.toThrow(
+      'is empty or absent',
+    );
+  });
+
+  it('takes an archive of an earlier version with a warning, but not without its table records', async () => {
+    const earlier = without(objects, (name) => !name.startsWith('group-'));
+    const audit = await restore(earlier, { atMs: tradeMs + 1_000 });
+    expect(audit.restored.warnings).toEqual([expect.stringContaining('cannot prove')]);
+    expectWhole({ ...audit, restored: { ...audit.restored, warnings: [] } });
+    const left = without(earlier, (name) => name.startsWith(groupName(1)));
+    await expect(plan(left, latest)).rejects.toThrow('all of group 1,');
+  });
+});
+
+it('rewrites one object while it is idle, and can be restored to any time of that', () =>
+  inCalmRegion(async (calm) => {
+    const { nowMs, archive } = await openBank(calm);
+    await calm.seconds(20);
+    const before = archive();
+    await calm.seconds(30);
+    const changed = [...archive()].filter(([name, bytes]) => before.get(name) !== bytes);
+    expect(changed.map(([name]) => name)).toEqual(['archive-complete']);
+    const atMs = nowMs() - 10_000;
+    expect(await plan(archive(), { atMs })).toMatchObject({ atMs, findings: { warnings: [] } });
+  }));
+
+it('brings back a table with the writes just before its deletion', async () => {
+  const { objects, atMs } = await inCalmRegion(async (calm) => {
+    const { nowMs, archive } = await openBank(calm);
+    await calm.seconds(12);
+    await trade(calm, 1);
+    await calm.endpoints.insist('UpdateItem', { ...itemAt('last') });
+    await calm.seconds(0.6);
+    const beforeMs = nowMs();
+    await calm.endpoints.insist('DeleteTable', { TableName });
+    await calm.seconds(20);
+    return { objects: archive(), atMs: beforeMs };
+  });
+  const audit = await restore(objects, { atMs });
+  expectWhole(audit);
+  expect(audit.table).toContainEqual({ k: { S: 'last' } });
+});
+
+it.each(['empty', 'older'])(
+  'seeds an %s archive again, and refuses the times that it lost',
+  async (kind) => {
+    const times = { ...calmTimes, limits: { ...usualLimits, cutSlots: 2 } };
+    const work = async (calm: Calm) => {
+      const { nowMs, archive } = await openBank(calm);
+      await calm.seconds(15);
+      const [older, keptMs] = [archive(), nowMs() - 10_000];
+      await trade(calm, 1);
+      const lostMs = nowMs();
+      await calm.seconds(20);
+      const { all } = calm.region.objects;
+      all.clear();
+      for (const [name, bytes] of kind === 'older' ? older : []) all.set(name, bytes);
+      await calm.seconds(30);
+      await calm.endpoints.insist('UpdateItem', itemAt('last'));
+      await calm.seconds(15);
+      const { Items } = await calm.endpoints.insist('Scan', { TableName });
+      return {
+        objects: archive(),
+        groups: calm.region.groups,
+        Items: Items as BankItem[],
+        keptMs,
+        lostMs,
+      };
+    };
+    const { objects, groups, Items, keptMs, lostMs } = await inCalmRegion(
+      work,
+      undefined,
+      1,
+      times,
+    );
+    const archive = new Archive(storeOf(objects));
+    expect([...objects.keys()].filter((name) => name.includes('.born-'))).not.toEqual([]);
+    for (const group of groups) expect(await archive.verify(group)).toEqual([]);
+    const audit = await restore(objects, latest);
+    expectWhole(audit);
+    expect(new Set(audit.table)).toEqual(new Set(Items));
+    await expect(restore(objects, { atMs: lostMs })).rejects.toThrow('the archive lacks');
+    const kept = await plan(objects, { atMs: keptMs }).then(
+      () => 'restored',
+      () => 'refused',
+    );
+    expect(kept).toBe(kind === 'older' ? 'restored' : 'refused');
+  },
+);
