@@ -26,6 +26,20 @@ export type RunningChoices<S> = Narrowable<
   (subject: S, args: ActionArguments, constants: Constants) => Awaitable<Iterable<unknown>>
 >;
 
+/** Settings for the `overlap` field of a running binding. */
+export interface OverlapOptions {
+  /**
+   * Actions that never overlap with another. Default: those whose names suggest a restart or, unless
+   * the binding is deterministic, the passing of time.
+   */
+  readonly except?: readonly string[];
+  /**
+   * Declares that the binding has no guards of its own. A caller's conflicting calls then overlap
+   * too, every result must match the model, and any exception fails. Default: false.
+   */
+  readonly strict?: boolean;
+}
+
 /**
  * Maps a TLA+ spec to stateful or asynchronous code. Each path runs on a new instance `S` of the
  * system under test, whose observed state must match the model after every step.
@@ -68,6 +82,11 @@ export interface RunningBinding<S> {
    * work before `observe`. Default: false, so timers are real.
    */
   readonly deterministic?: boolean | RuntimeOptions;
+  /**
+   * Whether enabled actions are also begun together. Their results and the final state must then
+   * match some order of them in the model. Default: true.
+   */
+  readonly overlap?: boolean | OverlapOptions;
   /**
    * Creates a new instance. If the model has several initial states, it must start in `initial`.
    * `runtime` can be used only if the binding is `deterministic`.

@@ -4,6 +4,7 @@
  */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
 import { failureText } from './failureText.ts';
+import type { OverlapReport } from './overlap/overlapReport.ts';
 
 export type FailureKind =
   /** The model can, the code cannot. */
@@ -77,6 +78,8 @@ export interface FailureReport {
   readonly enabled?: readonly string[];
   /** What the code was asked to do there and refused. */
   readonly refused?: readonly string[];
+  /** Calls that were begun together, if the failure involves any. */
+  readonly overlap?: OverlapReport;
   readonly failing?: FailingCase;
   readonly error?: { readonly message: string; readonly stack?: string };
 }

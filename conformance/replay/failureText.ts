@@ -1,6 +1,7 @@
 /** A failure as a page of plain text. */
 import type { PartDifference } from '../value/rowDifference.ts';
 import type { FailureReport, FailureStep } from './failure.ts';
+import { overlapLabel, overlapLines } from './overlap/overlapReport.ts';
 import { sideBySide } from './sideBySide.ts';
 
 const lineMax = 160;
@@ -54,7 +55,9 @@ function failingLines(failure: FailureReport): string[] {
     args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
   const isLast = path !== undefined && initial !== undefined;
   const number = isLast ? `  ${String(path.length + 1).padStart(2)}. ` : 'step: ';
-  const what = `${short(call)}${choice === undefined ? '' : `  with ${short(choice)}`}`;
+  const what = failure.overlap?.orders
+    ? short(overlapLabel(failure.overlap.calls))
+    : `${short(call)}${choice === undefined ? '' : `  with ${short(choice)}`}`;
   return [`${number}${what}  <- code and model diverge`, ...table.map((line) => `       ${line}`)];
 }
 
@@ -62,6 +65,7 @@ export function failureText(failure: FailureReport): string {
   const { alike, enabled, error } = failure;
   const lines = [`${failure.kind}: ${failure.summary}`];
   lines.push(...pathLines(failure), ...failingLines(failure));
+  if (failure.overlap !== undefined) lines.push(...overlapLines(failure.overlap));
   if (alike !== undefined && alike.length > 0)
     lines.push(`the model produces the same result for: ${alike.join(', ')}`);
   if (enabled !== undefined) {

@@ -4,6 +4,7 @@
  */
 import type { ShownBehaviour, ShownStep } from '../report/reportPage.ts';
 import { shownSteps, type PlainStep } from '../report/shownSteps.ts';
+import { overlapLabel } from './overlap/overlapReport.ts';
 
 type State = Readonly<Record<string, string>>;
 type Arguments = readonly { readonly name: string; readonly value: string }[];
@@ -33,6 +34,12 @@ interface FailedReplay {
     }[];
   }[];
   readonly comparedWith?: string | undefined;
+  readonly overlap?:
+    | {
+        readonly calls: readonly { readonly label: string }[];
+        readonly orders?: readonly string[] | undefined;
+      }
+    | undefined;
 }
 
 export function shownFailure(
@@ -45,7 +52,11 @@ export function shownFailure(
     ...path.map((step) => ({ action: step.action, args: step.args, state: step.state ?? {} })),
   ];
   const isPlaced = action !== undefined || differences.length > 0;
-  const last = { ...(action && { action }), args, state: { ...state, ...after } };
+  const { overlap } = failure;
+  const call = overlap?.orders
+    ? { action: overlapLabel(overlap.calls) }
+    : { ...(action && { action }), args };
+  const last = { ...call, state: { ...state, ...after } };
   const steps = shownSteps(isPlaced ? [...before, last] : before);
   return { title, reason: failure.text, steps: parted(steps, failure), repeat };
 }

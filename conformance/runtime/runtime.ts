@@ -6,7 +6,7 @@ export interface RuntimeOptions {
   readonly now?: number;
   /**
    * Whether time jumps to the next timer when a call is waiting and nothing else can run. Disable it
-   * if calls wait for real sockets or processes. Default: true.
+   * if calls wait for real sockets, processes or native add-ons. Default: true.
    */
   readonly autoAdvance?: boolean;
 }

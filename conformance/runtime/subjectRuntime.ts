@@ -193,6 +193,10 @@ export class SubjectRuntime implements Environment {
   /** Releases one piece of work. Returns false if there is none. */
   private turn(): boolean {
     const isWaitedFor = this.calls.size > 0 && this.requests.length === 0;
+    if (this.scheduler !== undefined && this.scheduler.count() > 0) {
+      void this.scheduler.waitNext(1);
+      return true;
+    }
     this.busyTurns += 1;
     if (this.busyTurns <= busyTurnsMax && this.runReady()) return true;
     const wasBusy = this.busyTurns > busyTurnsMax;
@@ -206,10 +210,8 @@ export class SubjectRuntime implements Environment {
 
   /** Work that needs no time to pass. */
   private runReady(): boolean {
-    const { scheduler, clock } = this;
-    const hasPaused = scheduler !== undefined && scheduler.count() > 0;
-    if (hasPaused) void scheduler.waitNext(1);
-    return hasPaused || this.immediates.size > 0 || (clock.hasTimers && clock.fireNextBy(this.now));
+    const { clock } = this;
+    return this.immediates.size > 0 || (clock.hasTimers && clock.fireNextBy(this.now));
   }
 
   private serveRequest(): boolean {

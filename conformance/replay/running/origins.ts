@@ -5,11 +5,15 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
+import type { Failure } from '../failure.ts';
+import type { Rejection } from './rejected.ts';
 import type { Session } from './session.ts';
 
 /** One path, with the last subject that was started for it. */
 export interface Origin {
   session?: Session<unknown>;
+  /** Builds the failure if the session's steps do not tell the whole story. */
+  describe?: (rejection: Rejection) => Failure;
   endedAt?: number;
   onEnded?: () => void;
 }
@@ -39,6 +43,11 @@ export async function asOrigin<T>(
   origin.onEnded?.();
   await setImmediate();
   return result;
+}
+
+export function describeStrays(describe: NonNullable<Origin['describe']>): void {
+  const origin = currentOrigin();
+  if (origin !== undefined) origin.describe = describe;
 }
 
 export function currentOrigin(): Origin | undefined {

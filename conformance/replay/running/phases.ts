@@ -7,6 +7,7 @@ import type { StateGraph } from '../../graph/graph.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Failure } from '../failure.ts';
 import type { KnownBadCase } from '../knownBadCase.ts';
+import { runOverlaps } from '../overlap/overlapPhase.ts';
 import { shardOf, toursOf } from '../shares/paths.ts';
 import type { PhaseCount, Shard, ShareSettings } from '../shares/share.ts';
 import { followedTours } from './followedTours.ts';
@@ -38,6 +39,8 @@ export interface Phase {
   readonly mode?: ShareSettings['mode'];
   /** The name of its test in vitest. */
   readonly title: string;
+  /** Default: the phase runs for every binding. */
+  appliesTo?(binding: AnyRunningBinding): boolean;
   run(context: PhaseContext): Promise<PhaseResult>;
 }
 
@@ -71,7 +74,15 @@ const walkPhase: Phase = {
   },
 };
 
-export const phases: readonly Phase[] = [tourPhase, walkPhase];
+/** Tours and walks await each call, so they cannot find a race across an `await`. */
+const overlapPhase: Phase = {
+  name: 'overlap',
+  title: 'overlapping calls match an order that the model allows',
+  appliesTo: ({ overlap }) => overlap !== false,
+  run: runOverlaps,
+};
+
+export const phases: readonly Phase[] = [tourPhase, walkPhase, overlapPhase];
 
 export interface PhasesResult {
   readonly verdict: GraphRun['verdict'];
@@ -92,6 +103,7 @@ export async function runPhases(context: PhaseContext): Promise<PhasesResult> {
   const counts: PhaseCount[] = [];
   for (const phase of phases) {
     if (settings.allPhases !== true && phase.mode !== settings.mode) continue;
+    if (phase.appliesTo?.(binding) === false) continue;
     const result = await phase.run(context);
     const { paths, steps, verdict } = result;
     counts.push({ name: phase.name, paths, steps });

@@ -44,7 +44,9 @@ export class Strays {
     const origin = currentOrigin();
     const session = origin?.session;
     if (origin === undefined || session === undefined) return;
-    const failure = (): Failure => runningFailure(session.world, session, rejectionOf(thrown));
+    const failure = (): Failure =>
+      origin.describe?.(rejectionOf(thrown)) ??
+      runningFailure(session.world, session, rejectionOf(thrown));
     const delayMs = performance.now() - (origin.endedAt ?? Infinity);
     this.onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
   };

@@ -50,6 +50,17 @@ const failure = z.object({
   refused: z.array(z.string()).optional(),
   /** Why the model does not allow it there. */
   falseGuards: z.array(z.string()).optional(),
+  /** Calls that were begun together at `step`, and the orders that the model allows for them. */
+  overlap: z
+    .object({
+      step: count,
+      calls: z.array(
+        z.object({ label: z.string(), choice: z.string().optional(), result: z.string() }),
+      ),
+      gap: z.string().optional(),
+      orders: z.array(z.string()).optional(),
+    })
+    .optional(),
   /** All of it, as shown to people. */
   text: z.string(),
   /** Steps of the shortest case found, and of the one found first. */

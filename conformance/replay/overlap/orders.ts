@@ -1,0 +1,111 @@
+/** The orders in which the model can perform a group of overlapping calls. */
+import { edgeSource } from '../../graph/graph.ts';
+import { edgesOf, type Nodes } from '../running/possible.ts';
+import type { World } from '../running/world.ts';
+
+/** What one call of a group reported. */
+export interface Answer {
+  /** The label that the call performed, or was asked for if it refused. */
+  readonly label: number;
+  readonly taken: boolean;
+  /**
+   * How far the result is the code's verdict. A guard in the binding can read bookkeeping that an
+   * earlier call has yet to update, and then refuse wrongly or report a step that did nothing.
+   *
+   * - `strict`: the binding has no such guards.
+   * - `awaited`: the action returned a value after awaiting something.
+   * - `void`: the action awaited something and returned nothing.
+   * - `unconfirmed`: the action decided before the other calls could take effect.
+   */
+  readonly trust: 'strict' | 'awaited' | 'void' | 'unconfirmed';
+}
+
+export interface Order {
+  /** Each call by its index in the group, with its edge if it took a step. */
+  readonly steps: readonly { readonly call: number; readonly edge?: number }[];
+  readonly end: number;
+}
+
+/** The edges that a call may take from a node; undefined stands for no step. */
+type Moves = (
+  call: number,
+  node: number,
+  before: Order['steps'],
+) => readonly (number | undefined)[];
+
+function search<S>(world: World<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
+  let orders: Order[] = nodes.map((end) => ({ steps: [], end }));
+  const calls = Array.from({ length: size }, (_, call) => call);
+  for (let length = 0; length < size; length += 1) {
+    orders = orders.flatMap(({ steps, end }) =>
+      calls
+        .filter((call) => steps.every((step) => step.call !== call))
+        .flatMap((call) =>
+          moves(call, end, steps).map((edge): Order => {
+            if (edge === undefined) return { steps: [...steps, { call }], end };
+            return { steps: [...steps, { call, edge }], end: world.graph.edgeTarget[edge]! };
+          }),
+        ),
+    );
+  }
+  return orders;
+}
+
+/** Every order of the labels, in which a call is refused exactly where it is disabled. */
+export function modelOrders<S>(world: World<S>, nodes: Nodes, labels: readonly number[]): Order[] {
+  return search(world, nodes, labels.length, (call, node) => {
+    const edges = edgesOf(world, [node], labels[call]);
+    return edges.length === 0 ? [undefined] : edges;
+  });
+}
+
+/** The orders that explain the results of the calls. */
+export function explainingOrders<S>(
+  world: World<S>,
+  nodes: Nodes,
+  answers: readonly Answer[],
+): Order[] {
+  const actionOf = (call: number): string => world.graph.labels[answers[call]!.label]!.action;
+  const anyTaken = answers.some(({ taken }) => taken);
+  return search(world, nodes, answers.length, (call, node, before) => {
+    const { label, taken, trust } = answers[call]!;
+    const edges = edgesOf(world, [node], label);
+    if (taken) {
+      // Two calls of one action that both succeed are the classic race, so they get no such excuse.
+      const wasPreempted = before.some(
+        (step) => step.call < call && actionOf(step.call) !== actionOf(call),
+      );
+      const mayIdle = trust === 'unconfirmed' || (trust === 'void' && wasPreempted);
+      return edges.length === 0 && mayIdle ? [undefined] : edges;
+    }
+    const mayRefuse =
+      edges.length === 0 ||
+      world.binding.refines === true ||
+      // Labels do not say which choices are enabled.
+      world.call(label).choices !== undefined ||
+      trust === 'unconfirmed' ||
+      (trust !== 'strict' && anyTaken);
+    const silent = edges.filter((edge) => isControlOnly(world, edge));
+    return mayRefuse ? [undefined, ...silent] : silent;
+  });
+}
+
+/** Whether some order passes through a state on the model's bound, whose steps are unknown. */
+export function leavesTheBound<S>(world: World<S>, orders: readonly Order[]): boolean {
+  const { edgeTarget } = world.graph;
+  return orders.some(({ steps }) =>
+    steps.slice(0, -1).some(({ edge }) => edge !== undefined && world.isLeaf(edgeTarget[edge]!)),
+  );
+}
+
+/** Whether the call is disabled in some order. */
+export function isContested(orders: readonly Order[], call: number): boolean {
+  return orders.some(({ steps }) =>
+    steps.some((step) => step.call === call && step.edge === undefined),
+  );
+}
+
+function isControlOnly<S>({ graph, reader, width }: World<S>, edge: number): boolean {
+  const [from, to] = [edgeSource(graph, edge), graph.edgeTarget[edge]!];
+  return reader.isControlOnly(graph.states, from * width, to * width);
+}

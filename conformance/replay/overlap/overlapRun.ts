@@ -1,0 +1,224 @@
+/**
+ * Runs one case on a new subject: the path to its state, the overlapping calls, and the follow-up.
+ * The results and the final state must match an order of the calls that the model allows.
+ */
+import { pathTree } from '../../graph/tour.ts';
+import { real } from '../../runtime/realTimers.ts';
+import type { Failure } from '../failure.ts';
+import { Random } from '../random.ts';
+import { RunEnded } from '../running/answerLimit.ts';
+import { asOrigin, describeStrays } from '../running/origins.ts';
+import { rejectionOf } from '../running/rejected.ts';
+import { runningFailure } from '../running/runningFailure.ts';
+import { Session } from '../running/session.ts';
+import type { World } from '../running/world.ts';
+import { type Answer, explainingOrders, isContested, modelOrders, type Order } from './orders.ts';
+import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
+import type { OverlapCase } from './plan.ts';
+import type { Policy } from './policy.ts';
+import { Stepper } from './stepper.ts';
+import { type BegunCall, beginTogether, type PlannedCall } from './together.ts';
+
+/**
+ * `skipped`: the code did not reach the state, or the calls could not all be begun. `blocked`: a call
+ * waited or threw where the model can disable it, which is legal and leaves nothing to compare.
+ */
+export type CaseResult = 'matched' | 'skipped' | 'blocked' | Failure;
+
+/** The state after the calls, and the orders that explain both it and their results. */
+interface Match {
+  readonly row: Int32Array;
+  readonly orders: readonly Order[];
+}
+
+/** `observe` may wait only for the latest call. The others get this long before a mismatch counts. */
+const lateEffectsMs = 25;
+/** Code that picks among results at random may take an edge the next time. */
+const missesMax = 8;
+
+export class OverlapRunner<S> {
+  readonly stepper: Stepper<S>;
+  /** How many times in a row the code has failed to take each edge. */
+  private readonly misses = new Map<number, number>();
+
+  constructor(
+    private readonly world: World<S>,
+    private readonly policy: Policy<S>,
+  ) {
+    this.stepper = new Stepper(world);
+  }
+
+  async run(given: OverlapCase): Promise<CaseResult> {
+    const { known } = this.stepper;
+    // Each call runs alone first, which finds its choice.
+    for (const edge of given.edges) {
+      if (known.has(edge)) continue;
+      const result = await this.after(given, [edge], () => Promise.resolve('skipped'));
+      if (result !== 'skipped' || !known.has(edge)) return result;
+    }
+    return this.after(given, [], (session) => this.overlap(session, given));
+  }
+
+  /** Runs `body` on a subject that has reached the case's state and then taken `more`. */
+  private async after(
+    { node, seed }: OverlapCase,
+    more: readonly number[],
+    body: (session: Session<S>) => Promise<CaseResult>,
+  ): Promise<CaseResult> {
+    const { misses } = this;
+    const { start, edges } = pathTree(this.world.graph).pathTo(node);
+    const path = [...edges, ...more];
+    if (path.some((edge) => (misses.get(edge) ?? 0) >= missesMax)) return 'skipped';
+    const attempt = async (session: Session<S>): Promise<CaseResult | undefined> => {
+      if (!session.nodes.includes(start)) return 'skipped';
+      for (const edge of path) {
+        const followed = await this.stepper.follow(session, edge);
+        if (followed === 'wrong-choice') return undefined;
+        misses.set(edge, followed === 'missed' ? (misses.get(edge) ?? 0) + 1 : 0);
+        if (followed === 'missed') return 'skipped';
+      }
+      return body(session);
+    };
+    while (!this.world.ended) {
+      const result = await asOrigin(() => this.withSubject(start, seed, attempt));
+      if (result !== undefined) return result;
+    }
+    return 'skipped';
+  }
+
+  private async withSubject(
+    start: number,
+    seed: number,
+    body: (session: Session<S>) => Promise<CaseResult | undefined>,
+  ): Promise<CaseResult | undefined> {
+    let session: Session<S> | undefined;
+    let result: CaseResult | undefined;
+    const failed = (error: unknown): CaseResult =>
+      error instanceof RunEnded
+        ? 'skipped'
+        : runningFailure(this.world, session, rejectionOf(error, session?.asked));
+    try {
+      session = await Session.start(this.world, start, seed);
+      await session.begin();
+      result = await body(session);
+    } catch (error) {
+      result = failed(error);
+    } finally {
+      await session?.stop().catch((error: unknown) => {
+        // A subject may well fail to stop while a call is blocked.
+        if (result !== 'blocked' && typeof result !== 'object') result = failed(error);
+      });
+    }
+    return result;
+  }
+
+  private async overlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
+    const { world, stepper } = this;
+    const planned = this.planned(session, given);
+    if (planned === undefined) return 'skipped';
+    const { runtime } = session.live;
+    const advances = runtime?.advances;
+    // A blocked call must not move time further than the calls do one after another.
+    if (runtime !== undefined && planned.some(({ contested }) => contested)) {
+      const durations = given.edges.map((edge) => stepper.known.get(edge)!.virtualMs);
+      runtime.horizon = durations.reduce((sum, ms) => sum + ms, runtime.now);
+    }
+    const calls = await beginTogether(session, planned, given.gap);
+    if (runtime !== undefined) runtime.horizon = Infinity;
+    stepper.steps += calls.length;
+    const { node, gap } = given;
+    const path = session.pathTo(node);
+    const group: Group<S> = { session, calls, gap, node, nodes: session.nodes, path };
+    describeStrays((rejection) => groupFailure(group, { rejection }));
+    const thrown = calls.find((call) => this.isFault(call))?.result;
+    if (thrown !== undefined && 'error' in thrown) return this.threw(group, thrown.error);
+    if (calls.some(({ result }) => result === undefined || 'error' in result)) return 'blocked';
+    // A guard before `advance` runs before the other calls have taken effect.
+    const answers = calls.map((call) => this.answerOf(call, runtime?.advances === advances));
+    const explaining = explainingOrders(world, session.nodes, answers);
+    let match: Match;
+    try {
+      match = await this.matching(session, explaining);
+    } catch (error) {
+      return this.threw(group, error);
+    }
+    if (match.orders.length === 0) return groupFailure(group, { row: match.row, explaining });
+    if (calls.length < 2) return 'skipped';
+    return (await this.followUp(group, match, given)) ?? 'matched';
+  }
+
+  private planned(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
+    const { world, stepper } = this;
+    const labels = edges.map((edge) => world.graph.edgeLabel[edge]!);
+    const keys = edges.map((edge) => stepper.known.get(edge)!.key);
+    const choices = keys.filter((key) => key !== '');
+    // A binding may assume that a choice is used once, as when it removes a message.
+    const ids = keys.map((key, i) => (this.policy.strict ? `${labels[i]} ${key}` : key));
+    if (new Set(ids.filter((_, i) => keys[i] !== '')).size < choices.length) return undefined;
+    if (!this.policy.allows(session.nodes, labels)) return undefined;
+    const orders = modelOrders(world, session.nodes, labels);
+    return labels.map((label, i) => ({
+      label,
+      contested: isContested(orders, i),
+      find: (offered) => offered.findIndex((choice, at) => stepper.keyOf(choice, at) === keys[i]),
+    }));
+  }
+
+  private isFault({ result, contested }: BegunCall): boolean {
+    if (result === undefined || !('error' in result)) return false;
+    return !contested || this.policy.strict || result.error instanceof RunEnded;
+  }
+
+  private threw(group: Group<S>, error: unknown): CaseResult {
+    if (error instanceof RunEnded) return 'skipped';
+    return groupFailure(group, { rejection: rejectionOf(error) });
+  }
+
+  private answerOf({ label, result, immediate, isVoid }: BegunCall, isTimeStill: boolean): Answer {
+    const { world } = this;
+    const { answer } = result as { readonly answer: boolean | string };
+    const done =
+      typeof answer === 'string'
+        ? world.graph.labels.indexOf(world.outcome(world.call(label), answer).label)
+        : label;
+    const confirmed = isVoid === true ? 'void' : 'awaited';
+    const trust = immediate || !isTimeStill ? 'unconfirmed' : confirmed;
+    return { label: done, taken: answer !== false, trust: this.policy.strict ? 'strict' : trust };
+  }
+
+  private async matching(session: Session<S>, orders: readonly Order[]): Promise<Match> {
+    const observe = async (): Promise<Match> => {
+      const row = await session.look();
+      return { row, orders: orders.filter(({ end }) => this.world.shows(row, end)) };
+    };
+    const found = await observe();
+    if (found.orders.length > 0 || orders.length === 0 || session.live.runtime !== undefined)
+      return found;
+    await new Promise((resolve) => real.setTimeout(resolve, lateEffectsMs));
+    return observe();
+  }
+
+  private async followUp(
+    group: Group<S>,
+    { orders, row }: Match,
+    { seed, followUp }: OverlapCase,
+  ): Promise<Failure | undefined> {
+    const { session, calls } = group;
+    // A call that ran where the model disables it may have left the binding's bookkeeping wrong.
+    const isIdle = ({ call, edge }: Order['steps'][number]): boolean =>
+      edge === undefined && (calls[call]!.result as { answer: unknown }).answer !== false;
+    if (orders.every(({ steps }) => steps.some(isIdle))) return undefined;
+    describeStrays((rejection) => followUpFailure(group, orders, rejection));
+    // No single edge describes the group, so the session's path starts again after it.
+    session.steps.length = 0;
+    session.nodes = [...new Set(orders.map(({ end }) => end))];
+    session.row.set(row);
+    try {
+      await this.stepper.wander(session, new Random(seed), followUp);
+      return undefined;
+    } catch (error) {
+      if (error instanceof RunEnded) return undefined;
+      return followUpFailure(group, orders, rejectionOf(error, session.asked));
+    }
+  }
+}

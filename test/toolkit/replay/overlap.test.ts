@@ -1,0 +1,311 @@
+/** Overlapping calls: races are found, shrunk and repeated, and correct code raises no alarm. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { graphOf } from '../../../bench/modelGraph.ts';
+import type { AnyRunningBinding } from '../../../conformance/binding/loadBinding.ts';
+import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
+import type { StateGraph } from '../../../conformance/graph/graph.ts';
+import type { Failure } from '../../../conformance/replay/failure.ts';
+import { runOverlaps } from '../../../conformance/replay/overlap/overlapPhase.ts';
+import { runPhases } from '../../../conformance/replay/running/phases.ts';
+import { runningDefaults } from '../../../conformance/replay/shares/share.ts';
+import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
+import type { Runtime } from '../../../conformance/runtime/runtime.ts';
+
+interface Model {
+  readonly graph: StateGraph;
+  readonly parameterNames: Record<string, string[]>;
+}
+
+const seeds = [1, 2, 3, 4, 5];
+const each = (action: string) => ['a', 'b', 'c'].map((c) => ({ action, args: [c] }));
+
+function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<S>, seed: number) {
+  return {
+    graph,
+    binding: binding as AnyRunningBinding,
+    options: { constants: {}, parameterNames },
+    settings: { ...runningDefaults, seed, steps: 600 },
+    shard: { index: 0, count: 1 },
+  };
+}
+
+async function failureOf<S>(model: Model, binding: RunningBinding<S>, seed = 1) {
+  const { failed, paths } = await runOverlaps(contextOf(model, binding, seed));
+  expect(paths).toBeGreaterThan(0);
+  return failed[0]?.failure as Failure;
+}
+
+const lockModel: Model = {
+  parameterNames: { Acquire: ['c'], Release: ['c'] },
+  graph: graphOf({
+    initial: [{ holder: '' }],
+    labels: [...each('Acquire'), ...each('Release')],
+    next: ({ holder }, { action, args: [c] }) => {
+      if (action === 'Acquire') return holder === '' ? [{ holder: c! }] : [];
+      return holder === c ? [{ holder: '' }] : [];
+    },
+  }),
+};
+
+interface Lock {
+  holder: string;
+  contenders: number;
+  readonly runtime: Runtime;
+}
+
+const lock = (
+  acquire: (s: Lock, c: string) => unknown,
+  more: Partial<RunningBinding<Lock>> = {},
+): RunningBinding<Lock> => ({
+  name: 'lock',
+  spec: 'Lock.tla',
+  start: (_constants, _initial, runtime) => ({ holder: '', contenders: 0, runtime }),
+  actions: {
+    Acquire: (s, { c }: { c: string }) => acquire(s, c),
+    Release: (s, { c }: { c: string }) => s.holder === c && (s.holder = ''),
+  },
+  observe: ({ holder }) => ({ holder }),
+  ...more,
+});
+
+async function checkThenAct(s: Lock, c: string): Promise<boolean> {
+  if (s.holder !== '') return false;
+  await turn();
+  s.holder = c;
+  return true;
+}
+
+describe('a lock', () => {
+  it('fails by default if two callers get it, although its state is legal', async () => {
+    const { counts, failures } = await runPhases(contextOf(lockModel, lock(checkThenAct), 1));
+    expect(counts.map(({ name }) => name)).toEqual(['tour', 'walk', 'overlap']);
+    const [failure] = failures as [Failure];
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
+    expect(failure.summary).toContain('no order of them in the model gives these results');
+    expect(failure.overlap?.calls.map(({ result }) => result)).toEqual(['taken', 'taken']);
+    expect(failure.text).toMatch(/Acquire\("."\), then Acquire\("."\) refused/);
+    const { steps } = shownFailure(failure, { title: '', repeat: '' });
+    expect(steps.at(-1)?.action).toMatch(/^Acquire\("."\) \|\| Acquire\("."\)$/);
+  });
+
+  it('is not overlapped if the binding opts out', async () => {
+    for (const overlap of [false, { except: ['Acquire'] }]) {
+      const { verdict } = await runPhases(contextOf(lockModel, lock(checkThenAct, { overlap }), 1));
+      expect(verdict).toBe('ok');
+    }
+    const misspelt = lock(checkThenAct, { overlap: { except: ['Aquire'] } });
+    await expect(failureOf(lockModel, misspelt)).rejects.toThrow('names Aquire');
+  });
+
+  it('passes if it checks and acts atomically', async () => {
+    const atomic = lock((s, c) => turn().then(() => s.holder === '' && (s.holder = c)));
+    for (const seed of seeds) expect(await failureOf(lockModel, atomic, seed)).toBeUndefined();
+  });
+
+  it('fails if both callers back off, unless the code refines the spec', async () => {
+    const backOff = async (s: Lock, c: string): Promise<unknown> => {
+      s.contenders += 1;
+      await turn();
+      const isAlone = s.contenders === 1;
+      await turn();
+      s.contenders -= 1;
+      return isAlone && s.holder === '' && (s.holder = c);
+    };
+    expect((await failureOf(lockModel, lock(backOff))).kind).toBe('forbidden');
+    expect(await failureOf(lockModel, lock(backOff, { refines: true }))).toBeUndefined();
+  });
+
+  it.each([
+    ['blocks', () => new Promise(() => undefined)],
+    ['throws', () => Promise.reject(new Error('already locked'))],
+  ])('may have a loser that %s', async (_how, lose) => {
+    let running = 0;
+    const binding = lock(
+      (s, c) => s.holder === '' && turn().then(() => (s.holder === '' ? (s.holder = c) : lose())),
+      { stop: () => (running -= 1) },
+    );
+    const start: typeof binding.start = (...args) => ((running += 1), binding.start(...args));
+    const { verdict } = await runOverlaps(contextOf(lockModel, { ...binding, start }, 1));
+    expect({ verdict, running }).toEqual({ verdict: 'ok', running: 0 });
+  });
+
+  it('does not expire in virtual time while the loser waits', async () => {
+    const lease = async (s: Lock, c: string): Promise<unknown> => {
+      if (s.holder !== '') return false;
+      await Promise.resolve();
+      while (s.holder !== '') await new Promise((done) => setTimeout(done, 10));
+      setTimeout(() => (s.holder = ''), 1000);
+      return (s.holder = c);
+    };
+    const { verdict } = await runOverlaps(
+      contextOf(lockModel, lock(lease, { deterministic: true }), 1),
+    );
+    expect(verdict).toBe('ok');
+  });
+
+  it('trusts a synchronous result only in strict mode', async () => {
+    const lazy = (s: Lock, c: string): boolean => {
+      if (s.holder !== '') return false;
+      queueMicrotask(() => (s.holder ||= c));
+      return true;
+    };
+    const deterministic = true;
+    expect(await failureOf(lockModel, lock(lazy, { deterministic }))).toBeUndefined();
+    const strict = lock(lazy, { deterministic, overlap: { strict: true } });
+    expect((await failureOf(lockModel, strict)).kind).toBe('forbidden');
+  });
+});
+
+const limit = 5;
+const counterModel = (action: string): Model => ({
+  parameterNames: { [action]: [] },
+  graph: graphOf({
+    initial: [{ n: 0 }],
+    labels: [{ action, args: [] }],
+    next: ({ n }) => (Number(n) < limit ? [{ n: Number(n) + 1 }] : []),
+  }),
+});
+
+interface Counter {
+  n: number;
+  busy: number;
+  readonly runtime: Runtime;
+}
+
+/** The bound is the model's, so the binding enforces it. */
+const counter = (
+  increment: (s: Counter) => unknown,
+  more: Partial<RunningBinding<Counter>> = {},
+  action = 'Increment',
+): RunningBinding<Counter> => ({
+  name: 'counter',
+  spec: 'Counter.tla',
+  start: (_constants, _initial, runtime) => ({ n: 0, busy: 0, runtime }),
+  actions: { [action]: (s) => s.n < limit && increment(s) },
+  observe: ({ n }) => ({ n }),
+  ...more,
+});
+
+async function readThenWrite(s: Counter): Promise<void> {
+  const { n } = s;
+  await turn();
+  s.n = n + 1;
+}
+
+describe('a counter', () => {
+  const model = counterModel('Increment');
+
+  it('is not pushed past a bound that the binding checks', async () => {
+    const atomic = counter((s) => turn().then(() => (s.n += 1)));
+    for (const seed of seeds) expect(await failureOf(model, atomic, seed)).toBeUndefined();
+  });
+
+  it('fails with two calls in the first state where it loses an update', async () => {
+    const binding = counter((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
+    for (const seed of seeds) {
+      const { path, overlap, differences } = await failureOf(model, binding, seed);
+      expect(path!.length + overlap!.calls.length).toBe(4);
+      expect(differences).toMatchObject([{ variable: 'n', code: '3', model: '4' }]);
+    }
+  });
+
+  it('is not overlapped if its name says that it waits', async () => {
+    const binding = counter(readThenWrite, {}, 'ClockTick');
+    const result = await runOverlaps(contextOf(counterModel('ClockTick'), binding, 1));
+    expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
+  });
+
+  it('repeats a race that depends on the schedule, from its seed', async () => {
+    const binding = counter(
+      async (s) => {
+        const store = s.runtime.interleave({
+          get: () => Promise.resolve(s.n),
+          set: (n: number) => Promise.resolve((s.n = n)),
+        });
+        await store.set((await store.get()) + 1);
+      },
+      { deterministic: true },
+    );
+    for (const seed of seeds) {
+      const { text } = await failureOf(model, binding, seed);
+      expect(text).not.toContain('did not reproduce');
+      expect((await failureOf(model, binding, seed)).text).toBe(text);
+    }
+  });
+
+  it('finds a race that needs the second call to start late', async () => {
+    const binding = counter(async (s) => {
+      if (s.busy > 0) return (s.n += 1);
+      await turn();
+      if (s.busy > 0) return turn().then(() => turn().then(() => (s.n += 1)));
+      s.busy = 1;
+      await readThenWrite(s);
+      return (s.busy = 0);
+    });
+    expect((await failureOf(model, binding)).overlap?.gap).toMatch(/event-loop turn/);
+  });
+
+  it('finds damage that only a later step shows', async () => {
+    const binding = counter(async (s) => {
+      if (s.busy < 0) return false;
+      const wasBusy = s.busy;
+      s.busy = 1;
+      await turn();
+      s.busy = -wasBusy;
+      return (s.n += 1);
+    });
+    const failure = await failureOf(model, binding);
+    expect(failure).toMatchObject({ kind: 'missing', step: 3, overlap: { step: 1 } });
+    expect(failure.summary).toMatch(/^after Increment and Increment overlapped/);
+  });
+
+  it('reports a deadlock and an exception', async () => {
+    const guarded = (onConflict: () => unknown) => async (s: Counter) => {
+      s.busy += 1;
+      await turn();
+      if (s.busy > 1) await onConflict();
+      s.busy -= 1;
+      s.n += 1;
+    };
+    const stuck = guarded(() => new Promise(() => undefined));
+    expect((await failureOf(model, counter(stuck, { stepMs: 500 }))).kind).toBe('no-answer');
+    const throwing = counter(guarded(() => Promise.reject(new Error('torn read'))));
+    expect((await failureOf(model, throwing)).summary).toContain('the action threw: torn read');
+  });
+});
+
+describe('a ticket', () => {
+  const modelFor = (clients: number): Model => ({
+    parameterNames: { Redeem: ['c'], Cancel: [] },
+    graph: graphOf({
+      initial: [{ used: false }],
+      labels: [...each('Redeem').slice(0, clients), { action: 'Cancel', args: [] }],
+      next: ({ used }) => (used === true ? [] : [{ used: true }]),
+    }),
+  });
+  /** Checks, awaits, acts and returns nothing. */
+  const use = () => async (s: { used: boolean }) => {
+    if (s.used) return false;
+    await turn();
+    s.used = true;
+    return undefined;
+  };
+  const ticket = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
+    ...{ name: 'ticket', spec: 'Ticket.tla', overlap },
+    start: () => ({ used: false }),
+    actions: { Redeem: use(), Cancel: use() },
+    observe: ({ used }: { used: boolean }) => ({ used }),
+  });
+
+  it('fails if it is redeemed twice, which only the results show', async () => {
+    const { overlap, differences } = await failureOf(modelFor(2), ticket({}));
+    expect(overlap?.calls.map(({ label }) => label.slice(0, 6))).toEqual(['Redeem', 'Redeem']);
+    expect(differences).toEqual([]);
+  });
+
+  it('may be cancelled to no effect by a binding whose guard is out of date', async () => {
+    expect(await failureOf(modelFor(1), ticket({}))).toBeUndefined();
+    expect((await failureOf(modelFor(1), ticket({ strict: true }))).kind).toBe('forbidden');
+  });
+});
