@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { parseBody } from '../../src/api/input/body.ts';
 import { checkInput } from '../../src/api/input/checkInput.ts';
-import { screenBody, screenedBytesMin } from '../../src/api/input/screenBody.ts';
+import { isCostlyToParse, screenBody, screenedBytesMin } from '../../src/api/input/screenBody.ts';
 import { operations } from '../../src/api/operations.ts';
 import { attributesOf } from '../../src/item/json.ts';
 import { attributesBytes, itemBytesMax } from '../../src/item/size.ts';
@@ -45,11 +45,11 @@ it.each<[string, () => string, RegExp]>([
   ['PutItem', () => put('{"L":[{}]}'), /AttributeValue is empty/],
   ['PutItem', () => put('{"S":"\\ud800"}'), /^Serialization: .*unpaired surrogate/],
   ['PutItem', () => `{"Item":${'['.repeat(1_000)}`, /^Serialization: Start of list/],
-  ['GetItem', () => `{"Key":{"k":${numbers(300)}}}`, /Key size/],
+  ['GetItem', () => `{"Key":{"k":${numbers(300)}}}`, /does not match the schema/],
   ['GetItem', () => `{"AttributesToGet":[${times(70_000, '"a"')}]}`, /too many parameters/],
   ['Scan', () => `{"FilterExpression":"${'('.repeat(5 << 20)}"}`, /parameters have exceeded/],
-  ['Query', () => `{"ExpressionAttributeValues":{":v":${text(3 << 20)}}}`, /values have exceeded/],
-  ['ExecuteStatement', () => `{"Parameters":[${numbers(500_000)}]}`, /values have exceeded/],
+  ['Query', () => `{"ExpressionAttributeValues":{":v":${text(3 << 20)}}}`, /Values have exceeded/],
+  ['ExecuteStatement', () => `{"Parameters":[${numbers(500_000)}]}`, /Item size has exceeded/],
   ['BatchWriteItem', () => `{"RequestItems":{"t":${batch(26, text(1))}}}`, /or equal to 25/],
   [
     'BatchWriteItem',
@@ -129,6 +129,13 @@ describe('an endpoint', () => {
   let endpoint: StartedEndpoint;
   beforeAll(async () => {
     endpoint = await startedEndpoint();
+    const table = {
+      TableName: 'large',
+      BillingMode: 'PAY_PER_REQUEST',
+      KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+      AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+    };
+    await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
   });
   afterAll(() => endpoint.close());
 
@@ -143,18 +150,40 @@ describe('an endpoint', () => {
     expect(answers.map(({ status }) => status)).toEqual([400, 400]);
   });
 
+  const key = '"Key":{"k":{"S":"a"}}';
+  const update = (value: string): string =>
+    `${key},"UpdateExpression":"SET v = :v","ExpressionAttributeValues":{":v":${value}}`;
+  const errorOf = async (operation: string, members: string): Promise<string> => {
+    const { json } = await ask(endpoint.url, operation, `{"TableName":"large",${members}}`);
+    return (json as { message: string }).message;
+  };
+
+  it.each<[string, () => string, RegExp]>([
+    ['GetItem', () => `"Key":{"k":${text(2 << 20)}}`, /Size of hashkey/],
+    ['Scan', () => `"FilterExpression":"${'a,['.repeat(2 << 20)}"`, /expression size: 6291456$/],
+    ['UpdateItem', () => update(text(3 << 20)), /allowed size; size: 3145730$/],
+  ])('leaves a large %s of few values to the full checks', async (operation, members, message) => {
+    expect(await errorOf(operation, members())).toMatch(message);
+  });
+
+  it.each<[string, (value: string) => string]>([
+    ['GetItem', (value) => `"Key":{"k":${value}}`],
+    ['Scan', (value) => `"ExclusiveStartKey":{"k":${value}}`],
+    ['PutItem', (value) => `"Item":{"k":{"S":"a"},"v":${value}}`],
+    ['UpdateItem', update],
+    ['UpdateItem', (value) => `${key},"AttributeUpdates":{"v":{"Value":${value}}}`],
+  ])('gives %s one error for many values and for one long one (%#)', async (operation, members) => {
+    const unscreened = await errorOf(operation, members(`{"L":[${text(3 << 20)}]}`));
+    expect(await errorOf(operation, members(numbers(500_000)))).toBe(
+      unscreened.replace(/; size: \d+$/, ''),
+    );
+  });
+
   it('stores a valid large batch', async () => {
-    const table = {
-      TableName: 'large',
-      BillingMode: 'PAY_PER_REQUEST',
-      KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-      AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
-    };
-    await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
-    const v = { S: 'é'.repeat(204_790) };
+    const v: unknown = JSON.parse(numbers(30_000));
     const large = [...'abc'].map((S) => ({ PutRequest: { Item: { k: { S }, v } } }));
     const body = JSON.stringify({ RequestItems: { large } });
-    expect(Buffer.byteLength(body)).toBeGreaterThan(screenedBytesMin);
+    expect(isCostlyToParse(Buffer.from(body))).toBe(true);
     expect((await ask(endpoint.url, 'BatchWriteItem', body)).json).toEqual({
       UnprocessedItems: {},
     });

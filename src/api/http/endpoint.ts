@@ -18,7 +18,7 @@ import { realClock, sleep } from '../../world/clock.ts';
 import { operationIn } from '../answer.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import { parseBody } from '../input/body.ts';
-import { screenBody, screenedBytesMin } from '../input/screenBody.ts';
+import { isCostlyToParse, screenBody } from '../input/screenBody.ts';
 import { Bodies, smallBytesMax } from './bodies.ts';
 import { EndpointMetrics } from './endpointMetrics.ts';
 import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
@@ -154,7 +154,7 @@ class RequestHandler {
     const early = request.body.length > smallBytesMax ? this.#signerOf(request) : undefined;
     const target = request.headers['x-amz-target'];
     const operation = operationIn(target);
-    if (request.body.length >= screenedBytesMin) {
+    if (isCostlyToParse(request.body)) {
       if (operation === undefined && target !== reportTarget) throw unknownOperation();
       screenBody(operation ?? reportTarget, request.body);
     }

@@ -8,7 +8,7 @@ import { valueOf } from '../../item/json.ts';
 import { attributesBytes, textBytes } from '../../item/size.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { validation } from '../errors.ts';
-import { variablesBytesMax } from './limits.ts';
+import { variablesBytesMax, variablesTooLarge } from './limits.ts';
 import { OlderParameters, refuseBoth } from './olderParameters.ts';
 import type { Parameters } from './parameters.ts';
 
@@ -72,11 +72,7 @@ export function checkExpressions(given: Parameters, names: readonly string[]): v
 function checkVariables(names: ReadonlyMap<string, string>, values: Attributes): void {
   let bytes = attributesBytes(values);
   for (const [key, name] of names) bytes += key.length + textBytes(name);
-  if (bytes > variablesBytesMax)
-    throw validation(
-      'ExpressionAttributeNames and ExpressionAttributeValues have exceeded the maximum allowed size; ' +
-        `size: ${bytes}`,
-    );
+  if (bytes > variablesBytesMax) throw validation(`${variablesTooLarge}; size: ${bytes}`);
 }
 
 export interface GivenExpressions {

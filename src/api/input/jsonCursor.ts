@@ -25,6 +25,19 @@ const endsLiteral = new Set([...',]} \t\r\n'].map(byteOf));
 
 const isSurrogate = (unit: number, first: number): boolean => unit >= first && unit < first + 0x400;
 
+/** Counts the commas and opening brackets outside strings. The JSON may be malformed. */
+export function hasMoreNodes(bytes: Buffer, nodesMax: number): boolean {
+  let nodes = 0;
+  for (let at = 0; at < bytes.length && nodes <= nodesMax; at += 1) {
+    const byte = bytes[at]!;
+    if (byte === comma || byte === openBrace || byte === openBracket) nodes += 1;
+    else if (byte === quote)
+      for (at += 1; at < bytes.length && bytes[at] !== quote; at += 1)
+        if (bytes[at] === backslash) at += 1;
+  }
+  return nodes > nodesMax;
+}
+
 export class JsonCursor {
   readonly bytes: Buffer;
   /** The offset of the next byte. */

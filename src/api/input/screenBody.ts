@@ -1,36 +1,46 @@
 /**
  * Screens a large request body before it is parsed. `JSON.parse` needs seconds and a gigabyte for
  * 16 MB of small values, during which the endpoint serves no other client. One pass over the bytes
- * finds malformed JSON, wrong types and exceeded size limits, and stops at the first fault.
+ * finds malformed JSON, wrong types and exceeded size limits, and stops at the first fault. Its errors
+ * are those of the full checks, without the values and sizes that only parsing would reveal.
  */
 import { Refused } from '../../item/refused.ts';
 import { itemBytesMax } from '../../item/size.ts';
 import { tooDeep } from '../../item/value.ts';
-import {
-  invalidValues,
-  itemTooLarge,
-  serialization,
-  transactionTooLarge,
-  validation,
-} from '../errors.ts';
+import { itemTooLarge, serialization, transactionTooLarge, validation } from '../errors.ts';
 import { inputs } from './inputs.ts';
 import {
   closeBrace,
   closeBracket,
+  hasMoreNodes,
   JsonCursor,
   openBrace,
   openBracket,
   quote,
 } from './jsonCursor.ts';
-import { batchKeysMax, batchWritesMax, transactionBytesMax, variablesBytesMax } from './limits.ts';
+import {
+  batchKeysMax,
+  batchWritesMax,
+  notOfSchema,
+  transactionBytesMax,
+  variablesBytesMax,
+  variablesTooLarge,
+} from './limits.ts';
 import { ValueScreen } from './screenValues.ts';
 import type { OtherJson, ValueBudget } from './screenValues.ts';
 import type { ListOf, MapOf, Shape, Structure } from './shape.ts';
 import { lowered } from './shownAs.ts';
 import { checkTypes } from './types.ts';
 
-/** Smaller bodies are cheap to parse, and get DynamoDB's exact choice among several errors. */
 export const screenedBytesMin = 1 << 20;
+const screenedNodesMin = 1 << 16;
+
+/**
+ * Parsing costs by the node, not by the byte. Other bodies are not screened, so they get the exact
+ * error of the full checks, and DynamoDB's choice among several errors.
+ */
+export const isCostlyToParse = (body: Buffer): boolean =>
+  body.length >= screenedBytesMin && hasMoreNodes(body, screenedNodesMin);
 
 /** Limits on everything but attribute values: names, expressions, settings and unknown members. */
 const other = {
@@ -42,6 +52,8 @@ const other = {
   /** Longer names belong to no parameter, and longer literals are no valid number. */
   tokenLengthMax: 1_024,
 };
+
+const updateTooLarge = 'Item size to update has exceeded the maximum allowed size';
 
 const keyNames = ['Key', 'Keys', 'ExclusiveStartKey'];
 const transactions = ['TransactWriteItems', 'ExecuteTransaction'];
@@ -58,26 +70,32 @@ const itemBudget = (): ValueBudget => ({
   isStrict: true,
 });
 
-/** Far more than any valid key has. */
-const keyBudget = (): ValueBudget => ({
-  bytes: 64 << 10,
+/** A key with this many values is no table's key. Its bytes are left to the full checks. */
+const keyBudget = (name: string): ValueBudget => ({
+  bytes: Number.MAX_SAFE_INTEGER,
   elements: 256,
-  exceeded: () => invalidValues('Key size has exceeded the maximum allowed size'),
+  exceeded: () =>
+    validation(
+      name === 'ExclusiveStartKey'
+        ? `The provided starting key is invalid: ${notOfSchema}`
+        : notOfSchema,
+    ),
   isStrict: true,
 });
 
-/** For the expression values or statement parameters of one action. */
-const operandBudget = (): ValueBudget => ({
+/** For all expression values of one action. */
+const variablesBudget = (): ValueBudget => ({
   bytes: variablesBytesMax,
-  elements: 0,
-  exceeded: () => invalidValues('Attribute values have exceeded the maximum allowed size'),
+  elements: Number.MAX_SAFE_INTEGER,
+  exceeded: () => validation(variablesTooLarge),
   isStrict: false,
 });
 
 class BodyScreen implements OtherJson {
   readonly #operation: string;
   readonly #cursor: JsonCursor;
-  #operands = operandBudget();
+  /** Shared by the operands of one action. */
+  #operands: ValueBudget | undefined;
   #nodesLeft: number;
   #textBytesLeft = other.textBytesMax;
   #valueBytesLeft: number;
@@ -145,7 +163,7 @@ class BodyScreen implements OtherJson {
     let length = 0;
     for (let more = cursor.enter(closeBracket); more; more = cursor.next(closeBracket)) {
       checkLength(shape, (length += 1), name);
-      if (shape.of.is === 'structure') this.#operands = operandBudget();
+      if (shape.of.is === 'structure') this.#operands = undefined;
       this.read(shape.of, name);
     }
   }
@@ -156,8 +174,9 @@ class BodyScreen implements OtherJson {
     if (name === 'Item' || keyNames.includes(name)) {
       if ((this.#itemsLeft -= 1) < 0)
         throw validation(`Too many items requested for the ${this.#operation} call`);
-      return this.#values(name === 'Item' ? itemBudget() : keyBudget(), 'attributes');
+      return this.#values(name === 'Item' ? itemBudget() : keyBudget(name), 'attributes');
     }
+    if (name === 'ExpressionAttributeValues') return this.#variables();
     let length = 0;
     for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
       checkLength(shape, (length += 1), name);
@@ -166,11 +185,33 @@ class BodyScreen implements OtherJson {
     }
   }
 
+  #variables(): void {
+    const cursor = this.#cursor;
+    const budget = variablesBudget();
+    let elementsMax = 0;
+    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+      this.spend(cursor.name());
+      const before = budget.elements;
+      this.#values(budget, 'value');
+      elementsMax = Math.max(elementsMax, before - budget.elements);
+    }
+    // Last, because the full checks report the total size first.
+    if (elementsMax > itemBytesMax) throw this.#operandTooLarge();
+  }
+
+  /** A statement parameter, or a value of the parameters that preceded expressions. */
   #operand(): void {
     this.spend(0);
-    // No item can store, or be equal to, a value with more elements.
+    const exceeded = (): Error => this.#operandTooLarge();
+    const bytes = variablesBytesMax;
+    this.#operands ??= { bytes, elements: 0, exceeded, isStrict: false };
     this.#operands.elements = itemBytesMax;
     this.#values(this.#operands, 'value');
+  }
+
+  /** No item can store, or be equal to, a value with more elements than an item has bytes. */
+  #operandTooLarge(): Error {
+    return this.#operation === 'UpdateItem' ? validation(updateTooLarge) : itemTooLarge();
   }
 
   #values(budget: ValueBudget, what: 'attributes' | 'value'): void {

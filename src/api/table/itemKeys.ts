@@ -7,6 +7,7 @@ import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { partitionPrefix } from '../../services/requests/itemClient.ts';
 import { invalidValues, validation } from '../errors.ts';
+import { notOfSchema } from '../input/limits.ts';
 import type { KeyAttribute, Table } from './table.ts';
 
 export const keyAttributes = ({ partition, sort }: Table): readonly KeyAttribute[] =>
@@ -46,7 +47,7 @@ export function keyOfItem(table: Table, item: Attributes): string {
   return textOf(table, values.filter(isKeyValue));
 }
 
-export const notOfSchema = 'The provided key element does not match the schema';
+export { notOfSchema };
 
 /** Of a `Key` of a request: it has nothing else. `wrong`: what is told of one that is none. */
 export function keyOf(
