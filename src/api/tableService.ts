@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { SealedObjects, TableBackups } from '../services/backup/tableBackups.ts';
 import { TableHistory } from '../services/backup/tableHistory.ts';
-import type { ArchiveAccess } from '../services/backup/tableHistory.ts';
+import type { ArchiveAccess } from '../services/backup/archiveAccess.ts';
 import type { Kinesis } from '../services/kinesis/kinesis.ts';
 import { TableGroups } from '../services/metadata/tableGroups.ts';
 import type { TableGroupsOptions } from '../services/metadata/tableGroups.ts';

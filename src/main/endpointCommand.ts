@@ -82,7 +82,7 @@ async function startParts(
   atEnd(() => router?.close());
   // The other processes of a region are spared its grammars.
   const { startEndpoint } = await import('../api/http/endpoint.ts');
-  const { archiveAccess } = await import('../services/backup/tableHistory.ts');
+  const { archiveAccess } = await import('../services/backup/archiveAccess.ts');
   const archive = await archiveAccess(region);
   atEnd(() => archive?.store.close?.());
   atEnd(() => archive?.buckets.close());

@@ -7,12 +7,11 @@
  * Of each copy: offset 0 the prefix of fileFormat.ts (16), 16 checksum of what follows (4), 20 the
  * fields as JSON. Fields may be added.
  */
-import { crc32 } from 'node:zlib';
 import type { Kept } from '../protocol/deployment.ts';
 import type { Disk } from '../world/disk.ts';
 import { randomBytes } from '../world/random.ts';
-import { hasPrefix, prefixBytes, writePrefix } from './fileFormat.ts';
 import type { FileKind } from './fileFormat.ts';
+import { openJson, sealJson } from './sealedJson.ts';
 import { readWhole, replaceFile } from './wholeFile.ts';
 
 /** The first is written first. */
@@ -24,7 +23,6 @@ export const identityNames = ['identity-a', 'identity-b'] as const;
 export const identityKind: FileKind = { magic: 'triadidn', format: 3 };
 /** The newest format of the region's that programs have which know no pins. */
 export const unpinnedFormatMax = 5;
-const jsonAt = prefixBytes + 4;
 
 export interface Identity {
   readonly region: string;
@@ -65,21 +63,6 @@ export const newDisk = (): string => randomBytes(diskBytes).toString('hex');
 
 /** A name that no region had before: for one that begins, or that goes on from another's backup. */
 export const newHistory = (): string => randomBytes(historyBytes).toString('hex');
-
-/** A value as a small file of its kind. */
-export function sealJson(kind: FileKind, value: object): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(jsonAt), Buffer.from(JSON.stringify(value))]);
-  writePrefix(bytes, kind);
-  bytes.writeUInt32LE(crc32(bytes.subarray(jsonAt)), prefixBytes);
-  return bytes;
-}
-
-/** What `sealJson` was given; undefined where the bytes are damaged, throws NewerFormat. */
-export function openJson(kind: FileKind, bytes: Buffer, name: string): unknown {
-  if (!hasPrefix(bytes, kind, name) || bytes.length < jsonAt) return undefined;
-  if (crc32(bytes.subarray(jsonAt)) !== bytes.readUInt32LE(prefixBytes)) return undefined;
-  return JSON.parse(bytes.toString('utf8', jsonAt));
-}
 
 /** Undefined where there is none that is whole. Nothing is touched. */
 export async function readIdentity(disk: Disk): Promise<Identity | undefined> {

@@ -7,7 +7,7 @@ import { startEndpoint } from '../../src/api/http/endpoint.ts';
 import type { Endpoint, EndpointOptions } from '../../src/api/http/endpoint.ts';
 import { streamOperations } from '../../src/api/operations.ts';
 import { reportsPage } from '../../src/services/availability/report.ts';
-import { archiveAccess } from '../../src/services/backup/tableHistory.ts';
+import { archiveAccess } from '../../src/services/backup/archiveAccess.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { fetchPage, postPage } from '../../src/services/region/fetchPage.ts';

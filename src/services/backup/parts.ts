@@ -9,7 +9,7 @@ import { open, readdir } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { FileKind } from '../../storage/fileFormat.ts';
-import { openJson, sealJson } from '../../storage/identity.ts';
+import { openJson, sealJson } from '../../storage/sealedJson.ts';
 import { readWhole, writeWhole } from '../../storage/wholeFile.ts';
 import { realDisk } from '../../world/disk.ts';
 import { makeFolder } from '../../world/makeFolder.ts';

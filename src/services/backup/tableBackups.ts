@@ -8,7 +8,7 @@ import { readStored } from '../../item/storedText.ts';
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import type { FileKind } from '../../storage/fileFormat.ts';
-import { openJson, sealJson } from '../../storage/identity.ts';
+import { openJson, sealJson } from '../../storage/sealedJson.ts';
 import { randomName } from '../../world/random.ts';
 
 const kind: FileKind = { magic: 'triadtbk', format: 1 };

@@ -6,17 +6,11 @@
 import { parentOf } from '../../protocol/streams.ts';
 import type { Group } from '../../protocol/streams.ts';
 import { Archive, ArchiveDamaged } from '../../storage/archive/archive.ts';
-import type { ObjectStore } from '../../storage/archive/objectStore.ts';
-import { scratchEngine } from '../../storage/items/scratchEngine.ts';
 import type { Scratch } from '../../storage/items/scratchEngine.ts';
 import { RebuiltCopy } from '../../storage/log/rebuild.ts';
 import { inTable } from '../../storage/placement.ts';
 import { writesOf } from '../node/archiving/archivedCommand.ts';
-import { archiveStore } from '../node/archiving/archiveStore.ts';
-import { usualBackupDays } from '../node/archiving/archiving.ts';
-import type { RegionConfig } from '../region/regionConfig.ts';
-import { bucketsBeside } from './buckets.ts';
-import type { Buckets } from './buckets.ts';
+import type { ArchiveAccess } from './archiveAccess.ts';
 
 export interface Point {
   /** The table's id. */
@@ -45,30 +39,6 @@ export interface WriteTimes {
 /** It is of no use to try again. */
 export const lost = (why: string): Error => new ArchiveDamaged(why);
 export const isLost = (error: unknown): boolean => error instanceof ArchiveDamaged;
-
-/** What an endpoint needs to read a region's archive. */
-export interface ArchiveAccess {
-  readonly store: ObjectStore;
-  readonly buckets: Buckets;
-  readonly scratch: () => Promise<Scratch>;
-  /** So far back it goes. */
-  readonly days: number;
-}
-
-/** Undefined: the region has none. */
-export async function archiveAccess({
-  archive,
-  backupDays = usualBackupDays,
-}: RegionConfig): Promise<ArchiveAccess | undefined> {
-  return (
-    archive && {
-      store: await archiveStore(archive),
-      buckets: await bucketsBeside(archive),
-      scratch: () => scratchEngine('backup'),
-      days: backupDays,
-    }
-  );
-}
 
 export class TableHistory {
   readonly #archive: Archive;

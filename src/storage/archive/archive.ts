@@ -20,7 +20,7 @@ import {
   rangeOfName,
   segmentsPrefix,
 } from './archiveManifest.ts';
-import { sealJson } from '../identity.ts';
+import { sealJson } from '../sealedJson.ts';
 import type { ListedRange, Mark } from './archiveManifest.ts';
 import { decodeSegment, encodeSegment, encoding } from './archiveSegment.ts';
 import type { ArchivedEntry } from './archiveSegment.ts';

@@ -3,7 +3,7 @@
  * written once for an archive, by whoever finds it empty or its own, and never for another region. An
  * archive of the time before there were owners has none.
  */
-import { openJson, sealJson } from '../identity.ts';
+import { openJson, sealJson } from '../sealedJson.ts';
 import type { Identity } from '../identity.ts';
 import type { FileKind } from '../fileFormat.ts';
 

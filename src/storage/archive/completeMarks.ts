@@ -9,7 +9,7 @@
 import type { Mark, Slots } from '../../protocol/regionRestore.ts';
 import { randomName } from '../../world/random.ts';
 import type { FileKind } from '../fileFormat.ts';
-import { openJson, sealJson } from '../identity.ts';
+import { openJson, sealJson } from '../sealedJson.ts';
 import { padded } from './archiveManifest.ts';
 import type { ObjectStore } from './objectStore.ts';
 

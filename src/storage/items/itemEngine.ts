@@ -35,7 +35,7 @@ function openingFailure(folder: string, { cause, message }: Error): Error {
   const because = { cause };
   if (code === 'LEVEL_LOCKED') {
     return new StoreInUse(
-      `${folder} is in use by another process. Stop that process, or use another folder.`,
+      `${folder} is in use by another process: stop that process, or use another folder.`,
       because,
     );
   }

@@ -8,12 +8,10 @@ import { init, split } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
-import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { inTable, placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
 export const tableId = '0123456789abcdef';
 
@@ -88,12 +86,24 @@ async function addSnapshot(
   await archive.snapshots(group).addBirth({ slot, atMs: timeMs(now) });
 }
 
+/** `diskStore` draws random file names, which would keep this replay out of the cache. */
+function memoryStore(): ObjectStore {
+  const objects = new Map<string, Buffer>();
+  return {
+    put: async (name, bytes) => void objects.set(name, Buffer.from(bytes)),
+    get: async (name) => objects.get(name),
+    list: async (prefix, _max, after = '') =>
+      [...objects.keys()].filter((name) => name.startsWith(prefix) && name > after).sort(),
+    delete: async (name) => void objects.delete(name),
+  };
+}
+
 /** Only a restore reads the archive, so it is written when one is tried. */
 export async function archiveOf(
   uploads: readonly Upload[],
   places: readonly number[],
 ): Promise<ObjectStore> {
-  const store = diskStore(memoryDisk());
+  const store = memoryStore();
   const archive = new Archive(store);
   const also = places.map((place) => itemOf(1, [], place));
   const first = entryOf(1, { kind: 'write', call: '1', ...rangeWrite(1, []), also });

@@ -6,7 +6,7 @@
  * begins another log, and is none of these.
  */
 import { z } from 'zod/v3';
-import { openJson, sealJson } from '../../../storage/identity.ts';
+import { openJson, sealJson } from '../../../storage/sealedJson.ts';
 import type { FileKind } from '../../../storage/fileFormat.ts';
 import { readWhole, replaceFile } from '../../../storage/wholeFile.ts';
 import { Malformed } from '../../../world/bytes.ts';

@@ -1,0 +1,21 @@
+/** Small JSON files: the prefix of fileFormat.ts (16 bytes), a checksum of the rest (4), and the JSON. */
+import { crc32 } from 'node:zlib';
+import { hasPrefix, prefixBytes, writePrefix } from './fileFormat.ts';
+import type { FileKind } from './fileFormat.ts';
+
+const jsonAt = prefixBytes + 4;
+
+/** A value as a small file of its kind. */
+export function sealJson(kind: FileKind, value: object): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(jsonAt), Buffer.from(JSON.stringify(value))]);
+  writePrefix(bytes, kind);
+  bytes.writeUInt32LE(crc32(bytes.subarray(jsonAt)), prefixBytes);
+  return bytes;
+}
+
+/** What `sealJson` was given; undefined where the bytes are damaged, throws NewerFormat. */
+export function openJson(kind: FileKind, bytes: Buffer, name: string): unknown {
+  if (!hasPrefix(bytes, kind, name) || bytes.length < jsonAt) return undefined;
+  if (crc32(bytes.subarray(jsonAt)) !== bytes.readUInt32LE(prefixBytes)) return undefined;
+  return JSON.parse(bytes.toString('utf8', jsonAt));
+}
