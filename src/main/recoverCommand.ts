@@ -3,7 +3,7 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
 import type { LostMembers } from '../services/control/lostMembers.ts';
-import { proceedWithout, recover } from '../services/control/recover.ts';
+import { proceedWithout, realWorld, recover } from '../services/control/recover.ts';
 import type { Recovered } from '../services/control/recover.ts';
 import { noCopy } from '../services/control/recovery.ts';
 import type { Recovery, Stuck } from '../services/control/recovery.ts';
@@ -122,8 +122,8 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
     );
   }
   const recovered = [
-    ...(await recover(region, plans, keys)),
-    ...(await proceedWithout(region, waiting, keys)),
+    ...(await recover(region, plans, realWorld(keys))),
+    ...(await proceedWithout(region, waiting, realWorld(keys))),
   ];
   // Last: the records that tell of these may have been recovered just now.
   const isHeld = region.groups.some(({ number }) => number === flags.group);

@@ -1,15 +1,17 @@
-/**
- * What `triad recover` does for groups that wait for a member whose disk is lost, in a simulated world.
- * It never has a group go on from fewer than most of its members, so nothing may be lost by it.
- */
+/** What `triad recover` does, in a simulated world. */
 import { deedsOf, lostMembers } from '../../src/services/control/lostMembers.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
-import { nodeStatus, withPlaced } from '../../src/services/node/status/nodeStatus.ts';
+import * as recovery from '../../src/services/control/recover.ts';
+import { toRecover } from '../../src/services/control/toRecover.ts';
+import { nodeStatus, nodeStatuses, withPlaced } from '../../src/services/node/status/nodeStatus.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const healthy = { ready: true, reasons: [], notes: [] };
 
-/** Tells whether any group was waiting for one of these nodes. */
+/**
+ * For groups that wait in doubt for a member whose disk is lost. They keep a majority, so nothing may be lost.
+ * Returns whether any group was waiting for one of these nodes.
+ */
 export function proceedWithout(
   region: SimulatedRegion,
   isLost: (node: string) => boolean,
@@ -28,4 +30,29 @@ export function proceedWithout(
   const asked = plans.flatMap(deedsOf).map(({ node, group, op }) => nodes.ask(node, group, op));
   void Promise.all(asked).then(() => nodes.close());
   return true;
+}
+
+/**
+ * All of `triad recover --lost`, which may lose writes. Returns the outcome for each group that needed recovery.
+ * Throws where the command would refuse: a group has lost a node that is not named.
+ */
+export async function forceRecovery(
+  region: SimulatedRegion,
+  lost: readonly string[],
+): Promise<readonly recovery.Recovered[]> {
+  const life = region.lifeOn('control');
+  const fetchPage = region.pages.fetcherOf(life);
+  const world = { wire: region.network.wireOf(life), clock: life.clock, fetchPage };
+  const seen = await nodeStatuses(region.config, undefined, fetchPage);
+  const { plans, waiting, stuck } = toRecover(region.config, seen);
+  const all = [...plans, ...waiting].flatMap((plan) => plan.lost);
+  const unnamed = all.find((node) => !lost.includes(node));
+  if (unnamed !== undefined) throw new Error(`--lost must also name ${unnamed}`);
+  region.say(`an operator forces recovery without ${lost.join(', ')}`);
+  const config = withPlaced(region.config, seen);
+  return [
+    ...(await recovery.recover(config, plans, world)),
+    ...(await recovery.proceedWithout(config, waiting, world)),
+    ...stuck,
+  ];
 }

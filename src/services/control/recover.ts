@@ -5,8 +5,10 @@
  * two members to lead and write.
  */
 import { realClock, sleep } from '../../world/clock.ts';
+import type { Clock } from '../../world/clock.ts';
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
+import type { Address, Wire } from '../../world/wire.ts';
 import { nodeStatuses } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
@@ -18,7 +20,18 @@ import type { LostMembers } from './lostMembers.ts';
 import { NodeAsks } from './nodeAsks.ts';
 import type { Recovery } from './recovery.ts';
 
-const pause = (): Promise<void> => sleep(realClock, lookMs);
+/** How a recovery reaches the nodes. */
+export interface RecoveryWorld {
+  readonly wire: Wire;
+  readonly clock: Clock;
+  readonly fetchPage: (address: Address, path: string) => Promise<unknown>;
+}
+
+export const realWorld = (keys?: KeyRing): RecoveryWorld => ({
+  wire: securedWire(keys),
+  clock: realClock,
+  fetchPage: (address, path) => fetchPage(address, path, { keys }),
+});
 
 export interface Recovered {
   readonly group: number;
@@ -35,8 +48,7 @@ const groupsMax = 8;
 type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
 
 /** By all groups of one recovery. */
-interface Shared {
-  readonly keys: KeyRing | undefined;
+interface Shared extends RecoveryWorld {
   readonly leaseMs: number;
   readonly growth: CopyGrowth;
 }
@@ -44,23 +56,23 @@ interface Shared {
 export function recover(
   region: RegionConfig,
   plans: readonly Recovery[],
-  keys?: KeyRing,
+  world: RecoveryWorld = realWorld(),
 ): Promise<readonly Recovered[]> {
-  const shared = { keys, leaseMs: region.leaseMs, growth: new CopyGrowth() };
-  return each(region, keys, plans, (plan, ask) => recoverOne(plan, ask, shared));
+  const shared = { ...world, leaseMs: region.leaseMs, growth: new CopyGrowth() };
+  return each(region, world, plans, (plan, ask) => recoverOne(plan, ask, shared));
 }
 
 /** A group is recovered once it serves. */
 export async function proceedWithout(
   region: RegionConfig,
   plans: readonly LostMembers[],
-  keys?: KeyRing,
+  world: RecoveryWorld = realWorld(),
 ): Promise<readonly Recovered[]> {
-  const told = await each(region, keys, plans, async (plan, ask) => {
+  const told = await each(region, world, plans, async (plan, ask) => {
     for (const { node, group, op } of deedsOf(plan)) await ask(node, group, op);
   });
   const groups = told.flatMap(({ group, why }) => (why === undefined ? group : []));
-  const open = await leaderless(region, groups, keys);
+  const open = await leaderless(region, groups, world);
   const why = 'no leader was elected: check triad status and try again';
   return told.map((one) => (open.has(one.group) ? { ...one, why } : one));
 }
@@ -69,15 +81,15 @@ export async function proceedWithout(
 async function leaderless(
   region: RegionConfig,
   groups: readonly number[],
-  keys: KeyRing | undefined,
+  { clock, fetchPage: ask }: RecoveryWorld,
 ): Promise<ReadonlySet<number>> {
   const open = new Set(groups);
-  let atMs = realClock.nowMs();
-  while (open.size > 0 && realClock.nowMs() - atMs < stillMs) {
-    await pause();
-    const all = (await nodeStatuses(region, keys)).flatMap((status) => status?.groups ?? []);
+  let atMs = clock.nowMs();
+  while (open.size > 0 && clock.nowMs() - atMs < stillMs) {
+    await sleep(clock, lookMs);
+    const all = (await nodeStatuses(region, undefined, ask)).flatMap((status) => status?.groups ?? []);
     for (const { group, serving } of all)
-      if (serving && open.delete(group)) atMs = realClock.nowMs();
+      if (serving && open.delete(group)) atMs = clock.nowMs();
   }
   return open;
 }
@@ -85,11 +97,11 @@ async function leaderless(
 /** Carries out the plans, a few at a time. */
 async function each<Plan extends { readonly group: number }>(
   region: RegionConfig,
-  keys: KeyRing | undefined,
+  { wire, clock }: RecoveryWorld,
   plans: readonly Plan[],
   carryOut: (plan: Plan, ask: Ask) => Promise<void>,
 ): Promise<readonly Recovered[]> {
-  const nodes = new NodeAsks({ region, wire: securedWire(keys), clock: realClock });
+  const nodes = new NodeAsks({ region, wire, clock });
   const ask: Ask = async (node, group, op) => {
     const answer = await nodes.ask(node, group, op, askMs);
     if (typeof answer === 'string') throw new Error(`${node} does not answer`);
@@ -117,7 +129,10 @@ async function each<Plan extends { readonly group: number }>(
 }
 
 async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<void> {
-  const { group, from, to, out, epoch, silent } = plan;
+  const { group, from, to, out, epoch, silent, outdated } = plan;
+  const { clock } = shared;
+  // The healer would retire it, but only in a group that has a leader.
+  if (outdated !== undefined) await ask(to.id, group, { kind: 'retire', ...outdated });
   const replica = await copied(
     plan,
     () => ask(to.id, group, { kind: 'build', source: from }),
@@ -132,14 +147,14 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
     storage: to.role === 'storage' ? [...storage, replica] : storage,
   };
   // Leases of the time before may still hold.
-  const untilMs = realClock.nowMs() + 3 * shared.leaseMs;
+  const untilMs = clock.nowMs() + 3 * shared.leaseMs;
   for (;;) {
     try {
       await ask(from, group, force);
       return;
     } catch (error) {
-      if (realClock.nowMs() > untilMs) throw error;
-      await pause();
+      if (clock.nowMs() > untilMs) throw error;
+      await sleep(clock, lookMs);
     }
   }
 }
@@ -148,17 +163,17 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
 async function copied(
   { group, commit, to }: Recovery,
   build: () => Promise<string | undefined>,
-  { keys, growth }: Shared,
+  { clock, fetchPage: ask, growth }: Shared,
 ): Promise<string> {
-  const beganMs = realClock.nowMs();
+  const beganMs = clock.nowMs();
   for (;;) {
     const replica = await build();
-    const page = (await fetchPage(to.http, '/status', { keys })) as NodeStatus;
+    const page = (await ask(to.http, '/status')) as NodeStatus;
     const copy = page.groups.find((each) => each.group === group && each.replica === replica);
-    growth.see(page, group, realClock.nowMs());
+    growth.see(page, group, clock.nowMs());
     if (replica !== undefined && copy !== undefined && copy.copied >= commit) return replica;
-    if (realClock.nowMs() - Math.max(beganMs, growth.grownMs) > stillMs)
+    if (clock.nowMs() - Math.max(beganMs, growth.grownMs) > stillMs)
       throw new Error(`${to.id} did not receive a copy of the group`);
-    await pause();
+    await sleep(clock, lookMs);
   }
 }

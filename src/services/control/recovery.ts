@@ -20,6 +20,8 @@ export interface Recovery {
   /** The member whose place another replica takes. */
   readonly out: string;
   readonly to: NodeEntry;
+  /** An outdated or damaged replica on that node, which is retired to make way for the copy. */
+  readonly outdated?: Pick<GroupStatus, 'replica' | 'epoch'>;
   readonly epoch: number;
   readonly members: readonly string[];
   readonly storage: readonly string[];
@@ -39,6 +41,8 @@ interface Here {
   readonly node: string;
   readonly status: GroupStatus;
 }
+
+type Place = Pick<Recovery, 'to' | 'outdated'>;
 
 export const noCopy = 'no replica is reachable: restore it from the archive';
 
@@ -83,12 +87,12 @@ function recoveryOf(
   const names = left.map(({ status }) => status.replica);
   const gone = members.filter((member) => !names.includes(member));
   const lost = gone.map((member) => nodeOf(group, member));
-  const to = placeOf(region, seen, left);
-  if (to === undefined) {
+  const place = placeOf(region, seen, left, newest);
+  if (place === undefined) {
     const next = `start ${lost.join(' and ')} with an empty folder, or another node`;
     return { group: number, why: `no other node can host a replica: ${next}` };
   }
-  const out = gone.find((member) => nodeOf(group, member) === to.id) ?? gone[0]!;
+  const out = gone.find((member) => nodeOf(group, member) === place.to.id) ?? gone[0]!;
   return {
     group: number,
     from: best.node,
@@ -96,7 +100,7 @@ function recoveryOf(
     slot: best.status.log,
     commit: best.status.commit,
     out,
-    to,
+    ...place,
     epoch,
     members,
     storage,
@@ -116,15 +120,29 @@ function bestOf(copies: readonly Here[]): Here | undefined {
   return copies.toSorted(({ status: a }, { status: b }) => lead(b, a) || b.log - a.log)[0];
 }
 
-/** A node that answers, writes, and holds no member that is left; one that keeps items, if there is any. */
+/**
+ * A writable node that holds no surviving member. Preferred, in this order: another zone than the survivors', a
+ * storage node, and a node on which nothing has to be retired first.
+ */
 function placeOf(
   { nodes }: RegionConfig,
   seen: readonly (NodeStatus | undefined)[],
   left: readonly Here[],
-): NodeEntry | undefined {
-  const free = nodes.filter(({ id, leaving }) => {
-    const isUp = seen.some((each) => each?.node === id && each.mode === 'up');
-    return isUp && leaving !== true && !left.some(({ node }) => node === id);
+  { group, epoch }: GroupStatus,
+): Place | undefined {
+  const survivors = nodes.filter(({ id }) => left.some(({ node }) => node === id));
+  const places = nodes.flatMap((to): Place[] => {
+    const status = seen.find((each) => each?.node === to.id);
+    if (status?.mode !== 'up' || to.leaving === true || survivors.includes(to)) return [];
+    const held = status.groups.find((each) => each.group === group && each.epoch > 0);
+    if (held === undefined) return [{ to }];
+    // A damaged replica of a later epoch may hold writes that the survivors lack.
+    if (held.epoch > epoch) return [];
+    return [{ to, outdated: { replica: held.replica, epoch: held.epoch } }];
   });
-  return free.find(({ role }) => role === 'storage') ?? free[0];
+  const rank = ({ to, outdated }: Place): number =>
+    (survivors.some(({ zone }) => zone === to.zone) ? 4 : 0) +
+    (to.role === 'storage' ? 0 : 2) +
+    (outdated === undefined ? 0 : 1);
+  return places.toSorted((a, b) => rank(a) - rank(b))[0];
 }

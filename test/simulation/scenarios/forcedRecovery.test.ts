@@ -1,0 +1,41 @@
+/** Forced recovery after two outages: a node that was replaced in the first one is back with its old data. */
+import { expect, it } from 'vitest';
+import { bankTable, booking, createBank } from '../bankCalls.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { forceRecovery } from '../operator.ts';
+
+/** l1 replaces n1; then the disks of n3 and l1 are lost, and n2 has the only current copy. */
+async function twoOutages({ region, endpoints, seconds }: Calm): Promise<void> {
+  await endpoints.insist('CreateTable', createBank);
+  await endpoints.insist('UpdateItem', booking('before', 0, 0));
+  region.kill('n1');
+  await seconds(10);
+  await endpoints.insist('UpdateItem', booking('meanwhile', 1, 0));
+  await seconds(1);
+  for (const id of ['n3', 'l1']) {
+    region.kill(id);
+    region.machine(id).wipe();
+  }
+  await seconds(3);
+}
+
+it.each([
+  { beside: 'empty nodes', started: ['n1', 'n3', 'l1'] },
+  { beside: 'no other node', started: ['n1'] },
+])('recovers every group with the replaced node up, and $beside', ({ started }) =>
+  inCalmRegion(async (calm) => {
+    const { region, first, seconds } = calm;
+    await twoOutages(calm);
+    for (const id of started) region.start(id);
+    await seconds(5);
+    expect(region.machine('n1').node!.replicas.get(1)!.lasting.epoch).toBe(1);
+
+    const recovered = await forceRecovery(region, ['n3', 'l1']);
+    expect(recovered).toHaveLength(region.groups.length);
+    expect(recovered.filter(({ why }) => why !== undefined)).toEqual([]);
+    await seconds(5);
+    const { json } = await first.ask('Scan', { TableName: bankTable, ConsistentRead: true });
+    expect(json['Count']).toBe(2);
+  }),
+);
