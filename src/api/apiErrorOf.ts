@@ -1,8 +1,8 @@
 /** From whatever went wrong to what a client is told. */
 import { WrongShape } from '../item/jsonTypes.ts';
 import { Refused } from '../item/refused.ts';
-import { GroupGone, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
-import { ApiError, internal, notThere, serialization, unavailable, validation } from './errors.ts';
+import { DiskFull, GroupGone, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
+import { ApiError, diskFull, internal, notThere, serialization, unavailable, validation } from './errors.ts';
 
 /** Every error as one that is told; `warn` is given those that should not be. */
 export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiError {
@@ -11,6 +11,7 @@ export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiE
   if (error instanceof WrongShape) return serialization(error.message);
   // Its table was deleted a moment ago, by another endpoint.
   if (error instanceof GroupGone) return notThere();
+  if (error instanceof DiskFull) return diskFull(error.message);
   if (error instanceof Unavailable) return unavailable();
   if (!(error instanceof OutcomeUnknown)) warn(error);
   return internal();

@@ -210,6 +210,10 @@ export const unavailable = (): ApiError =>
     status: 503,
   });
 
+/** Nothing happened, and retries will fail until space is freed. */
+export const diskFull = (message: string): ApiError =>
+  new ApiError(`${service}ServiceUnavailableException`, message, { status: 503 });
+
 /** Of large requests there are too many. */
 export const crowded = (): ApiError =>
   new ApiError(

@@ -220,6 +220,14 @@ function decisionOf(written: Read, key: string): Decision {
   };
 }
 
+/** The keys that a change of this key may give a value, as opposed to deleting them. Throws if it is malformed. */
+export function storedKeysOf(text: string, key: string): readonly string[] {
+  const { put, update, several } = JSON.parse(text) as Read;
+  if (several === undefined) return (put ?? update) === undefined ? [] : [key];
+  const writes = [{ key, value: several.value }, ...several.also];
+  return writes.flatMap((write) => (write.value === null ? [] : write.key));
+}
+
 export interface Order {
   readonly decision: Decision;
   /** Nobody looks at the item that it is done to. */

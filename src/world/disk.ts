@@ -7,6 +7,8 @@ import { constants } from 'node:fs';
 import { open, readdir, rename, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freeSpace } from './freeSpace.ts';
+import type { Space } from './freeSpace.ts';
 import { lockFile } from './lockFile.ts';
 import { makeFolder } from './makeFolder.ts';
 import { storedBytes } from './storedBytes.ts';
@@ -31,6 +33,8 @@ export interface Disk {
   open(name: string, mode: 'create' | 'existing', isSyncedOften?: boolean): Promise<DiskFile>;
   /** Of a disk that has a cache: bytes of a file, read past it; fewer where the file ends before. */
   readStored?(name: string, position: number, length: number): Promise<Uint8Array>;
+  /** Of the file system, where the disk can fill up. */
+  space?(): Promise<Space>;
   /** The names in the folder, sorted. */
   list(): Promise<string[]>;
   rename(from: string, to: string): Promise<void>;
@@ -117,6 +121,7 @@ export async function realDisk(folder: string): Promise<Disk> {
       return new RealFile(handle, kept !== 0);
     },
     readStored: (name, position, length) => storedBytes(join(folder, name), { position, length }),
+    space: () => freeSpace(folder),
     async list() {
       return (await readdir(folder)).sort();
     },

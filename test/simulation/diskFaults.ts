@@ -20,6 +20,16 @@ function harm(
   return () => region.start(node);
 }
 
+/** `low` leaves only the node's reserve; on a `full` disk every write fails. Returns what frees the space again. */
+export function fillDisk(region: SimulatedRegion, node: string, level: 'low' | 'full'): () => void {
+  const { state } = region.machine(node);
+  const field = level === 'low' ? 'isLow' : 'full';
+  state[field] = true;
+  return () => {
+    state[field] = false;
+  };
+}
+
 type Change = (bytes: Buffer) => void;
 
 export const flipped =
@@ -86,15 +96,7 @@ export const diskDeeds = {
     };
   },
   fullDisk: (region, _, node) => {
-    const { state, runs } = region.machine(node);
-    if (!runs) return undefined;
-    state.full = true;
-    return () => {
-      state.full = false;
-      // As its operator is told: make room, and start it again.
-      region.kill(node);
-      region.start(node);
-    };
+    return region.machine(node).runs ? fillDisk(region, node, 'full') : undefined;
   },
   failingDisk: (region, random, node) => {
     const { state, runs } = region.machine(node);

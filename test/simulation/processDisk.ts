@@ -3,6 +3,7 @@
  * may fail. What must hold: what a sync was asked for is durable when it is done; nothing is done for
  * a process that has ended.
  */
+import { reserveOf } from '../../src/services/node/disk/diskSpace.ts';
 import type { Disk, DiskFile } from '../../src/world/disk.ts';
 import type { SimulatedDisk, SimulatedFile } from './disk.ts';
 import type { ProcessLife } from './processLife.ts';
@@ -17,6 +18,8 @@ export interface DiskTimes {
 
 /** Between two looks whether a disk goes on. */
 const stalledUs = 50_000;
+/** Large beside what a simulation writes between two measurements. */
+const sizeBytes = 1 << 30;
 
 /** Of one machine: its processes come and go. */
 export class DiskState {
@@ -24,6 +27,8 @@ export class DiskState {
   times: DiskTimes;
   /** Nothing more can be written. */
   full = false;
+  /** So little space is left that only the reserve remains; writes still succeed. */
+  isLow = false;
   /** No sync ends meanwhile. */
   isStalled = false;
   /** Of the operations, so many fail. */
@@ -122,6 +127,10 @@ export function diskOf(
     async open(name, mode) {
       await turn(mode === 'create');
       return fileOf(await disk.open(name, mode));
+    },
+    space: async () => {
+      const freeBytes = state.isLow ? 0.75 * reserveOf(sizeBytes) : sizeBytes;
+      return { sizeBytes, freeBytes: state.full ? 0 : freeBytes };
     },
     async list() {
       await turn();

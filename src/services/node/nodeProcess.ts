@@ -65,7 +65,12 @@ interface Kept {
   readonly disk: Disk;
   readonly store: WatchedStore | undefined;
   readonly wire: Wire;
+}
+
+/** How a running node reports that it cannot continue as it is. */
+interface Ends {
   readonly fail: (error: Error) => void;
+  readonly restart: (why: string) => void;
 }
 
 function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () => Promise<number> {
@@ -81,7 +86,8 @@ function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () =>
 /** The node itself, on a real network and clock; what becomes of it is written to the log. */
 function startStorage(
   o: NodeProcessOptions,
-  { folder, itemsFolder, disk, store, wire, fail }: Kept,
+  { folder, itemsFolder, disk, store, wire }: Kept,
+  { fail, restart }: Ends,
 ): Promise<StorageNode> {
   const { region, node, fresh, logger, trace } = o;
   return StorageNode.start({
@@ -93,6 +99,7 @@ function startStorage(
     wire,
     clock: realClock,
     wallMs,
+    restart,
     jumped: () => logger.warn(clocksDiffer),
     stopped: (error) => {
       logger.error({ err: error }, 'fatal error; the node is stopping');
@@ -121,20 +128,48 @@ function startStorage(
 }
 
 export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
+  let fail: (error: Error) => void = () => undefined;
+  const failed = new Promise<Error>((done) => (fail = done));
+  let isClosed = false;
+  let restarting: Promise<void> | undefined;
+  const reopen = async (): Promise<void> => {
+    await run.close();
+    if (!isClosed) run = await startRun({ ...o, fresh: false }, { fail, restart });
+  };
+  const restart = (why: string): void => {
+    if (isClosed || restarting !== undefined) return;
+    o.logger.info({ why }, 'restarting the node');
+    restarting = reopen().then(() => (restarting = undefined), fail);
+  };
+  let run = await startRun(o, { fail, restart });
+  return {
+    get node() {
+      return run.node;
+    },
+    failed,
+    async close() {
+      isClosed = true;
+      await restarting;
+      await run.close();
+      o.logger.info({ node: o.node }, 'closed');
+    },
+  };
+}
+
+/** A node from one start to the next. */
+async function startRun(o: NodeProcessOptions, ends: Ends): Promise<Omit<NodeProcess, 'failed'>> {
   const { region, logger, keys } = o;
   const wire = securedWire(keys);
   requireNode(o);
-  let fail: (error: Error) => void = () => undefined;
-  const failed = new Promise<Error>((done) => (fail = done));
   const folder = join(o.folder, o.node);
   const itemsFolder = join(folder, 'items');
   await portsFree(listening(o), 'Stop the process that uses the port, or change the config.');
   const disk = region.inMemory ? memoryDisk() : await realDisk(folder);
   const store = region.archive && watchedStore(await archiveStore(region.archive), realClock);
-  const node = await startStorage(o, { folder, itemsFolder, disk, store, wire, fail });
+  const node = await startStorage(o, { folder, itemsFolder, disk, store, wire }, ends);
   const opened: { close(): unknown }[] = [node];
   const close = async (): Promise<void> => {
-    for (const each of opened.toReversed()) await each.close();
+    for (const each of opened.splice(0).reverse()) await each.close();
   };
   try {
     const { replicas } = node;
@@ -164,14 +199,7 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
     throw error;
   }
   logger.info({ node: o.node, address: node.entry.address, groups: node.replicas.size }, 'ready');
-  return {
-    node,
-    failed,
-    async close() {
-      await close();
-      logger.info({ node: o.node }, 'closed');
-    },
-  };
+  return { node, close };
 }
 
 /** Whom the node tells what it leads. */

@@ -3,6 +3,7 @@
  * peer and one clock for all of them. What must hold: after its log stops, the node does nothing
  * more; what it reads from links either is a message of its region or closes the link.
  */
+import type { Configuration } from '../../protocol/membership/state.ts';
 import type { Kept, LogMode } from '../../storage/log/log.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Archiver } from './archiving/archiver.ts';
@@ -11,7 +12,7 @@ import { ClockJumps } from './clockJumps.ts';
 import { appends, needsNoDisk, waitingMax } from './disk/diskNeeds.ts';
 import { DiskPace } from './disk/diskPace.ts';
 import { forced } from './hosting/forcing.ts';
-import { canElect, whyNoWrites } from './disk/fullDisks.ts';
+import { canElect, whyNoGrowth, whyNoWrites } from './disk/fullDisks.ts';
 import type { FullGroup } from './disk/fullDisks.ts';
 import { electionTimes } from './hosting/electionTimes.ts';
 import { Answers } from './links/answers.ts';
@@ -24,6 +25,7 @@ import type { LogFindings } from './disk/logScrubbing.ts';
 import { NodeStorage } from './disk/nodeStorage.ts';
 import { OtherLogs } from './disk/otherLogs.ts';
 import { OwnIdentity } from './disk/ownIdentity.ts';
+import { SpaceWatch } from './disk/spaceWatch.ts';
 import { LeaseRounds } from '../replica/leaseShares.ts';
 import { usualLimits } from '../replica/limits.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -54,7 +56,7 @@ export class StorageNode {
   #renewal: Timer | undefined;
   #ended = false;
   #settling = false;
-  #readOnly = false;
+  readonly #space: SpaceWatch;
   readonly #pace: DiskPace;
   readonly #jumps: ClockJumps;
 
@@ -64,6 +66,14 @@ export class StorageNode {
     this.#own = own;
     const { leaseMs, driftMs } = o.region;
     this.#pace = new DiskPace({ lookMs: tickMs, holdBackMs: leaseMs });
+    this.#space = new SpaceWatch({
+      clock: o.clock,
+      space: () => this.#storage?.space,
+      announce: (disk) => this.introductions.announceDisk(disk),
+      // Where no other leader could be elected, this one keeps serving reads.
+      handOver: () => this.#handOver((replica) => canElect(this.#fullGroup(replica))),
+      restart: o.restart && ((why) => this.#ended || o.restart?.(why)),
+    });
     const { nowMs } = o.clock;
     this.#jumps = new ClockJumps({ nowMs, wallMs: o.wallMs ?? nowMs, leaseMs, driftMs });
     const connected = (node?: string): void => {
@@ -115,7 +125,12 @@ export class StorageNode {
       trustClock: () => this.#trustClock(),
       whyNotWritten: (format) => this.introductions.formats.whyNot(format),
       isBusy: () => this.#pace.waiting > waitingMax,
-      whyNoWrites: (replica) => whyNoWrites(this.entry.id, this.#fullGroup(replica)),
+      whyNoWrites: (replica, next) => whyNoWrites(this.entry.id, this.#fullGroup(replica, next)),
+      whyNoGrowth: (replica) => {
+        if (this.introductions.low.length === 0) return undefined;
+        return whyNoGrowth(this.#fullGroup(replica));
+      },
+      isLow: () => this.#space.isLow || this.#space.isFull,
       answered: () => this.#settleSoon(),
       parts: () => ({
         hosting: this.#hosting!,
@@ -137,7 +152,7 @@ export class StorageNode {
           ...(engine !== undefined && { engine }),
           limits,
           clock,
-          full: () => node.#standDown(),
+          full: () => node.#space.full(),
           failed: (error) => node.#stop(error),
           pace: node.#pace,
         }),
@@ -205,6 +220,7 @@ export class StorageNode {
     this.#settling = false;
     if (this.#ended) return;
     this.#trustClock();
+    this.#space.check();
     // What settling touches again is settled in the same turn.
     for (const replica of this.#dirty) {
       replica.settle();
@@ -230,12 +246,14 @@ export class StorageNode {
     this.#archiver = archiverOf(this.#o, this.introductions, this.#replicas, (group) =>
       this.#storage!.itemsOf(group),
     );
+    await this.#storage!.space.measure();
     await this.#links.listen(this.entry.address);
     this.#timers.push(
       clock.every(tickMs, () => {
         this.admission.tell();
+        this.#space.tick();
         // What a full disk does not take waits for ever, and says nothing of its pace.
-        if (this.#readOnly) return;
+        if (this.#space.isFull) return;
         if (this.#pace.look(clock.nowMs()))
           this.#handOver(({ state }) => {
             // Without another storage replica there is nobody to hand over to.
@@ -262,7 +280,8 @@ export class StorageNode {
   /** What no group needs any more leaves the disk. */
   #truncate(): void {
     const { carriedBytes } = this.#hosting!;
-    if (this.#readOnly) this.#leaveToOthers();
+    // Compacting a damaged file would end the whole item store.
+    if (this.damagedGroups.length === 0) void this.#storage?.reclaim();
     const keptOf = (group: number): Kept => this.#hosting!.keptOf(group);
     this.#storage?.truncate(keptOf, carriedBytes).catch((error: Error) => this.#stop(error));
   }
@@ -290,7 +309,7 @@ export class StorageNode {
       if (this.#hosting?.doubts.takes(group, message, node, nowMs) === true) return;
       const replica = this.#replicas.get(group);
       if (replica === undefined) return;
-      const heard = this.#readOnly ? needsNoDisk(message, replica) : !(appends(message) && isFar());
+      const heard = this.#space.isFull ? needsNoDisk(message, replica) : !(appends(message) && isFar());
       if (heard) replica.receive(message, node, nowMs, round);
     };
   }
@@ -347,7 +366,7 @@ export class StorageNode {
   }
 
   get mode(): LogMode {
-    return this.#readOnly ? 'readOnly' : (this.#storage?.mode ?? 'down');
+    return this.#space.isFull ? 'readOnly' : (this.#storage?.mode ?? 'down');
   }
 
   /** Its disk keeps others waiting: it leads where nobody else does, and only then. */
@@ -355,22 +374,17 @@ export class StorageNode {
     return this.#pace.slow;
   }
 
-  /** The disk is full: nothing it would promise can be kept, and what is there can be read. */
-  #standDown(): void {
-    this.#readOnly = true;
-    this.introductions.fill();
-    this.#leaveToOthers();
+  /** Only the reserve is left on its disk. */
+  get lowOnSpace(): boolean {
+    return this.#space.isLow;
   }
 
-  /** Of a node whose disk is full: where nobody else could be elected it leads on. */
-  #leaveToOthers(): void {
-    this.#handOver((replica) => canElect(this.#fullGroup(replica)));
-  }
-
-  #fullGroup({ group, state }: Replica): FullGroup {
+  /** `next`: other members than the current ones. */
+  #fullGroup({ group, state }: Replica, next?: Configuration): FullGroup {
     const nodeOf = (member: string): string => this.#hosting?.nodeOf(group, member) ?? '';
-    const { members, storage } = state.group;
-    return { members, storage, nodeOf, full: this.introductions.full };
+    const { members, storage } = next ?? state.group;
+    const { full, low } = this.introductions;
+    return { members, storage, nodeOf, full, low };
   }
 
   #handOver(mayLeave: (replica: Replica) => boolean = () => true): void {
@@ -395,6 +409,7 @@ export class StorageNode {
     for (const timer of this.#timers) timer.cancel();
     this.#renewal?.cancel();
     await this.#links.close();
+    await this.#space.close();
     await this.#others?.close();
     await this.#archiver?.close();
     await this.#hosting?.close();

@@ -26,6 +26,8 @@ const termsSchema = z.object({
   driftMs: z.number(),
   /** Its disk is full: it keeps no promise any more. */
   isFull: z.boolean().optional(),
+  /** Its disk has only the reserve left: see node/disk/diskSpace.ts. */
+  isLow: z.boolean().optional(),
   /** See src/protocol/deployment.ts. */
   formats: z.object({ reads: z.number(), pinned: z.number(), inUse: z.number() }).optional(),
   // What earlier programs tell in its place: see formats.ts.

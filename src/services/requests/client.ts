@@ -14,6 +14,7 @@ import { Attempts, outcomeOf } from './attempts.ts';
 import { askLink } from './called.ts';
 import type { AskOptions, Called } from './called.ts';
 import { ConcurrencyLimiter } from './concurrencyLimiter.ts';
+import { diskFullReason } from './diskFullText.ts';
 import type { ItemOp } from './itemRequests.ts';
 import { KnownNodes } from './knownNodes.ts';
 import type { NodeAddress } from './knownNodes.ts';
@@ -62,6 +63,13 @@ export class OutcomeUnknown extends Error {
 /** The operation could not be served in time. It had no effect and is safe to retry. */
 export class Unavailable extends Error {
   override readonly name: string = 'Unavailable';
+}
+
+/** A write was rejected because disks are full. It had no effect, and can succeed once space is freed. */
+export class DiskFull extends Unavailable {
+  constructor(reason: string) {
+    super(`The partition rejects writes: ${reason}`);
+  }
 }
 
 /** The group is no more: its table was deleted. The operation had no effect. */
@@ -316,6 +324,7 @@ export class Client {
       if (attempts.otherRegion !== undefined && !unsure) throw this.#wrongRegion(attempts);
       const isForgotten = typeof answer !== 'string' && outcome === 'expired' && answer.value;
       if (unsure && isForgotten) throw forgotten(key, attempts);
+      if (!unsure) throwIfDiskFull(answer);
       if (outcome === 'busy' || outcome === 'throttled') {
         await this.#pause(Math.min(busyMsMax, pauseMs * 2 ** attempt));
         asked.clear();
@@ -412,6 +421,13 @@ export class Client {
       for (const limiter of limiters.values()) limiter.close();
     for (const link of this.#links) link.close();
   }
+}
+
+/** Retrying would only delay the error: space is not freed within a client's timeout. */
+function throwIfDiskFull(answer: Answer): void {
+  if (typeof answer === 'string' || answer.status !== 'busy') return;
+  const reason = diskFullReason(answer.value);
+  if (reason !== undefined) throw new DiskFull(reason);
 }
 
 /**

@@ -7,7 +7,8 @@
 import { Refused } from '../../item/refused.ts';
 import { readRange } from '../../storage/rangeText.ts';
 import type { Clock } from '../../world/clock.ts';
-import { OutcomeUnknown, Unavailable } from '../requests/client.ts';
+import { DiskFull, OutcomeUnknown, Unavailable } from '../requests/client.ts';
+import { diskFullReason } from '../requests/diskFullText.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { changeBytesMax } from '../requests/texts.ts';
 import { stepsKey, stepsMax, stepsText } from './steps.ts';
@@ -39,6 +40,11 @@ function takeBatch(queue: Waiting[]): readonly Waiting[] {
     ({ text }, i) => (length += text.length) > lengthMax || i >= stepsMax,
   );
   return queue.splice(0, end < 0 ? queue.length : Math.max(1, end));
+}
+
+function failureOf({ is }: Step, why: string): Error {
+  const reason = diskFullReason(why);
+  return reason === undefined ? new Error(`a ${is} has failed: ${why}`) : new DiskFull(reason);
 }
 
 type Items = Pick<ItemClient, 'change' | 'route' | 'learn'>;
@@ -74,7 +80,7 @@ export class StepClient {
       if (answer === undefined) {
         if (step.is === 'begin') text = JSON.stringify({ is: 'look', token: step.token });
       } else if (answer.is === 'moved') this.#items.learn(readRange(answer.range));
-      else if (answer.is === 'broken') throw new Error(`a ${step.is} has failed: ${answer.why}`);
+      else if (answer.is === 'broken') throw failureOf(step, answer.why);
       else return answer as Answers[S['is']];
     }
     throw new OutcomeUnknown(`no group has answered a ${step.is} in ${triesMax} tries`);

@@ -42,6 +42,7 @@ export class ItemSnapshot {
   readonly #extent: Extent | undefined;
   readonly #engine: Engine;
   readonly #stored: ReturnType<Engine['snapshot']>;
+  readonly #onClose: (() => void) | undefined;
   readonly #writes = new Map<string, ItemValue | undefined>();
 
   constructor(
@@ -53,12 +54,14 @@ export class ItemSnapshot {
       readonly layers: readonly (Writes | undefined)[];
       /** Only keys whose place begins so will be read. */
       readonly place?: string | undefined;
+      readonly onClose?: () => void;
     },
   ) {
     this.slot = o.slot;
     this.#group = o.group;
     this.#extent = o.extent;
     this.#engine = engine;
+    this.#onClose = o.onClose;
     this.#stored = engine.snapshot();
     // The newer layer comes last, and wins.
     for (const layer of o.layers)
@@ -160,6 +163,6 @@ export class ItemSnapshot {
   }
 
   close(): Promise<void> {
-    return this.#stored.close();
+    return this.#stored.close().finally(this.#onClose);
   }
 }

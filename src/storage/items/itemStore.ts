@@ -26,6 +26,7 @@ import type { GroupSize } from './groupSize.ts';
 import { settle } from './itemEngine.ts';
 import { ItemSnapshot } from './itemSnapshot.ts';
 import type { Item, ItemChecksum } from './itemSnapshot.ts';
+import { Reclaimer } from './reclaimer.ts';
 import { failureOf, isDamage } from './storeFailure.ts';
 import type { StoreStopped } from './storeFailure.ts';
 import { hasPlace } from '../placement.ts';
@@ -87,6 +88,7 @@ const chunkItems = 1_000;
 const turnItems = 32;
 
 export class ItemStore {
+  readonly reclaimer: Reclaimer;
   readonly #engine: Engine;
   readonly #options: ItemStoreOptions;
   readonly #applied = new Map<number, number>();
@@ -96,12 +98,14 @@ export class ItemStore {
   #pending = new Map<number, Pending>();
   #committing = new Map<number, Pending>();
   #pendingBytes = 0;
+  #committingBytes = 0;
   #commit: Promise<void> | undefined;
   #failure: StoreStopped | undefined;
 
   private constructor(engine: Engine, options: ItemStoreOptions) {
     this.#engine = engine;
     this.#options = options;
+    this.reclaimer = new Reclaimer(engine);
   }
 
   /**
@@ -128,6 +132,8 @@ export class ItemStore {
       else this.#has(groupOf(key), applied);
     }
     for (const group of partial) await this.remove(group);
+    const spaces = this.groups.map((group) => this.#extents.get(group)?.space ?? group);
+    await this.reclaimer.findUnused([...this.groups, ...spaces]);
   }
 
   #has(group: number, applied: number): void {
@@ -138,6 +144,11 @@ export class ItemStore {
   /** The groups that have ever applied anything, in order. */
   get groups(): number[] {
     return [...this.#applied.keys()].sort((a, b) => a - b);
+  }
+
+  /** Of items that are applied but not yet written. */
+  get unwrittenBytes(): number {
+    return this.#pendingBytes + (this.#committing.size > 0 ? this.#committingBytes : 0);
   }
 
   /** The last slot whose effect is visible; 0: none. */
@@ -212,7 +223,8 @@ export class ItemStore {
     const layers = [this.#committing, this.#pending].map((layer) => layer.get(group)?.writes);
     const extent = this.#extents.of(group, this.#applied);
     const slot = this.applied(group);
-    return new ItemSnapshot(this.#engine, { group, extent, slot, layers, place });
+    const onClose = this.reclaimer.opened();
+    return new ItemSnapshot(this.#engine, { group, extent, slot, layers, place, onClose });
   }
 
   /** Of what a group holds at its slot, read from where it is stored. */
@@ -272,6 +284,7 @@ export class ItemStore {
     this.#committing = committing;
     this.#pending = new Map();
     const bytes = this.#pendingBytes;
+    this.#committingBytes = bytes;
     this.#pendingBytes = 0;
     for (const [group, each] of committing) each.extent = this.#extents.get(group);
     try {
@@ -313,15 +326,19 @@ export class ItemStore {
   async #write(layer: ReadonlyMap<number, Pending>): Promise<void> {
     const batch = this.#engine.batch();
     const { turn } = this.#options;
+    const deleted: Buffer[] = [];
     for (const [group, { applied, writes, extent }] of layer) {
       for (const [text, value] of writes) {
         if (turn !== undefined && batch.length % turnItems === turnItems - 1) await turn();
         const key = storedKey(group, extent, text);
-        if (value === undefined) batch.del(key);
-        else batch.put(key, sealItem(key, value));
+        if (value === undefined) {
+          batch.del(key);
+          deleted.push(key);
+        } else batch.put(key, sealItem(key, value));
       }
       batch.put(groupKey(group), encodeFacts(group, { state: 'live', applied, extent }));
     }
+    this.reclaimer.deleting(deleted);
     await batch.write({ sync: true });
   }
 
@@ -372,8 +389,10 @@ export class ItemStore {
     try {
       // Where it was removed before, what stands under its number are the items of those that split from it.
       const extent = this.#extents.of(group, this.#applied);
-      for (const segment of await segmentsOf(this.#engine, { group, extent }))
+      for (const segment of await segmentsOf(this.#engine, { group, extent })) {
         await this.#engine.clear(segment);
+        this.reclaimer.removed(segment);
+      }
     } catch (error) {
       throw isDamage(error) ? this.#fail(error) : error;
     }
@@ -386,6 +405,7 @@ export class ItemStore {
   }
 
   async close(): Promise<void> {
+    this.reclaimer.close();
     try {
       if (this.#failure === undefined) await this.commit();
     } finally {

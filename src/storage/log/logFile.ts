@@ -51,6 +51,8 @@ export class LogFile implements Log {
   #state: State;
   #file: DiskFile | undefined;
   #end = 0;
+  #appendedBytes = 0;
+  #isSealed = false;
   #waiting: Waiting[] = [];
   #flushing: Promise<void> | undefined;
   #truncating: Promise<number> | undefined;
@@ -134,6 +136,11 @@ export class LogFile implements Log {
 
   get durable(): number {
     return this.#state.durable;
+  }
+
+  /** Since it was opened, written or waiting. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
   }
 
   /** The folder's files, oldest first, by the position of their first records. */
@@ -240,6 +247,13 @@ export class LogFile implements Log {
     if (this.#flushing === undefined) await this.#own(ownKind.verdict, encodeVerdict([]));
   }
 
+  /** Starts a new segment if the current one is larger than this: the last one can never be truncated. */
+  async seal(bytesMin: number): Promise<void> {
+    if (this.#end <= bytesMin) return;
+    this.#isSealed = true;
+    await this.leaveSegment();
+  }
+
   #own(kind: number, body: Buffer): Promise<number> {
     return this.#submit({ group: noGroup, kind, slot: 0 }, body, checksum(body));
   }
@@ -253,6 +267,7 @@ export class LogFile implements Log {
     if (this.#waiting.length >= this.#options.pendingMax) {
       return Promise.reject(new LogBusy(`${this.#options.pendingMax} entries are already pending`));
     }
+    this.#appendedBytes += recordBytes(body.length);
     return new Promise((done, failed) => {
       this.#waiting.push({ owner, body, sum, done, failed });
       this.#flushing ??= this.#flush();
@@ -312,7 +327,7 @@ export class LogFile implements Log {
   /** A full segment is durable before the next one begins, and so is the name of that one. */
   async #roll(): Promise<void> {
     // One without a record has the name that the next one would get.
-    const isLeft = this.scrub.wantsNewSegment && this.#end > segmentHeaderBytes;
+    const isLeft = (this.#isSealed || this.scrub.wantsNewSegment) && this.#end > segmentHeaderBytes;
     if (this.#file !== undefined && this.#end < this.#options.segmentBytesMax && !isLeft) return;
     await this.#file?.close();
     this.#file = undefined;
@@ -320,6 +335,7 @@ export class LogFile implements Log {
     this.#file = file;
     this.#segments.push({ listed: segment, end: segmentHeaderBytes, slots: new Map() });
     this.#end = segmentHeaderBytes;
+    this.#isSealed = false;
   }
 
   #stop(error: Error, batch: readonly Waiting[]): void {

@@ -5,15 +5,16 @@
  */
 import { memoryEngine, widen } from '../../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../../storage/items/itemStore.ts';
-import { StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
+import { failureOf, StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
 import type { Engine, ItemStoreOptions } from '../../../storage/items/itemStore.ts';
 import { markDamaged, openItems } from '../../../storage/items/setAside.ts';
-import { LogFull } from '../../../storage/log/log.ts';
+import { LogFull, LogStopped } from '../../../storage/log/log.ts';
 import type { Kept, LogMode } from '../../../storage/log/log.ts';
 import { LogFile } from '../../../storage/log/logFile.ts';
 import type { Clock, Timer } from '../../../world/clock.ts';
 import type { Disk } from '../../../world/disk.ts';
 import type { DiskPace } from './diskPace.ts';
+import { DiskSpace } from './diskSpace.ts';
 import { EndedGroups } from './endedGroups.ts';
 import { LogScrubbing } from './logScrubbing.ts';
 import type { LogPosition } from './otherLogs.ts';
@@ -32,6 +33,10 @@ export const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
 /** Ends of groups that are written at once. */
 const endsMax = 4_096;
+/** Between two compactions of deleted items, so that many small deletions share one. */
+const reclaimMs = 10_000;
+/** The log's current segment holds deleted items too, and is replaced if it is larger than this. */
+const sealBytesMin = 256 << 10;
 
 export interface NodeStorageOptions {
   readonly disk: Disk;
@@ -79,6 +84,7 @@ interface Opened {
 
 export class NodeStorage {
   readonly scrubbing: LogScrubbing;
+  readonly space: DiskSpace;
   readonly #o: NodeStorageOptions;
   readonly #log: LogFile;
   readonly #items: ItemStore;
@@ -93,6 +99,8 @@ export class NodeStorage {
   /** What was appended last: promises of the log are kept in order. */
   #logged: Promise<unknown> = Promise.resolve();
   #truncating = false;
+  /** Infinity while a pass is running. */
+  #reclaimAtMs = 0;
   #ended = false;
 
   private constructor(o: NodeStorageOptions, opened: Opened) {
@@ -106,6 +114,11 @@ export class NodeStorage {
     const { commitMs, logRestMs: restMs } = o.limits ?? usualLimits;
     const stopped = (error: Error): void => this.#end(error);
     this.scrubbing = new LogScrubbing({ log: opened.log, clock: o.clock, restMs, stopped });
+    this.space = new DiskSpace({
+      disk: o.disk,
+      loggedBytes: () => opened.log.appendedBytes,
+      pendingBytes: () => opened.items.unwrittenBytes,
+    });
     this.#timer = o.clock.every(commitMs, () => {
       this.#items.commit().catch((error: unknown) => this.#end(error as Error));
     });
@@ -295,6 +308,20 @@ export class NodeStorage {
       this.#end(error as Error);
     } finally {
       this.#truncating = false;
+    }
+  }
+
+  /** Frees the space of deleted items in the background. Call it regularly. */
+  async reclaim(): Promise<void> {
+    const { clock } = this.#o;
+    if (this.#ended || clock.nowMs() < this.#reclaimAtMs || !this.space.hasWorkingSpace) return;
+    this.#reclaimAtMs = Infinity;
+    try {
+      const hasRun = await this.#items.reclaimer.pass(this.space.level() !== 'ample');
+      if (hasRun && !this.#ended) await this.#log.seal(sealBytesMin);
+      this.#reclaimAtMs = hasRun ? clock.nowMs() + reclaimMs : 0;
+    } catch (error) {
+      this.#end(error instanceof LogStopped ? error : failureOf(error));
     }
   }
 

@@ -34,6 +34,13 @@ export interface IntroductionsOptions {
   readonly refused: (why: string) => void;
 }
 
+type DiskTerms = Pick<Terms, 'isFull' | 'isLow'>;
+
+function withOrWithout(nodes: readonly string[], node: string, isIn: boolean): readonly string[] {
+  const others = nodes.filter((each) => each !== node);
+  return isIn ? [...others, node].sort() : others;
+}
+
 export class Introductions {
   readonly formats: FormatGate;
   readonly #o: IntroductionsOptions;
@@ -45,6 +52,8 @@ export class Introductions {
   #terms: Terms;
   /** The nodes whose disks are full, this one included. */
   #full: readonly string[] = [];
+  /** The same for disks that are low on space, or full. */
+  #low: readonly string[] = [];
 
   constructor(o: IntroductionsOptions) {
     this.#o = o;
@@ -60,23 +69,28 @@ export class Introductions {
 
   get terms(): Terms {
     const isFull = this.#full.includes(this.#o.node);
-    return { ...this.#terms, formats: this.formats.told, ...(isFull && { isFull }) };
+    const isLow = this.#low.includes(this.#o.node);
+    const disk = { ...(isFull && { isFull }), ...(isLow && { isLow }) };
+    return { ...this.#terms, formats: this.formats.told, ...disk };
   }
 
   get full(): readonly string[] {
     return this.#full;
   }
 
-  /** The disk of this node is full. */
-  fill(): void {
-    this.#noteFull(this.#o.node, true);
+  get low(): readonly string[] {
+    return this.#low;
+  }
+
+  /** The state of this node's disk has changed. */
+  announceDisk(disk: DiskTerms): void {
+    this.#noteDisk(this.#o.node, disk);
     this.#o.changed();
   }
 
-  #noteFull(node: string, isFull: boolean): void {
-    if (this.#full.includes(node) === isFull) return;
-    const others = this.#full.filter((each) => each !== node);
-    this.#full = isFull ? [...others, node].sort() : others;
+  #noteDisk(node: string, { isFull = false, isLow = false }: DiskTerms): void {
+    this.#full = withOrWithout(this.#full, node, isFull);
+    this.#low = withOrWithout(this.#low, node, isLow || isFull);
   }
 
   /** Why nodes are not heard. */
@@ -101,7 +115,7 @@ export class Introductions {
     const why = theirs ? disagreement(this.terms, theirs) : outdated(node, theirs, this.terms);
     if (why === undefined) {
       this.#met.set(node, theirs);
-      this.#noteFull(node, theirs?.isFull === true);
+      this.#noteDisk(node, theirs ?? {});
       this.#refusals.delete(node);
       this.#learn(theirs);
       this.formats.hear(node, toldIn(theirs));

@@ -31,6 +31,7 @@ import type {
   Split,
   Without,
 } from '../../requests/requestCodec.ts';
+import { writeAddsData } from './growth.ts';
 import { hasKey, hasKeys } from './owned.ts';
 import { placeRead, Ranges } from './ranges.ts';
 import { isCall, RequestTimes } from './requestTimes.ts';
@@ -78,7 +79,11 @@ export interface RequestsOptions {
   /** Writes wait for the disk already, as many as may. */
   readonly isBusy: () => boolean;
   /** Why the group of a replica takes no writes, as far as this node knows; see fullDisks.ts. */
-  readonly whyNoWrites: (replica: Replica) => string | undefined;
+  readonly whyNoWrites: (replica: Replica, next?: Configuration) => string | undefined;
+  /** Why it takes only writes that add no data. */
+  readonly whyNoGrowth: (replica: Replica) => string | undefined;
+  /** This node's disk has no space beyond its reserve. */
+  readonly isLow: () => boolean;
   /** Something was answered: it leaves at the end of the turn. */
   readonly answered: () => void;
   /** There once the node has begun; nobody is heard before. */
@@ -199,7 +204,7 @@ export class Requests {
     if (op.kind === 'item') return calls.read(key, op.isEventual, done);
     if (op.kind === 'range') return this.#range(replica, key, op, done);
     if (!('token' in op)) return;
-    const why = state.phase === 'leader' ? this.#whyNotTaken(replica, op) : undefined;
+    const why = state.phase === 'leader' ? this.#whyNotTaken(replica, op, key) : undefined;
     if (why !== undefined || isBusy() || state.waiting.length >= callsMax)
       return this.#turnAway(done, why);
     if (valid !== undefined && valid.untilMs < time.passedMs)
@@ -208,14 +213,17 @@ export class Requests {
     const bornMs = valid && valid.bornMs - time.skippedMs;
     const { call, answerOf } =
       op.kind === 'change' && areSteps(op.change)
-        ? stepsOrder(op, { bornMs, replica, admission })
+        ? stepsOrder(op, { bornMs, replica, admission, whyNoGrowth: this.#o.whyNoGrowth(replica) })
         : writeOrder(op, { key, bornMs, calls, isPaid: request.toll !== undefined });
     calls.put(call, (result) => done(answerOf(result)));
   }
 
-  #whyNotTaken(replica: Replica, op: Write): string | undefined {
+  #whyNotTaken(replica: Replica, op: Write, key: string): string | undefined {
     const format = op.kind === 'change' ? formatOfChange(op.change) : undefined;
-    return (format && this.#o.whyNotWritten(format)) ?? this.#o.whyNoWrites(replica);
+    const why = (format && this.#o.whyNotWritten(format)) ?? this.#o.whyNoWrites(replica);
+    if (why !== undefined) return why;
+    const whyNoGrowth = this.#o.whyNoGrowth(replica);
+    return whyNoGrowth !== undefined && writeAddsData(op, key) ? whyNoGrowth : undefined;
   }
 
   #range(replica: Replica, key: string, op: RangeOp, done: Done): void {
@@ -266,6 +274,7 @@ export class Requests {
     const { hosting, archiver } = this.#o.parts();
     if (op.kind === 'force' || op.kind === 'without') return this.#o.force(group, op);
     if (op.kind === 'build') {
+      if (this.#o.isLow()) return { status: 'failed', value: 'its disk is almost full' };
       const value = await hosting.build(group, op.source);
       return value === undefined ? { status: 'failed', value: null } : { status: 'ok', value };
     }
@@ -304,6 +313,9 @@ export class Requests {
     const { storage, hosting } = parts();
     const replica = replicas.get(group);
     if (replica === undefined) return false;
+    // A group serves nothing until the change is chosen and the next epoch has a leader, and both need disk writes.
+    if ((this.#o.whyNoWrites(replica) ?? this.#o.whyNoWrites(replica, op)) !== undefined)
+      return false;
     const items = storage.itemsOf(group);
     const forked = isForked(replica, { items, hosting, staying: op.members });
     return forked && replica.reconfigure(op);

@@ -17,6 +17,7 @@ import { readSteps } from '../../transactions/readSteps.ts';
 import { stepsKey } from '../../transactions/steps.ts';
 import type { Answer, Step } from '../../transactions/steps.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
+import { stepAddsData } from './growth.ts';
 import { hasKey } from './owned.ts';
 import { wellFormed } from './writeOrders.ts';
 import type { Write, WriteOrder } from './writeOrders.ts';
@@ -34,6 +35,8 @@ export interface StepsAsked {
   readonly bornMs: number | undefined;
   readonly replica: Replica;
   readonly admission: Pick<NodeAdmission, 'charge'>;
+  /** Why steps that add data are rejected, if they are. */
+  readonly whyNoGrowth?: string | undefined;
 }
 
 /** A step that a leader has just taken into a draft, which may never be chosen. */
@@ -55,7 +58,8 @@ function isWrittenIn(log: CommandLog, position: number, key: string): boolean {
   return log.slice(position + 1).some((command) => valueIn(command, key) !== undefined);
 }
 
-function take(step: Step, at: StepPlace, { replica, admission }: StepsAsked): Answer {
+function take(step: Step, at: StepPlace, asked: StepsAsked): Answer {
+  const { replica, admission, whyNoGrowth } = asked;
   if (step.is === 'mark') {
     at.draft.set(stepsKey, null);
     return { is: 'marked', slot: at.slot };
@@ -64,6 +68,7 @@ function take(step: Step, at: StepPlace, { replica, admission }: StepsAsked): An
   const { key } = step;
   const range = at.draft.get(rangeKey);
   if (!hasKey(replica.calls.rangeIn(range), key)) return { is: 'moved', range: range! };
+  if (whyNoGrowth !== undefined && stepAddsData(step)) return { is: 'broken', why: whyNoGrowth };
   const toll = 'toll' in step ? step.toll : undefined;
   const kind = step.is === 'read' ? 'read' : 'write';
   if (toll !== undefined && !admission.charge(replica, { key, kind, toll }))

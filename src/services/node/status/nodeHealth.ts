@@ -13,6 +13,7 @@ export interface Looked {
   readonly mode: LogMode;
   /** Its disk keeps others waiting. */
   readonly slow: boolean;
+  readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
   readonly logFindings?: Pick<LogFindings, 'rotten' | 'failure'> | undefined;
   /** Undefined before it has begun. */
@@ -113,7 +114,7 @@ export function nodeHealth(
   const { mode, slow, damagedGroups, connectedPeers, archiver } = node;
   const stoppedGroups = node.hosting?.stoppedGroups ?? [];
   if (mode === 'readOnly') {
-    unready.push('its disk is full, so it rejects writes: free some space and restart it');
+    unready.push('its disk is full, so it rejects writes: it resumes once space is freed');
   }
   if (mode === 'down') unready.push('its log has stopped: the node is about to exit');
   // What is damaged of a group that this node is to hold nothing of is of no use to anybody.
@@ -134,6 +135,12 @@ export function nodeHealth(
   const told = new Set(ended);
   unready.push(...lackingOf(new Map([...lacking].filter(([group]) => !told.has(group)))));
   const reasons = [...unready, ...logText(node)];
+  if (node.lowOnSpace === true && mode !== 'readOnly') {
+    reasons.push(
+      'its disk is almost full: a group rejects new data once most of its members are. ' +
+        'Delete data or enlarge the disk',
+    );
+  }
   if (slow) reasons.push('its disk is slow: leadership moves to other nodes');
   if (archiver?.failing !== undefined) {
     const seconds = Math.round(archiver.sinceWorkedMs / 1_000);

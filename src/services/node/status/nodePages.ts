@@ -43,6 +43,7 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
       return node.damagedGroups.length;
     },
   );
+  gauge('disk_low', '1 while only the reserve is left on the disk', () => Number(node.lowOnSpace));
   gauge('disk_slow', '1 while the disk is slow and leadership is moved to other nodes', () => {
     return Number(node.slow);
   });

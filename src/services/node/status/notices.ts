@@ -11,6 +11,7 @@ import type { LogFindings } from '../disk/logScrubbing.ts';
 export interface Noticed {
   readonly mode: LogMode;
   readonly slow: boolean;
+  readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
   readonly logFindings: Pick<LogFindings, 'rotten' | 'found'> | undefined;
   readonly replicas: ReadonlyMap<number, { readonly lasting: { readonly phase: string } }>;
@@ -25,6 +26,7 @@ export class Notices {
   readonly #timer: Timer;
   #mode: LogMode = 'up';
   #slow = false;
+  #isLow = false;
   /** Damaged files of the log that were told, and whether one of them was still there. */
   #found = 0;
   #isRotten = false;
@@ -47,6 +49,7 @@ export class Notices {
     this.#lookAtLog();
     this.#lookAtFiles();
     this.#lookAtPace();
+    this.#lookAtSpace();
     this.#lookAtLeaders();
   }
 
@@ -82,6 +85,14 @@ export class Notices {
     this.#slow = slow;
     if (slow) this.#logger.warn('the disk is slow: leadership moves to other nodes');
     else this.#logger.info('disk speed is back to normal');
+  }
+
+  #lookAtSpace(): void {
+    const { lowOnSpace = false } = this.#node;
+    if (lowOnSpace === this.#isLow) return;
+    this.#isLow = lowOnSpace;
+    if (lowOnSpace) this.#logger.error('the disk is almost full: only its reserve is left');
+    else this.#logger.info('the disk has free space again');
   }
 
   #lookAtLeaders(): void {

@@ -1,0 +1,85 @@
+/**
+ * Tracks a node's free disk space. Part of the disk is a reserve that new data may not use, so that elections,
+ * deletes and the compactions that free space still work on a disk that its clients have filled.
+ */
+import { replaceFile } from '../../../storage/wholeFile.ts';
+import type { Disk } from '../../../world/disk.ts';
+import type { Space } from '../../../world/freeSpace.ts';
+
+/** `low`: only the reserve is left. `none`: the next write would fail. */
+export type SpaceLevel = 'ample' | 'low' | 'none';
+
+/** Enough for the item store to flush its write buffer and run one compaction. */
+const reserveBytesMax = 256 << 20;
+export const reserveOf = (sizeBytes: number): number => Math.min(reserveBytesMax, sizeBytes / 2);
+/** A low disk is ample again with this share of the reserve on top, so that the level does not flap. */
+const marginShare = 1 / 8;
+const noneBytes = 16 << 10;
+const probeBytesMax = 4 << 20;
+const probeName = 'space-probe';
+
+export interface DiskSpaceOptions {
+  readonly disk: Disk;
+  /** Bytes appended to the log since it was opened. */
+  readonly loggedBytes: () => number;
+  /** Bytes of items that are applied but not yet written. */
+  readonly pendingBytes: () => number;
+}
+
+interface Measured extends Space {
+  readonly loggedBytes: number;
+  readonly pendingBytes: number;
+}
+
+export class DiskSpace {
+  readonly #o: DiskSpaceOptions;
+  #measured: Measured | undefined;
+  #isMeasuring = false;
+  #isLow = false;
+
+  constructor(o: DiskSpaceOptions) {
+    this.#o = o;
+  }
+
+  /** Never rejects: where the disk cannot be measured, the last measurement stands. */
+  async measure(): Promise<void> {
+    const { disk, loggedBytes, pendingBytes } = this.#o;
+    if (this.#isMeasuring || disk.space === undefined) return;
+    this.#isMeasuring = true;
+    const before = { loggedBytes: loggedBytes(), pendingBytes: pendingBytes() };
+    const space = await disk.space().catch(() => undefined);
+    this.#isMeasuring = false;
+    // Some file systems report no size at all.
+    if (space !== undefined && space.sizeBytes > 0) this.#measured = { ...space, ...before };
+  }
+
+  /** Counts what was logged since the last measurement twice: it is also stored as items. */
+  level(): SpaceLevel {
+    if (this.#measured === undefined) return 'ample';
+    const { freeBytes, sizeBytes, loggedBytes, pendingBytes } = this.#measured;
+    const left = freeBytes - pendingBytes - 2 * (this.#o.loggedBytes() - loggedBytes);
+    this.#isLow = left < reserveOf(sizeBytes) * (this.#isLow ? 1 + marginShare : 1);
+    if (freeBytes < noneBytes) return 'none';
+    return this.#isLow ? 'low' : 'ample';
+  }
+
+  /** Whether there is enough space to compact or reopen the item store, both of which write before they free. */
+  get hasWorkingSpace(): boolean {
+    const measured = this.#measured;
+    return measured !== undefined && measured.freeBytes >= reserveOf(measured.sizeBytes) / 2;
+  }
+
+  /** Whether a full disk takes data again. Only a write can tell: quotas do not show in the free space. */
+  async isWritable(): Promise<boolean> {
+    if (!this.hasWorkingSpace) return false;
+    const { disk } = this.#o;
+    const bytes = Math.min(probeBytesMax, Math.floor(reserveOf(this.#measured!.sizeBytes) / 4));
+    try {
+      await replaceFile(disk, probeName, Buffer.alloc(bytes, 1));
+      await disk.remove(probeName);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}

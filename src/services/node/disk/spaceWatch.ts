@@ -1,0 +1,94 @@
+/**
+ * Takes a node through a shortage of disk space: it reports a low disk to its peers, becomes read-only on a full one,
+ * and resumes once there is space. Neither the log nor the item store can continue after a failed write, so resuming
+ * is a restart within the process.
+ */
+import type { Clock } from '../../../world/clock.ts';
+import type { DiskSpace } from './diskSpace.ts';
+
+const measureMs = 200;
+/** Peers that filled up at the same moment have said so by then. Handing over to them would leave no leader. */
+const handOverMs = 2 * measureMs;
+const probeMs = 2_000;
+
+export interface SpaceWatchOptions {
+  readonly clock: Pick<Clock, 'nowMs'>;
+  /** Undefined while the storage is being opened. */
+  readonly space: () => DiskSpace | undefined;
+  readonly announce: (disk: { readonly isLow: boolean; readonly isFull: boolean }) => void;
+  /** Gives up the groups in which others can elect a leader. Called repeatedly while the disk is full. */
+  readonly handOver: () => void;
+  readonly restart: ((why: string) => void) | undefined;
+}
+
+export class SpaceWatch {
+  readonly #o: SpaceWatchOptions;
+  #isLow = false;
+  #isFull = false;
+  #measureAtMs = 0;
+  #handOverAtMs = 0;
+  /** Infinity while a probe is running, and after one has succeeded. */
+  #probeAtMs = 0;
+  #probe: Promise<void> | undefined;
+
+  constructor(o: SpaceWatchOptions) {
+    this.#o = o;
+  }
+
+  get isLow(): boolean {
+    return this.#isLow;
+  }
+
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** A write has failed for lack of space, or the next one would. */
+  full(): void {
+    if (this.#isFull) return;
+    const nowMs = this.#o.clock.nowMs();
+    this.#isFull = true;
+    this.#handOverAtMs = nowMs + handOverMs;
+    this.#probeAtMs = nowMs + probeMs;
+    this.#o.announce({ isLow: true, isFull: true });
+  }
+
+  /** Cheap enough to call after every batch of writes. */
+  check(): void {
+    if (this.#isFull) return;
+    const level = this.#o.space()?.level() ?? 'ample';
+    if (level === 'none') return this.full();
+    if (this.#isLow === (level === 'low')) return;
+    this.#isLow = level === 'low';
+    this.#o.announce({ isLow: this.#isLow, isFull: false });
+  }
+
+  tick(): void {
+    const space = this.#o.space();
+    const nowMs = this.#o.clock.nowMs();
+    this.check();
+    if (nowMs >= this.#measureAtMs) {
+      this.#measureAtMs = nowMs + measureMs;
+      void space?.measure();
+    }
+    if (!this.#isFull) return;
+    if (nowMs >= this.#handOverAtMs) {
+      this.#handOverAtMs = nowMs + handOverMs;
+      this.#o.handOver();
+    }
+    if (space !== undefined && nowMs >= this.#probeAtMs) this.#probe = this.#resume(space);
+  }
+
+  async #resume(space: DiskSpace): Promise<void> {
+    const { clock, restart } = this.#o;
+    this.#probeAtMs = Infinity;
+    if (restart === undefined) return;
+    if (await space.isWritable()) restart('the disk has free space again');
+    else this.#probeAtMs = clock.nowMs() + probeMs;
+  }
+
+  /** Waits for a probe, which must not outlive the lock on the folder. */
+  async close(): Promise<void> {
+    await this.#probe;
+  }
+}

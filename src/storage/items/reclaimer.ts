@@ -1,0 +1,187 @@
+/**
+ * Frees the disk space of deleted items. LevelDB only writes tombstones, and compacts when new data arrives, so a
+ * range that is no longer written would keep its space forever. Compaction changes no contents, so nothing here has
+ * to survive a crash: after a start, the ranges that belong to no group are compacted again.
+ */
+import { hasPlace, tablePrefixOf } from '../placement.ts';
+import type { Segment } from './extent.ts';
+import {
+  groupKey,
+  groupOf,
+  groupsFrom,
+  groupsUntil,
+  itemKey,
+  itemsFrom,
+  itemsUntil,
+  keyOf,
+  latin1Of,
+} from './itemCodec.ts';
+import { settle } from './itemEngine.ts';
+import type { Engine } from './itemStore.ts';
+
+/** A smaller range is not worth rewriting the files around it. */
+const rangeBytesMin = 32 << 10;
+/** A table with live items is compacted once this much of it is deleted, and this share. */
+const deletedBytesMin = 4 << 20;
+const deletedShareMin = 1 / 5;
+/** Of the deletes in one commit, at most this many are looked up to estimate their size. */
+const samplesMax = 16;
+/** One compaction cannot be interrupted, and closing the store waits for it. */
+const sliceBytesMax = 64 << 20;
+const sliceKeyBytes = 48;
+/** No group has this number. */
+const noGroup = 0xffff_ffff;
+
+interface Deleted extends Segment {
+  bytes: number;
+}
+
+/** The range of the table or index that a stored key belongs to, or else of its whole group. */
+function tableOf(stored: Buffer): Segment {
+  const [number, key] = [groupOf(stored), latin1Of(keyOf(stored))];
+  const prefix = hasPlace(key) ? tablePrefixOf(key) : '';
+  return { gte: itemKey(number, prefix), lt: itemKey(number, `${prefix}\u00ff`) };
+}
+
+/** A key halfway between two others, or undefined if they are too close. */
+function middleOf({ gte, lt }: Segment): Buffer | undefined {
+  const numberOf = (key: Buffer): bigint =>
+    BigInt(`0x${Buffer.concat([key], sliceKeyBytes).toString('hex')}`);
+  const hex = ((numberOf(gte) + numberOf(lt)) / 2n).toString(16);
+  const middle = Buffer.from(hex.padStart(2 * sliceKeyBytes, '0'), 'hex');
+  return numberOf(middle) > numberOf(gte) ? middle : undefined;
+}
+
+export class Reclaimer {
+  readonly #engine: Engine;
+  /** False for engines in memory, which free what is deleted at once. */
+  readonly #hasFiles: boolean;
+  #removed: Segment[] = [];
+  /** By the first key of each range, as latin1. */
+  readonly #deleted = new Map<string, Deleted>();
+  readonly #snapshots = new Set<object>();
+  /** The snapshots that a pass waits for, and how to resume it. */
+  #awaited: { readonly snapshots: Set<object>; readonly resume: () => void } | undefined;
+  #isClosed = false;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    this.#hasFiles = 'approximateSize' in engine;
+  }
+
+  /** After a start. `used`: the numbers under which any group has items. */
+  async findUnused(used: Iterable<number>): Promise<void> {
+    if (!this.#hasFiles) return;
+    let gte = itemsFrom(0);
+    for (const number of [...new Set(used), noGroup].sort((a, b) => a - b)) {
+      const gap = { gte, lt: itemsFrom(number) };
+      if (!gte.equals(gap.lt) && (await this.#sizeOf(gap)) >= rangeBytesMin) this.#removed.push(gap);
+      gte = itemsUntil(number);
+    }
+  }
+
+  /** All keys of a range were deleted. */
+  removed(segment: Segment): void {
+    if (!this.#hasFiles) return;
+    this.#removed.push(segment);
+    for (const [name, { gte }] of this.#deleted)
+      if (gte.compare(segment.gte) >= 0 && gte.compare(segment.lt) < 0) this.#deleted.delete(name);
+  }
+
+  /** These stored keys are about to be deleted. */
+  deleting(keys: readonly Buffer[]): void {
+    if (!this.#hasFiles) return;
+    const stride = Math.ceil(keys.length / samplesMax);
+    for (let at = 0; at < keys.length; at += stride) {
+      const bytes = stride * this.#storedBytes(keys[at]!);
+      if (bytes === 0) continue;
+      const table = tableOf(keys[at]!);
+      const name = latin1Of(table.gte);
+      this.#deleted.set(name, { ...table, bytes: bytes + (this.#deleted.get(name)?.bytes ?? 0) });
+    }
+  }
+
+  #storedBytes(key: Buffer): number {
+    try {
+      const value = this.#engine.getSync(key);
+      return value === undefined ? 0 : key.length + value.length;
+    } catch {
+      // Deleting an item that cannot be read must still succeed.
+      return 0;
+    }
+  }
+
+  /** A snapshot was opened. Returns what to call when it is closed. */
+  opened(): () => void {
+    const snapshot = {};
+    this.#snapshots.add(snapshot);
+    return () => {
+      this.#snapshots.delete(snapshot);
+      this.#awaited?.snapshots.delete(snapshot);
+      if (this.#awaited?.snapshots.size === 0) this.#awaited.resume();
+    };
+  }
+
+  /**
+   * Compacts the ranges that are worth it; one pass at a time. Returns whether there were any.
+   *
+   * @param isUrgent - The disk is low on space, so a small share of a large table is worth it too.
+   */
+  async pass(isUrgent: boolean): Promise<boolean> {
+    const ranges = [...this.#removed.splice(0), ...(await this.#takeDeleted(isUrgent))];
+    if (ranges.length === 0) return false;
+    await this.#olderSnapshots();
+    if (!this.#isClosed) await this.#flush();
+    for (const range of ranges) await this.#compact(range);
+    return true;
+  }
+
+  async #takeDeleted(isUrgent: boolean): Promise<Segment[]> {
+    const taken: Segment[] = [];
+    for (const [name, range] of this.#deleted) {
+      if (range.bytes < (isUrgent ? rangeBytesMin : deletedBytesMin)) continue;
+      if (!isUrgent && range.bytes < deletedShareMin * (await this.#sizeOf(range))) continue;
+      this.#deleted.delete(name);
+      taken.push(range);
+    }
+    return taken;
+  }
+
+  /** A compaction keeps whatever an open snapshot can still read. */
+  async #olderSnapshots(): Promise<void> {
+    if (this.#snapshots.size === 0 || this.#isClosed) return;
+    const snapshots = new Set(this.#snapshots);
+    await new Promise<void>((resume) => (this.#awaited = { snapshots, resume }));
+    this.#awaited = undefined;
+  }
+
+  /**
+   * The write buffer may become a file at the deepest level, holding both items and their tombstones, and LevelDB
+   * rewrites such a file only to merge a newer one into it. Each of them starts with group facts, so a tombstone
+   * among those forces the merge.
+   */
+  async #flush(): Promise<void> {
+    await settle(this.#engine);
+    await this.#engine.del(groupKey(noGroup));
+    await this.#engine.compactRange(groupsFrom, groupsUntil);
+  }
+
+  async #compact(range: Segment): Promise<void> {
+    const bytes = await this.#sizeOf(range);
+    if (bytes < rangeBytesMin) return;
+    const middle = bytes > sliceBytesMax ? middleOf(range) : undefined;
+    if (middle === undefined) return this.#engine.compactRange(range.gte, range.lt);
+    await this.#compact({ gte: range.gte, lt: middle });
+    await this.#compact({ gte: middle, lt: range.lt });
+  }
+
+  async #sizeOf({ gte, lt }: Segment): Promise<number> {
+    return this.#isClosed ? 0 : this.#engine.approximateSize(gte, lt);
+  }
+
+  /** A pass that is running ends after its current slice. */
+  close(): void {
+    this.#isClosed = true;
+    this.#awaited?.resume();
+  }
+}

@@ -1,0 +1,101 @@
+/** All storage nodes run out of disk space together, as equal disks do. */
+import { describe, expect, it } from 'vitest';
+import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { fillDisk } from '../diskFaults.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+
+const accounts = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+const rejected = (reason: RegExp): object => ({
+  error: 'ServiceUnavailable',
+  json: { message: expect.stringMatching(reason) },
+});
+
+async function openAccounts({ endpoints, seconds }: Calm): Promise<void> {
+  await endpoints.insist('CreateTable', createBank);
+  for (const account of accounts) await endpoints.insist('UpdateItem', booking(account, 0, 0));
+  await seconds(2);
+}
+
+async function expectReads({ first }: Calm): Promise<void> {
+  for (const ConsistentRead of [true, false]) {
+    const reads = accounts.map((k) => first.ask('GetItem', { ...itemAt(k), ConsistentRead }));
+    const found = (await Promise.all(reads)).filter(({ json }) => json['Item'] !== undefined);
+    expect(found).toHaveLength(accounts.length);
+  }
+}
+
+async function expectWrites({ first }: Calm): Promise<void> {
+  for (const account of accounts)
+    expect((await first.ask('UpdateItem', booking(account, 2, 0))).error).toBeUndefined();
+}
+
+describe('disks with only their reserve left', () => {
+  it('serve reads and deletes, reject new data with the reason, and resume', () =>
+    inCalmRegion(async (calm) => {
+      const { region, first, seconds } = calm;
+      await openAccounts(calm);
+      await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'old' });
+      const frees = storageNodes.map((node) => fillDisk(region, node, 'low'));
+      await seconds(1);
+
+      const almostFull = rejected(/the disks of n1, n2, n3 are almost full/);
+      const transact = (...TransactItems: object[]) =>
+        first.ask('TransactWriteItems', { TransactItems });
+      const beganUs = region.events.nowUs;
+      expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(almostFull);
+      expect(region.events.nowUs - beganUs).toBeLessThan(500_000);
+      const mixed = await transact({ Delete: itemAt('a') }, { Update: booking('b', 1, 0) });
+      expect(mixed).toMatchObject(almostFull);
+      await seconds(1);
+      await expectReads(calm);
+
+      expect((await first.ask('DeleteItem', itemAt('a'))).error).toBeUndefined();
+      const deletes = await transact({ Delete: itemAt('b') }, { Delete: itemAt('c') });
+      expect(deletes.error).toBeUndefined();
+      expect((await first.ask('DeleteTable', { TableName: 'old' })).error).toBeUndefined();
+      await seconds(10);
+      expect((await first.ask('ListTables', {})).json['TableNames']).toEqual([bankTable]);
+      const index = await first.ask('Scan', { TableName: bankTable, IndexName: 'byMoney' });
+      expect(index.json['Count']).toBe(accounts.length - 3);
+
+      for (const free of frees) free();
+      await seconds(1);
+      await expectWrites(calm);
+    }));
+
+  it('accept writes as long as a majority has space', () =>
+    inCalmRegion(async (calm) => {
+      await openAccounts(calm);
+      fillDisk(calm.region, 'n1', 'low');
+      await calm.seconds(1);
+      await expectWrites(calm);
+    }));
+});
+
+describe('disks that another program has filled', () => {
+  it.each([1, 2])('serve reads, and resume without an operator (seed %i)', (seed) =>
+    inCalmRegion(
+      async (calm) => {
+        const { region, first, seconds } = calm;
+        await openAccounts(calm);
+        const frees = storageNodes.map((node) => fillDisk(region, node, 'full'));
+        // These meet the full disks before any node has measured its space.
+        await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
+        // Long enough for the healer to offer the log replica to every group.
+        await seconds(10);
+        await expectReads(calm);
+        const full = rejected(/the disks of n1, n2, n3 are full/);
+        expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(full);
+
+        for (const free of frees) free();
+        await seconds(15);
+        await expectWrites(calm);
+      },
+      undefined,
+      seed,
+      calmTimes,
+    ),
+  );
+});
