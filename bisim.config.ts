@@ -84,7 +84,11 @@ export default defineConfig({
     {
       title: 'Replica repair',
       specs: 'specs/repair',
-      binding: ['test/conformance/repair.ts', 'test/conformance/doubt.ts'],
+      binding: [
+        'test/conformance/repair.ts',
+        'test/conformance/doubt.ts',
+        'test/conformance/logRepair.ts',
+      ],
       code: ['src/protocol'],
     },
     {

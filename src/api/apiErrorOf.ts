@@ -2,7 +2,15 @@
 import { WrongShape } from '../item/jsonTypes.ts';
 import { Refused } from '../item/refused.ts';
 import { DiskFull, GroupGone, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
-import { ApiError, diskFull, internal, notThere, serialization, unavailable, validation } from './errors.ts';
+import {
+  ApiError,
+  diskFull,
+  internal,
+  notThere,
+  serialization,
+  unavailable,
+  validation,
+} from './errors.ts';
 
 /** Every error as one that is told; `warn` is given those that should not be. */
 export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiError {

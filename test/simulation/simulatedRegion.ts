@@ -102,7 +102,7 @@ export class SimulatedRegion {
   readonly said: Said[] = [];
   /** A node cannot go on, and nothing was wrong with its disk. */
   wrong: string | undefined;
-  readonly #pages: Pages;
+  readonly pages: Pages;
   readonly #random: SeededRandom;
   readonly #lives: ProcessLife[] = [];
   readonly #restore: () => void;
@@ -120,7 +120,7 @@ export class SimulatedRegion {
     this.network = new Network(this.events, new SeededRandom(seed, 3), times.network);
     this.network.traps.nodes = new Set(this.hosts);
     this.objects = new Objects(new SeededRandom(seed, 4), times.objects);
-    this.#pages = new Pages(this.network);
+    this.pages = new Pages(this.network);
     this.machines = new Map(
       this.hosts.map((id, i) => {
         const state = new DiskState(times.disk, new SeededRandom(seed, 10 + i));
@@ -185,7 +185,7 @@ export class SimulatedRegion {
     const [wire, { clock }] = [this.network.wireOf(life), life];
     const about = { region, node: machine.id, replicas: node.replicas, wire, clock };
     const connected = () => node.answeringPeers;
-    const ask = this.#pages.fetcherOf(life);
+    const ask = this.pages.fetcherOf(life);
     const placed = async () =>
       this.controls.some(({ isPlacing }) => isPlacing)
         ? placedIn(region, await nodeStatuses(region, undefined, ask))
@@ -198,7 +198,7 @@ export class SimulatedRegion {
         return rejoining.lacking;
       },
     };
-    this.#pages.open(life, node.entry.http, statePages(node, machine.around));
+    this.pages.open(life, node.entry.http, statePages(node, machine.around));
   }
 
   #open(
@@ -226,6 +226,11 @@ export class SimulatedRegion {
       limits: this.times.limits,
       engine: () => tables.open(life, state, random),
       stopped: (error) => this.#failed(machine, life, error),
+      restart: (why) => {
+        if (machine.life !== life) return;
+        this.say(`${id} restarts: ${why}`);
+        if (this.close(id)) this.start(id);
+      },
       refused: (why) => this.say(`${id} does not hear another node: ${why}`),
       damaged: (group, error) => {
         this.say(`${id}: group ${group} is damaged: ${error.message}`);
@@ -350,7 +355,7 @@ export class SimulatedRegion {
 
   #startHealer(failedMs: number | undefined): void {
     const life = this.lifeOn('control');
-    const [wire, pages] = [this.network.wireOf(life), this.#pages];
+    const [wire, pages] = [this.network.wireOf(life), this.pages];
     const say = (what: string): void => this.say(what);
     const about = { region: this.config, wire, pages, failedMs, say };
     this.controls.push(new ControlPlane(life, about));
@@ -358,7 +363,7 @@ export class SimulatedRegion {
 
   /** Somebody asks a control plane to look at the groups of tables. */
   wakePlacing(by: ProcessLife): void {
-    const ask = this.#pages.fetcherOf(by);
+    const ask = this.pages.fetcherOf(by);
     ask(this.config.control, '/placing').catch(() => undefined);
   }
 

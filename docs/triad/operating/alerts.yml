@@ -82,11 +82,11 @@ groups:
           summary: A node's disk is nearly full
           next: Free some space; a full node rejects writes and is replaced
       - alert: TriadDiskFull
-        expr: triad_replicas_read_only > 0
+        expr: triad_replicas_read_only > 0 or triad_disk_low > 0
         labels: { severity: page }
         annotations:
           summary: A node's disk is full
-          next: Free some space and restart the node
+          next: Delete data or enlarge the disk; the node resumes by itself
       - alert: TriadDamaged
         expr: triad_groups_quarantined > 0
         for: 15m

@@ -87,9 +87,10 @@ async function leaderless(
   let atMs = clock.nowMs();
   while (open.size > 0 && clock.nowMs() - atMs < stillMs) {
     await sleep(clock, lookMs);
-    const all = (await nodeStatuses(region, undefined, ask)).flatMap((status) => status?.groups ?? []);
-    for (const { group, serving } of all)
-      if (serving && open.delete(group)) atMs = clock.nowMs();
+    const all = (await nodeStatuses(region, undefined, ask)).flatMap(
+      (status) => status?.groups ?? [],
+    );
+    for (const { group, serving } of all) if (serving && open.delete(group)) atMs = clock.nowMs();
   }
   return open;
 }
@@ -138,6 +139,9 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
     () => ask(to.id, group, { kind: 'build', source: from }),
     shared,
   );
+  // They could repair each other's logs later, and form a second quorum.
+  for (const node of plan.damaged)
+    await ask(node, group, { kind: 'retire', replica: '', epoch: 0 });
   const storage = plan.storage.filter((member) => member !== out);
   const force: Change = {
     kind: 'force',

@@ -29,6 +29,8 @@ export interface Recovery {
   readonly lost: readonly string[];
   /** Those of them that do not answer: the others have other data already. */
   readonly silent: readonly string[];
+  /** Those of them that still hold the member's damaged log, other than `to`. */
+  readonly damaged: readonly string[];
 }
 
 /** Nothing can be done of a group, and why. */
@@ -106,6 +108,10 @@ function recoveryOf(
     storage,
     lost,
     silent: lost.filter((node) => !seen.some((each) => each?.node === node)),
+    damaged: lost.filter((node) => {
+      const status = seen.find((each) => each?.node === node);
+      return node !== place.to.id && status?.remains?.includes(number) === true;
+    }),
   };
 }
 

@@ -22,6 +22,7 @@ import { Links } from './links/links.ts';
 import { Hosting, tickMs } from './hosting/hosting.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import type { LogFindings } from './disk/logScrubbing.ts';
+import { LogRepairs } from './disk/logRepairs.ts';
 import { NodeStorage } from './disk/nodeStorage.ts';
 import { OtherLogs } from './disk/otherLogs.ts';
 import { OwnIdentity } from './disk/ownIdentity.ts';
@@ -46,6 +47,7 @@ export class StorageNode {
   readonly #requests: Requests;
   readonly admission: NodeAdmission;
   #others: OtherLogs | undefined;
+  #repairs: LogRepairs | undefined;
   readonly #replicas = new Replicas();
   #hosting: Hosting | undefined;
   #archiver: Archiver | undefined;
@@ -177,6 +179,14 @@ export class StorageNode {
       mayHaveLost: () => this.#mayHaveLost(),
     });
     const { region, node, clock, trace, fresh, archive, damaged, limits } = this.#o;
+    this.#repairs = new LogRepairs({
+      log: storage.log,
+      clock,
+      peers: region.nodes.flatMap(({ id }) => (id === node ? [] : id)),
+      send: peers.send.bind(peers),
+      archive: archive?.to,
+      restart: this.#o.restart,
+    });
     const archives = archive !== undefined || region.inMemory;
     const options = {
       region,
@@ -259,6 +269,7 @@ export class StorageNode {
             // Without another storage replica there is nobody to hand over to.
             return state.group.storage.length > 1;
           });
+        this.#repairs?.tick();
         this.#lookForSilence(clock.nowMs());
         this.#hosting?.tick(clock.nowMs());
       }),
@@ -281,7 +292,8 @@ export class StorageNode {
   #truncate(): void {
     const { carriedBytes } = this.#hosting!;
     // Compacting a damaged file would end the whole item store.
-    if (this.damagedGroups.length === 0) void this.#storage?.reclaim();
+    if (this.damagedGroups.length === 0)
+      this.#storage?.reclaim().catch((error: Error) => this.#stop(error));
     const keptOf = (group: number): Kept => this.#hosting!.keptOf(group);
     this.#storage?.truncate(keptOf, carriedBytes).catch((error: Error) => this.#stop(error));
   }
@@ -306,10 +318,13 @@ export class StorageNode {
     return (group, message, node, round) => {
       if (group === admissionGroup) return this.admission.hear(message, node);
       if (this.#others?.hears(node, group, message) === false) return;
+      if (this.#repairs?.topic.takes(group, message, node) === true) return;
       if (this.#hosting?.doubts.takes(group, message, node, nowMs) === true) return;
       const replica = this.#replicas.get(group);
       if (replica === undefined) return;
-      const heard = this.#space.isFull ? needsNoDisk(message, replica) : !(appends(message) && isFar());
+      const heard = this.#space.isFull
+        ? needsNoDisk(message, replica)
+        : !(appends(message) && isFar());
       if (heard) replica.receive(message, node, nowMs, round);
     };
   }
@@ -414,6 +429,6 @@ export class StorageNode {
     await this.#archiver?.close();
     await this.#hosting?.close();
     await this.#own.close();
-    await this.#storage?.close();
+    await this.#storage?.close(async () => this.#repairs?.write());
   }
 }

@@ -26,7 +26,7 @@ export interface StorageNodeOptions {
   readonly jumped?: () => void;
   /** The log has failed, or the disk: the node is of no use any more. */
   readonly stopped: (error: Error) => void;
-  /** Asks to be closed and started again, which is how a node resumes after its log or item store has stopped. */
+  /** Asks to be closed and started again, to resume after a full disk or to read a repaired log. */
   readonly restart?: (why: string) => void;
   /** Items of a group are not as they were written: see `damaged` of hosting.ts. */
   readonly damaged?: (group: number, error: Error) => void;

@@ -75,7 +75,8 @@ export class Reclaimer {
     let gte = itemsFrom(0);
     for (const number of [...new Set(used), noGroup].sort((a, b) => a - b)) {
       const gap = { gte, lt: itemsFrom(number) };
-      if (!gte.equals(gap.lt) && (await this.#sizeOf(gap)) >= rangeBytesMin) this.#removed.push(gap);
+      if (!gte.equals(gap.lt) && (await this.#sizeOf(gap)) >= rangeBytesMin)
+        this.#removed.push(gap);
       gte = itemsUntil(number);
     }
   }

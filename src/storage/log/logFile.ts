@@ -13,6 +13,7 @@ import { DamageMap } from './damageMap.ts';
 import { GroupQuarantined, LogBusy, LogFull, LogInUse, LogStopped } from './log.ts';
 import type { Damage, Kept, Log, LogEntry, LogMode, LogOptions } from './log.ts';
 import { LogFolder } from './logFolder.ts';
+import { LogSalvage } from './logSalvage.ts';
 import { LogScrub } from './logScrub.ts';
 import { encodeCover, encodeRepair, encodeVerdict, ownKind, verdictMax } from './ownRecords.ts';
 import { noteSlot, readLog } from './readLog.ts';
@@ -41,6 +42,7 @@ export class LogFile implements Log {
   /** What was damaged and could be told from elsewhere; no entry was lost by it. */
   readonly mended: readonly string[];
   readonly scrub: LogScrub;
+  readonly salvage: LogSalvage;
   readonly #disk: Disk;
   readonly #folder: LogFolder;
   readonly #options: LogOptions;
@@ -68,6 +70,7 @@ export class LogFile implements Log {
     this.#options = options;
     this.#folder = o.folder;
     this.scrub = new LogScrub(o.folder);
+    this.salvage = new LogSalvage(o.folder);
     this.#unlock = o.unlock;
     this.#segments = [...segments];
     this.#writer = new BatchWriter(reading);

@@ -32,6 +32,9 @@ export const unknownSlot = Number.MAX_SAFE_INTEGER;
 /** Kinds from here on are the log's own. */
 export const ownKinds = 128;
 
+/** Of the body's checksum in a header. */
+export const bodySumAt = 12;
+
 const magic = 0x5741;
 const sumAt = 60;
 
@@ -82,7 +85,7 @@ export function writeRecord(
   target.writeUInt8(before.kind, offset + 3);
   target.writeUInt32LE(body.length, offset + 4);
   target.writeUInt32LE(fields.group, offset + 8);
-  target.writeUInt32LE(fields.bodySum, offset + 12);
+  target.writeUInt32LE(fields.bodySum, offset + bodySumAt);
   writeCount(target, fields.position, offset + 16);
   writeCount(target, fields.slot, offset + 24);
   writeCount(target, fields.through, offset + 32);
@@ -117,7 +120,7 @@ export function readHeader(source: Buffer, offset: number, salt: number): Header
     kind: source.readUInt8(offset + 2),
     bodyLength: source.readUInt32LE(offset + 4),
     group: source.readUInt32LE(offset + 8),
-    bodySum: source.readUInt32LE(offset + 12),
+    bodySum: source.readUInt32LE(offset + bodySumAt),
     position: readCount(source, offset + 16),
     slot: readCount(source, offset + 24),
     through: readCount(source, offset + 32),

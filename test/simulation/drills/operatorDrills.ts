@@ -153,7 +153,6 @@ const fullDisks: Drill = async (ground) => {
       const puts = ground.keys.map((key) => client.put(`${key} more`, node, { timeoutMs: 300 }));
       await ground.done(Promise.allSettled(puts), 'a write to a full disk');
     });
-    // Reads stop where the next one is full at once: see the limits in docs/triad/operating/troubleshooting.md.
     await ground.pass(ground.leaseUs + perSecond);
     await ground.holds(values);
   }

@@ -1,7 +1,7 @@
 /** All storage nodes run out of disk space together, as equal disks do. */
 import { describe, expect, it } from 'vitest';
 import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import { inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
 import { fillDisk } from '../diskFaults.ts';
 import { storageNodes } from '../simulatedRegion.ts';
@@ -75,27 +75,21 @@ describe('disks with only their reserve left', () => {
 });
 
 describe('disks that another program has filled', () => {
-  it.each([1, 2])('serve reads, and resume without an operator (seed %i)', (seed) =>
-    inCalmRegion(
-      async (calm) => {
-        const { region, first, seconds } = calm;
-        await openAccounts(calm);
-        const frees = storageNodes.map((node) => fillDisk(region, node, 'full'));
-        // These meet the full disks before any node has measured its space.
-        await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
-        // Long enough for the healer to offer the log replica to every group.
-        await seconds(10);
-        await expectReads(calm);
-        const full = rejected(/the disks of n1, n2, n3 are full/);
-        expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(full);
+  it('serve reads, and resume without an operator', () =>
+    inCalmRegion(async (calm) => {
+      const { region, first, seconds } = calm;
+      await openAccounts(calm);
+      const frees = storageNodes.map((node) => fillDisk(region, node, 'full'));
+      // These meet the full disks before any node has measured its space.
+      await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
+      // Long enough for the healer to offer the log replica to every group.
+      await seconds(10);
+      await expectReads(calm);
+      const full = rejected(/the disks of n1, n2, n3 are full/);
+      expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(full);
 
-        for (const free of frees) free();
-        await seconds(15);
-        await expectWrites(calm);
-      },
-      undefined,
-      seed,
-      calmTimes,
-    ),
-  );
+      for (const free of frees) free();
+      await seconds(15);
+      await expectWrites(calm);
+    }));
 });

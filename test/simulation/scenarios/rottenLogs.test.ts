@@ -26,13 +26,17 @@ const inRegion = (work: (calm: Calm, client: Client) => Promise<void>): Promise<
   );
 
 /** Each key has its own name for a value. */
-async function writeAndRot({ region, seconds }: Calm, client: Client): Promise<void> {
+async function writeAndRot(
+  { region, seconds }: Calm,
+  client: Client,
+  { slots = [4, 5, 6], part = 'body' }: { slots?: number[]; part?: 'header' | 'body' } = {},
+): Promise<void> {
   for (const key of keys) await client.put(key, key);
   await seconds(10);
   for (const [i, id] of storageNodes.entries()) {
     const { disk } = region.machine(id);
     region.machine(id).harmed = true;
-    await tear(disk, ({ group, slot }) => group === 1 && slot === 4 + i, 'body');
+    await tear(disk, ({ group, slot }) => group === 1 && slot === slots[i], part);
     const file = await disk.open(
       (await disk.list()).find((one) => one.endsWith('.wal'))!,
       'existing',
@@ -91,10 +95,33 @@ it('is told where no archive takes the records, and mended by one start after th
     expect(await readBy(client)).toEqual(keys);
   }));
 
-it('stops the group where all start before they have found it, and nothing is given up', () =>
+it.each([
+  { from: 'the other nodes', part: 'body', slots: [4, 5, 6], archives: false },
+  { from: 'the archive', part: 'body', slots: [4, 4, 4], archives: true },
+  { from: 'the body behind a damaged header', part: 'header', slots: [4, 4, 4], archives: false },
+] as const)('is repaired from $from where all nodes start with it', ({ part, slots, archives }) =>
   inRegion(async (calm, client) => {
     const { region, seconds } = calm;
-    await writeAndRot(calm, client);
+    await seconds(1);
+    if (!archives) region.objects.times = { ...times.objects, failing: 1 };
+    await writeAndRot(calm, client, { part, slots: [...slots] });
+    losePower(calm);
+    await seconds(1);
+    expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([1, 1, 1]);
+    await seconds(10);
+    expect(await readBy(client)).toEqual(keys);
+    expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
+    losePower(calm);
+    expect(await readBy(client)).toEqual(keys);
+  }),
+);
+
+it('stops the group where no copy of a record is left, and nothing is given up', () =>
+  inRegion(async (calm, client) => {
+    const { region, seconds } = calm;
+    await seconds(1);
+    region.objects.times = { ...times.objects, failing: 1 };
+    await writeAndRot(calm, client, { slots: [4, 4, 4] });
     losePower(calm);
     await seconds(1);
     const machines = storageNodes.map((id) => region.machine(id));
@@ -102,7 +129,7 @@ it('stops the group where all start before they have found it, and nothing is gi
       machines.map(({ log, disk }) => ({ damage: log!.damage, files: [...disk.files.keys()] }));
     const atFirst = kept();
     expect(atFirst).toMatchObject(
-      [4, 5, 6].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
+      [4, 4, 4].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
     );
     const asked = [client.get('k0'), client.eventualGet('k0'), client.put('k0', 'other')];
     const ends = await Promise.allSettled(asked);
@@ -111,10 +138,10 @@ it('stops the group where all start before they have found it, and nothing is gi
     expect(kept()).toEqual(atFirst);
     const damaged = expect.stringContaining('for group 1 is damaged');
     const seen = statuses(calm);
-    expect(seen.slice(0, 3).map(({ reasons }) => reasons)).toEqual([
-      [damaged],
-      [damaged],
-      [damaged],
+    expect(seen.slice(0, 3).map(({ reasons }) => reasons?.[0])).toEqual([
+      damaged,
+      damaged,
+      damaged,
     ]);
     expect(toRecover(region.config, seen).stuck).toEqual([{ group: 1, why: noCopy }]);
   }));

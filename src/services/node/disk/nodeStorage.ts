@@ -350,7 +350,7 @@ export class NodeStorage {
   }
 
   /** Where replicas append their records. */
-  get log(): Pick<LogFile, 'append'> {
+  get log(): Pick<LogFile, 'append' | 'mode' | 'damage' | 'salvage' | 'repair'> {
     return this.#log;
   }
 
@@ -371,7 +371,8 @@ export class NodeStorage {
     else this.#o.failed(error);
   }
 
-  async close(): Promise<void> {
+  /** `last` may write to the log after the items and truncation have stopped. */
+  async close(last?: () => Promise<void>): Promise<void> {
     this.#ended = true;
     this.#timer.cancel();
     // First: the log tells what the items hold.
@@ -380,7 +381,11 @@ export class NodeStorage {
       (error: unknown) => error as Error,
     );
     const { mode } = this.#log;
-    await this.#log.close();
+    try {
+      await last?.();
+    } finally {
+      await this.#log.close();
+    }
     if (failed !== undefined && mode === 'up') throw failed;
   }
 }

@@ -69,7 +69,7 @@ export class SpaceWatch {
     this.check();
     if (nowMs >= this.#measureAtMs) {
       this.#measureAtMs = nowMs + measureMs;
-      void space?.measure();
+      space?.measure().catch(() => undefined);
     }
     if (!this.#isFull) return;
     if (nowMs >= this.#handOverAtMs) {

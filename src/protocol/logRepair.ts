@@ -1,0 +1,71 @@
+/**
+ * Repairs the damaged log records of one replica from copies elsewhere; spec: specs/repair/LogRepair.tla. A copy is
+ * accepted only if it has the checksum of the record that was written, so the replica gets back exactly its own log.
+ */
+
+/** A record's contents, and their checksum as the receiver has computed it. */
+export interface Copy<Body> {
+  readonly body: Body;
+  readonly sum: number;
+}
+
+export interface State<Body> {
+  /** By log position: the record's checksum, or several candidates if its header is damaged too. */
+  readonly damaged: ReadonlyMap<number, readonly number[]>;
+  readonly found: ReadonlyMap<number, Copy<Body>>;
+}
+
+export interface Step<Body> {
+  readonly state: State<Body>;
+  readonly outputs: readonly {
+    readonly kind: 'write';
+    readonly position: number;
+    readonly copy: Copy<Body>;
+  }[];
+}
+
+export function init<Body>(damaged: State<Body>['damaged']): State<Body> {
+  return { damaged, found: new Map() };
+}
+
+/** Whether every damaged record has been found, so that a restart would end the quarantine. */
+export function isComplete<Body>({ damaged, found }: State<Body>): boolean {
+  return damaged.size > 0 && [...damaged.keys()].every((position) => found.has(position));
+}
+
+export function receive<Body>(
+  state: State<Body>,
+  { position, copy }: { readonly position: number; readonly copy: Copy<Body> },
+): Step<Body> | undefined {
+  const sums = state.damaged.get(position);
+  if (sums === undefined || state.found.has(position)) return undefined;
+  if (!sums.includes(copy.sum)) return undefined;
+  return { state: { ...state, found: new Map(state.found).set(position, copy) }, outputs: [] };
+}
+
+const without = <V>(map: ReadonlyMap<number, V>, position: number): ReadonlyMap<number, V> =>
+  new Map([...map].filter(([key]) => key !== position));
+
+/** Writes one record back. */
+export function patch<Body>(
+  state: State<Body>,
+  { position }: { readonly position: number },
+): Step<Body> | undefined {
+  const copy = state.found.get(position);
+  if (copy === undefined || !isComplete(state)) return undefined;
+  return {
+    state: { damaged: without(state.damaged, position), found: without(state.found, position) },
+    outputs: [{ kind: 'write', position, copy }],
+  };
+}
+
+/** The replica was given up: its records no longer count, damaged or not. */
+export function retire<Body>(state: State<Body>): Step<Body> {
+  return { state: { ...state, damaged: new Map() }, outputs: [] };
+}
+
+export const invariants = {
+  /** The part that one member can check: a copy that is to be written has its record's checksum. */
+  ExactInv: ({ damaged, found }: State<unknown>): boolean =>
+    [...found].every(([position, { sum }]) => damaged.get(position)?.includes(sum) !== false),
+};

@@ -1,0 +1,202 @@
+/**
+ * Repairs damaged log records of groups that cannot rebuild this replica, because other members are damaged too. The
+ * rules are in src/protocol/logRepair.ts. Copies come from this node's own log, the archive and the other nodes. They
+ * stay in memory until the node restarts, so that a group never leaves quarantine without a replica to host it.
+ */
+import { z } from 'zod/v3';
+import * as repair from '../../../protocol/logRepair.ts';
+import type { Archive } from '../../../storage/archive/archive.ts';
+import type { LogFile } from '../../../storage/log/logFile.ts';
+import type { Fingerprint } from '../../../storage/log/logSalvage.ts';
+import { checksum, recordBytes } from '../../../storage/log/record.ts';
+import type { Clock } from '../../../world/clock.ts';
+import { RecordSearch } from '../../replica/recordSearch.ts';
+import { commandOf } from '../archiving/archivedCommand.ts';
+import { Topic } from '../links/topic.ts';
+import type { Send } from '../links/topic.ts';
+
+/** A group with a healthy majority has replaced the damaged replica by then, which needs no restart. */
+const firstMs = 3_000;
+/** Each request makes every peer read its log, so the pause doubles up to this. */
+const pauseMsMax = 30_000;
+/** Of one request. */
+const recordsMax = 128;
+
+const count = z.number().int().nonnegative();
+const fingerprint = z.object({
+  position: count,
+  group: count,
+  kind: count,
+  slot: count,
+  bytes: count,
+  sums: z.array(count).readonly(),
+});
+const messages = z.union([
+  z.object({ wanted: z.array(fingerprint).max(recordsMax) }),
+  z.object({ position: count, base64: z.string() }),
+]);
+type Message = z.infer<typeof messages>;
+
+/** What cannot be read now is asked for again by the next request. */
+const leftToRetry = (): void => undefined;
+
+export interface LogRepairsOptions {
+  readonly log: Pick<LogFile, 'damage' | 'salvage' | 'repair' | 'mode'>;
+  readonly clock: Pick<Clock, 'nowMs'>;
+  readonly peers: readonly string[];
+  readonly send: Send;
+  readonly archive: Archive | undefined;
+  readonly restart: ((why: string) => void) | undefined;
+}
+
+export class LogRepairs {
+  readonly topic: Topic<Message>;
+  readonly #o: LogRepairsOptions;
+  /** By position; undefined until the damaged records were read. */
+  #fingerprints: ReadonlyMap<number, Fingerprint> | undefined;
+  readonly #groups = new Map<number, repair.State<Uint8Array>>();
+  /** The peers whose requests are being answered. */
+  readonly #answering = new Set<string>();
+  #askAtMs: number;
+  #pauseMs = firstMs;
+  #requests = 0;
+  #isRestarting = false;
+
+  constructor(o: LogRepairsOptions) {
+    this.#o = o;
+    this.#askAtMs = o.restart === undefined ? Infinity : o.clock.nowMs() + firstMs;
+    this.topic = new Topic('logRepairs', messages, o.send, (message, node) => {
+      if ('wanted' in message) this.#answer(message.wanted, node).catch(leftToRetry);
+      else this.#receive(message.position, Buffer.from(message.base64, 'base64'));
+    });
+  }
+
+  tick(): void {
+    const { log, clock, restart } = this.#o;
+    if (log.mode !== 'quarantined' || this.#isRestarting || clock.nowMs() < this.#askAtMs) return;
+    // Waiting until the next request is due lets one restart serve all groups.
+    if (this.#repairable().length > 0) {
+      this.#isRestarting = true;
+      return restart?.('copies of damaged log records were found');
+    }
+    this.#askAtMs = Infinity;
+    const pause = (): void => {
+      this.#askAtMs = clock.nowMs() + this.#pauseMs;
+      this.#pauseMs = Math.min(pauseMsMax, 2 * this.#pauseMs);
+    };
+    this.#ask().then(pause, pause);
+  }
+
+  /** Skips the groups that were given up or rebuilt meanwhile: the log no longer lists their damage. */
+  #current(): readonly (readonly [number, repair.State<Uint8Array>])[] {
+    const damaged = new Set(this.#o.log.damage.map(({ group }) => group));
+    for (const [group, state] of this.#groups)
+      if (!damaged.has(group)) this.#groups.set(group, repair.retire(state).state);
+    return [...this.#groups];
+  }
+
+  #repairable(): readonly number[] {
+    return this.#current().flatMap(([group, state]) => (repair.isComplete(state) ? group : []));
+  }
+
+  /** Torn records are left to doubts.ts: they may never have been written whole. */
+  async #readDamage(): Promise<void> {
+    const { log } = this.#o;
+    const damage = log.damage.filter(({ reason }) => reason === 'corrupt');
+    const salvaged = await log.salvage.damaged(damage);
+    const all = new Map(salvaged.map((one) => [one.fingerprint.position, one.fingerprint]));
+    const byGroup = new Map<number, Map<number, readonly number[]>>();
+    for (const { position, group } of damage) {
+      if (group === undefined) continue;
+      const own = byGroup.get(group) ?? new Map<number, readonly number[]>();
+      byGroup.set(group, own.set(position, all.get(position)?.sums ?? []));
+    }
+    for (const [group, damaged] of byGroup) this.#groups.set(group, repair.init(damaged));
+    this.#fingerprints = all;
+    for (const one of salvaged) if (one.body) this.#receive(one.fingerprint.position, one.body);
+  }
+
+  /** Takes turns where there are too many, so that records that nobody has do not hide the others. */
+  #wanted(): Fingerprint[] {
+    const all = this.#current().flatMap(([, { damaged, found }]) =>
+      [...damaged.keys()].flatMap((at) =>
+        found.has(at) ? [] : (this.#fingerprints?.get(at) ?? []),
+      ),
+    );
+    const first = all.length > recordsMax ? (this.#requests++ * recordsMax) % all.length : 0;
+    return all.slice(first, first + recordsMax);
+  }
+
+  async #ask(): Promise<void> {
+    if (this.#fingerprints === undefined) await this.#readDamage();
+    const wanted = this.#wanted();
+    if (wanted.length === 0) return;
+    for (const node of this.#o.peers) this.topic.send(node, { wanted });
+    // Not awaited: an archive that hangs must not hold up the next request to the peers.
+    this.#searchArchive(wanted).catch(leftToRetry);
+  }
+
+  async #searchLog(wanted: readonly Fingerprint[]): Promise<readonly RecordSearch[]> {
+    const searches = wanted.map((one) => new RecordSearch(one));
+    await this.#o.log.salvage.intact(new Set(wanted.map(({ group }) => group)), (entry) => {
+      for (const search of searches)
+        if (search.wanted.group === entry.group) search.addRecord(entry);
+    });
+    return searches;
+  }
+
+  /** The archive has the commands that peers have truncated, and this node's own log has the ballots. */
+  async #searchArchive(wanted: readonly Fingerprint[]): Promise<void> {
+    const { archive } = this.#o;
+    for (const search of await this.#searchLog(wanted)) {
+      // It may hold only a part of the slots, or none.
+      if (archive !== undefined) await addArchived(search, archive).catch(() => undefined);
+      const body = search.result();
+      if (body !== undefined) this.#receive(search.wanted.position, body);
+    }
+  }
+
+  async #answer(wanted: readonly Fingerprint[], node: string): Promise<void> {
+    if (this.#answering.has(node)) return;
+    this.#answering.add(node);
+    const searches = await this.#searchLog(wanted).finally(() => this.#answering.delete(node));
+    for (const search of searches) {
+      const body = search.result();
+      const { position } = search.wanted;
+      if (body) this.topic.send(node, { position, base64: Buffer.from(body).toString('base64') });
+    }
+  }
+
+  #receive(position: number, body: Uint8Array): void {
+    const wanted = this.#fingerprints?.get(position);
+    if (wanted?.bytes !== recordBytes(body.length)) return;
+    const copy = { body, sum: checksum(body) };
+    const step = repair.receive(this.#groups.get(wanted.group)!, { position, copy });
+    if (step !== undefined) this.#groups.set(wanted.group, step.state);
+  }
+
+  /** Writes the copies to the log. Call it only when nothing else uses the log any more, just before closing it. */
+  async write(): Promise<void> {
+    const { log } = this.#o;
+    for (const group of log.mode === 'quarantined' ? this.#repairable() : []) {
+      for (const position of this.#groups.get(group)!.damaged.keys()) {
+        const step = repair.patch(new Map(this.#current()).get(group)!, { position });
+        if (step === undefined) break;
+        const { state, outputs } = step;
+        const { kind, slot } = this.#fingerprints!.get(position)!;
+        for (const { copy } of outputs) await log.repair(position, { group, kind, slot, ...copy });
+        this.#groups.set(group, state);
+      }
+    }
+  }
+}
+
+async function addArchived(search: RecordSearch, archive: Archive): Promise<void> {
+  const { group, slot } = search.wanted;
+  if (search.firstSlot > slot) return;
+  const first = Math.max(search.firstSlot, await archive.firstOf(group));
+  for await (const entry of archive.entries(group, first, slot)) {
+    const command = commandOf(entry);
+    if (command !== undefined) search.addCommand(entry.slot, command);
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Messages between nodes that belong to no group. They travel as JSON in a `question`, under a number that no group
+ * has, so earlier versions ignore them.
+ */
+import type { z } from 'zod/v3';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+
+/** The numbers just below are taken by parts.ts, termsFrame.ts, otherLogs.ts, pulse.ts and nodeAdmission.ts. */
+const numbers = { leaderBalance: 2 ** 32 + 16, logRepairs: 2 ** 32 + 17 } as const;
+
+export type Send = (node: string, group: number, message: GroupMessage) => void;
+
+export class Topic<Message> {
+  readonly #number: number;
+  readonly #schema: z.ZodType<Message>;
+  readonly #send: Send;
+  readonly #receive: (message: Message, node: string) => void;
+
+  constructor(
+    name: keyof typeof numbers,
+    schema: z.ZodType<Message>,
+    send: Send,
+    receive: (message: Message, node: string) => void,
+  ) {
+    this.#number = numbers[name];
+    this.#schema = schema;
+    this.#send = send;
+    this.#receive = receive;
+  }
+
+  send(node: string, message: Message): void {
+    this.#send(node, this.#number, { type: 'question', from: JSON.stringify(message), number: 0 });
+  }
+
+  /** Returns whether the message is of this topic. One that cannot be read may be a later version's, and is dropped. */
+  takes(group: number, message: GroupMessage, node: string): boolean {
+    if (group !== this.#number) return false;
+    const read = this.#schema.safeParse(message.type === 'question' && jsonOf(message.from));
+    if (read.success) this.#receive(read.data, node);
+    return true;
+  }
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Searches for the contents of a damaged log record of a group. Replicas batch the same commands into different
+ * records, so besides comparing whole records it encodes the wanted one again from commands and ballots. A result
+ * always has the wanted size and checksum.
+ */
+import type { Ballot } from '../../protocol/replication/ballot.ts';
+import type { Command } from '../../protocol/replication/commandLog.ts';
+import type { LogEntry } from '../../storage/log/log.ts';
+import type { Fingerprint } from '../../storage/log/logSalvage.ts';
+import { checksum, recordBytes } from '../../storage/log/record.ts';
+import { ByteReader, ByteWriter } from '../../world/bytes.ts';
+import { readBallot, readCommand, writeBallot, writeCommand } from './commandCodec.ts';
+import { readImageFacts, recordKinds } from './groupRecords.ts';
+
+/** The most commands that a record is assumed to hold. */
+const commandsMax = 4_096;
+/** What a record holds beside its commands takes fewer bytes: header, ballot, counts and padding. */
+const overheadBytesMax = 512;
+
+const writer = new ByteWriter();
+
+function encoded(command: Command): Buffer {
+  writeCommand(writer, command);
+  return writer.take();
+}
+
+export class RecordSearch {
+  readonly wanted: Fingerprint;
+  #found: Uint8Array | undefined;
+  /** By slot, the last version of each. */
+  readonly #commands = new Map<number, Buffer>();
+  readonly #ballots = new Map<string, Ballot>();
+
+  constructor(wanted: Fingerprint) {
+    this.wanted = wanted;
+  }
+
+  /** The first slot that the wanted record may hold. Past its last one if it holds no commands. */
+  get firstSlot(): number {
+    const { kind, slot, bytes } = this.wanted;
+    if (kind === recordKinds.append) return slot;
+    const isBatch = kind === recordKinds.suffix || kind === recordKinds.staged;
+    return isBatch ? Math.max(1, slot + 1 - Math.min(bytes, commandsMax)) : slot + 1;
+  }
+
+  /** An intact record of the same group, from any replica's log. */
+  addRecord({ kind, slot = 0, body }: LogEntry): void {
+    if (this.#found !== undefined) return;
+    if (kind === this.wanted.kind && slot === this.wanted.slot && this.#matches(body)) {
+      this.#found = Buffer.from(body);
+      return;
+    }
+    const from = new ByteReader(body);
+    if (kind === recordKinds.image) {
+      const { promised, logBallot } = readImageFacts(from);
+      for (const ballot of [promised, logBallot]) this.#addBallot(ballot);
+    }
+    if (kind === recordKinds.promised || kind === recordKinds.suffix || kind === recordKinds.joined)
+      this.#addBallot(readBallot(from));
+    if (slot < this.firstSlot) return;
+    if (kind === recordKinds.append) this.addCommand(from.count(), readCommand(from));
+    if (kind === recordKinds.suffix || kind === recordKinds.staged) {
+      const before = from.count();
+      if (before >= this.wanted.slot) return;
+      for (const [i, each] of from.list(readCommand).entries())
+        this.addCommand(before + 1 + i, each);
+    }
+  }
+
+  addCommand(slot: number, command: Command): void {
+    if (slot >= this.firstSlot && slot <= this.wanted.slot)
+      this.#commands.set(slot, encoded(command));
+  }
+
+  #addBallot(ballot: Ballot): void {
+    this.#ballots.set(JSON.stringify(ballot), ballot);
+  }
+
+  #matches(body: Uint8Array): boolean {
+    const { bytes, sums } = this.wanted;
+    return recordBytes(body.length) === bytes && sums.includes(checksum(body));
+  }
+
+  /** The body of the wanted record, if what was added is enough. */
+  result(): Uint8Array | undefined {
+    if (this.#found !== undefined) return this.#found;
+    for (const body of this.#candidates()) if (this.#matches(body)) return body;
+    return undefined;
+  }
+
+  /** The encodings of groupRecords.ts. */
+  *#candidates(): Generator<Uint8Array> {
+    const { kind, slot } = this.wanted;
+    const last = this.#commands.get(slot);
+    if (kind === recordKinds.append && last !== undefined)
+      yield writer.count(slot).raw(last).take();
+    if (kind === recordKinds.staged) yield* this.#batches();
+    if (kind !== recordKinds.promised && kind !== recordKinds.suffix) return;
+    const rests = kind === recordKinds.suffix ? [...this.#batches()] : [Buffer.alloc(0)];
+    for (const ballot of this.#ballots.values()) {
+      for (const rest of rests) {
+        writeBallot(writer, ballot);
+        yield writer.raw(rest).take();
+      }
+    }
+  }
+
+  /** The runs of commands that end at the wanted slot and have about the wanted size. */
+  *#batches(): Generator<Uint8Array> {
+    const { slot, bytes } = this.wanted;
+    const run: Buffer[] = [];
+    for (let size = 0; size <= bytes;) {
+      if (size + overheadBytesMax >= bytes)
+        yield writer
+          .count(slot - run.length)
+          .list(run, (to, each) => to.raw(each))
+          .take();
+      const before = this.#commands.get(slot - run.length);
+      if (before === undefined) return;
+      run.unshift(before);
+      size += before.length;
+    }
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Binding of src/protocol/logRepair.ts to specs/repair/LogRepair.tla. The code decides which copies are accepted and
+ * when they are written; disks and restarts are the environment. The view is total.
+ */
+import { crc32 } from 'node:zlib';
+import { defineBinding } from '../../conformance/binding/binding.ts';
+import type { TlaValue } from '../../conformance/value/value.ts';
+import { init, patch, receive, retire } from '../../src/protocol/logRepair.ts';
+import type { Copy, State } from '../../src/protocol/logRepair.ts';
+
+type Constants = Readonly<Record<string, TlaValue>>;
+type OfRecord = { readonly r: string; readonly s: number };
+type ByReplica<T> = Readonly<Record<string, T>>;
+
+interface Member {
+  readonly written: readonly string[];
+  readonly stored: readonly string[];
+  readonly repair: State<string>;
+  readonly mode: string;
+}
+
+interface World {
+  readonly members: ByReplica<Member>;
+  readonly damages: number;
+  readonly damageMax: number;
+}
+
+const [none, garbage] = ['none', 'garbage'];
+const copyOf = (body: string): Copy<string> => ({ body, sum: crc32(body) });
+
+/** As a start reads the log. */
+function started({ written, stored }: Pick<Member, 'written' | 'stored'>): State<string> {
+  const damaged = written.flatMap((value, i) =>
+    stored[i] === garbage ? [[i + 1, [crc32(value)]] as const] : [],
+  );
+  return init(new Map(damaged));
+}
+
+function worldOf(
+  constants: Constants,
+  damages: number,
+  memberOf: (r: string, written: readonly string[]) => Member,
+): World {
+  const records = constants.Records as number;
+  const members = [...(constants.Replicas as ReadonlySet<string>)].map((r) => {
+    const isDeposed = (constants.Deposed as ReadonlySet<string>).has(r);
+    const written = Array.from({ length: records }, (_, i) =>
+      isDeposed && i === records - 1 ? 'unchosen' : 'chosen',
+    );
+    return [r, memberOf(r, written)] as const;
+  });
+  const damageMax = constants.DamageMax as number;
+  return { members: Object.fromEntries(members), damages, damageMax };
+}
+
+function changed(world: World, r: string, change: Partial<Member>): World {
+  return { ...world, members: { ...world.members, [r]: { ...world.members[r]!, ...change } } };
+}
+
+const each = <T>({ members }: World, of: (member: Member) => T): ByReplica<T> =>
+  Object.fromEntries(Object.entries(members).map(([r, member]) => [r, of(member)]));
+
+/** Which records are damaged is taken from the code's state, so that it is compared too. */
+const storedIn = ({ stored, repair }: Member): readonly string[] =>
+  stored.map((value, i) => {
+    if (repair.damaged.has(i + 1)) return garbage;
+    return value === garbage ? 'overlooked' : value;
+  });
+
+export const logRepair = defineBinding<World>({
+  name: 'logRepair',
+  spec: 'specs/repair/LogRepair.tla',
+  init: (constants) =>
+    worldOf(constants, 0, (_, written) => {
+      return { written, stored: written, repair: init(new Map()), mode: 'serving' };
+    }),
+  decode: (values, constants) =>
+    worldOf(constants, values.damages as number, (r, written) => {
+      const stored = (values.stored as ByReplica<readonly string[]>)[r]!;
+      const found = (values.found as ByReplica<readonly string[]>)[r]!.flatMap((body, i) =>
+        body === none ? [] : [[i + 1, copyOf(body)] as const],
+      );
+      const repair = { ...started({ written, stored }), found: new Map(found) };
+      return { written, stored, repair, mode: (values.mode as ByReplica<string>)[r]! };
+    }),
+  view: (world) => ({
+    stored: each(world, storedIn),
+    found: each(world, ({ written, repair }) =>
+      written.map((_, i) => repair.found.get(i + 1)?.body ?? none),
+    ),
+    mode: each(world, ({ mode }) => mode),
+    damages: world.damages,
+  }),
+  actions: {
+    Damage: (world, { r, s }: OfRecord) => {
+      const { written, stored: before } = world.members[r]!;
+      if (world.damages >= world.damageMax || [none, garbage].includes(before[s - 1]!))
+        return undefined;
+      const stored = before.with(s - 1, garbage);
+      const change = { stored, repair: started({ written, stored }), mode: 'quarantined' };
+      return { ...changed(world, r, change), damages: world.damages + 1 };
+    },
+    Receive: (world, { r, s, p }: OfRecord & { readonly p: string }) => {
+      const copy = copyOf(world.members[p]!.stored[s - 1]!);
+      const step = receive(world.members[r]!.repair, { position: s, copy });
+      return step && changed(world, r, { repair: step.state });
+    },
+    Patch: (world, { r, s }: OfRecord) => {
+      const member = world.members[r]!;
+      const step = patch(member.repair, { position: s });
+      if (step === undefined) return undefined;
+      const stored = [...member.stored];
+      for (const { position, copy } of step.outputs) stored[position - 1] = copy.body;
+      return changed(world, r, { stored, repair: step.state });
+    },
+    Restart: (world, { r }: Pick<OfRecord, 'r'>) => {
+      const member = world.members[r]!;
+      if (member.mode !== 'quarantined') return undefined;
+      const repair = started(member);
+      const mode = repair.damaged.size === 0 ? 'serving' : member.mode;
+      return changed(world, r, { repair, mode });
+    },
+    Retire: (world, { r }: Pick<OfRecord, 'r'>) => {
+      const { mode, stored, repair } = world.members[r]!;
+      const isAnyRetired = Object.values(world.members).some((one) => one.mode === 'retired');
+      if (mode !== 'quarantined' || isAnyRetired) return undefined;
+      const change = { stored: stored.map(() => none), repair: retire(repair).state };
+      return changed(world, r, { ...change, mode: 'retired' });
+    },
+  },
+});

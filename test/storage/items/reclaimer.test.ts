@@ -1,0 +1,85 @@
+/** Deleted items give their disk space back, on the real engine. */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import { partitionPrefix } from '../../../src/storage/placement.ts';
+import { realDisk } from '../../../src/world/disk.ts';
+
+const itemBytes = 100_000;
+const keys = Array.from({ length: 50 }, (_, i) => partitionPrefix('0123456789abcdef', `k${i}`));
+const groupBytes = keys.length * itemBytes;
+
+let root: string;
+let store: ItemStore;
+
+async function open(): Promise<ItemStore> {
+  const engine = await diskEngine(await realDisk(root), join(root, 'items'));
+  return ItemStore.open(engine, { pendingBytesMax: 1 << 30 });
+}
+
+async function write(group: number, written: readonly string[], bytes?: number): Promise<void> {
+  const slot = store.applied(group) + 1;
+  const writes = written.map((key) => ({ key, value: bytes ? randomBytes(bytes) : undefined }));
+  store.apply(group, { first: slot, last: slot, writes });
+  await store.commit();
+}
+
+/** In multiples of what one group was given. */
+function usedShare(): number {
+  const folder = join(root, 'items');
+  const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  return sizes.reduce((sum, size) => sum + size, 0) / groupBytes;
+}
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'triad-reclaim-'));
+  store = await open();
+  await write(1, keys, itemBytes);
+});
+afterEach(async () => {
+  await store.close();
+  rmSync(root, { recursive: true });
+});
+
+it('frees a removed group, and keeps the others', async () => {
+  await write(2, keys, itemBytes);
+  const kept = await store.checksum(2);
+  await store.remove(1);
+  expect(usedShare()).toBeGreaterThan(2);
+  await store.reclaimer.pass(false);
+  expect(usedShare()).toBeCloseTo(1, 1);
+  expect(await store.checksum(2)).toEqual(kept);
+  expect(await store.reclaimer.pass(false)).toBe(false);
+});
+
+it('frees a group that was removed before the last start', async () => {
+  await store.remove(1);
+  await store.close();
+  store = await open();
+  await store.reclaimer.pass(false);
+  expect(usedShare()).toBeCloseTo(0, 1);
+});
+
+it('frees single items once many are deleted, or the disk is low', async () => {
+  await write(1, keys.slice(0, 5));
+  expect(await store.reclaimer.pass(false)).toBe(false);
+  await store.reclaimer.pass(true);
+  expect(usedShare()).toBeCloseTo(0.9, 1);
+  await write(1, keys.slice(5));
+  await store.reclaimer.pass(false);
+  expect(usedShare()).toBeCloseTo(0, 1);
+});
+
+it('waits for a snapshot that would keep the deleted items alive', async () => {
+  const snapshot = store.snapshot(1);
+  await store.remove(1);
+  const passed = store.reclaimer.pass(false);
+  expect((await snapshot.checksum()).items).toBe(keys.length);
+  await snapshot.close();
+  await passed;
+  expect(usedShare()).toBeCloseTo(0, 1);
+});
