@@ -148,6 +148,10 @@ function refused({ name, module, cfg }: SpecFiles, { verdict, kind, message }: F
     );
   }
   const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
-  const next = `Run bisim check ${spec} --config ${config} first.`;
+  const ends =
+    kind === 'deadlock'
+      ? `If the model is meant to end, add CHECK_DEADLOCK FALSE to ${config}. `
+      : '';
+  const next = `${ends}Run bisim check ${spec} --config ${config} ${ends === '' ? 'first' : 'to see the path'}.`;
   return new UsageError('model-fails', `TLC refuses the model ${name}: ${what}`, next);
 }

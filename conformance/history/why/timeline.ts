@@ -132,10 +132,13 @@ function bar(
   const y = 30 + laneHeight * lane;
   const text = describe(o);
   const shown = number === undefined ? o.op : `${number}  ${text}`;
-  const label = fitted(shown, wide - 6) || fitted(String(number ?? ''), wide - 6);
+  const inside = fitted(shown, wide - 6) || fitted(String(number ?? ''), wide - 6);
+  // An operation of the violation always shows its number, beside the bar if that is too short.
+  const isBeside = inside === '' && number !== undefined;
+  const label = isBeside ? String(number) : inside;
   const kind = `${number === undefined ? 'other' : 'involved'}${o.status === 'info' ? ' info' : ''}`;
   return `<g class="${kind}"><title>${escaped(text)}</title><rect x="${x}" y="${y}" width="${wide}" height="20" rx="3"/>
-<text x="${x + 4}" y="${y + 14}">${escaped(label)}</text></g>`;
+<text x="${isBeside ? x + wide + 2 : x + 4}" y="${y + 14}">${escaped(label)}</text></g>`;
 }
 
 function operationList(involved: readonly Operation[], describe: Describe): string {

@@ -352,10 +352,7 @@ export class BehaviourRunner<S> {
         made.kind === 'missing' && {
           ...(near !== undefined && { after: where.view(near) }),
           differences: where.differences(near ?? where.row(at), target),
-          comparedWith:
-            near === undefined
-              ? "the model's next state; the code side is the state before the step"
-              : "the model's next state; the code side is its closest result",
+          comparedWith: 'its state after the step',
         }),
     }));
     return log.failures[0]!;

@@ -229,10 +229,7 @@ export class Expansion<S> {
         ...where.label(label),
         ...(best !== undefined && { after: where.view(best) }),
         differences: where.differences(best ?? where.row(node), target),
-        comparedWith:
-          best === undefined
-            ? "the model's successor; the code side is the state before the step"
-            : "the model's successor; the code side is its closest result",
+        comparedWith: 'its state after the step',
         ...asking(this.place(), { edge }),
       };
     });

@@ -15,7 +15,7 @@ interface ValueDiff {
 }
 
 export function valueDiff(before: string, after: string): ValueDiff {
-  const [a, b] = [tokens(before), tokens(after)];
+  const [a, b] = withElementsWhole(tokens(before), tokens(after));
   const start = commonStart(a, b);
   const end = commonStart(a.slice(start).reverse(), b.slice(start).reverse());
   const [from, to] = [a.slice(start, a.length - end), b.slice(start, b.length - end)];
@@ -30,6 +30,52 @@ export function valueDiff(before: string, after: string): ValueDiff {
 
 function tokens(text: string): string[] {
   return text.match(token) ?? [];
+}
+
+const opening = new Set(['{', '[', '(', '<<']);
+const closing = new Set(['}', ']', ')', '>>']);
+
+interface Group {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+  readonly isInSet: boolean;
+}
+
+/**
+ * Joins into one token each element of a set, and each bracketed value that both sides have, so that
+ * no mark runs from the middle of one record into the next.
+ */
+function withElementsWhole(a: readonly string[], b: readonly string[]): [string[], string[]] {
+  const [left, right] = [groupsOf(a), groupsOf(b)];
+  return [joined(a, left, right), joined(b, right, left)];
+}
+
+function groupsOf(list: readonly string[]): Group[] {
+  const groups: Group[] = [];
+  const open: number[] = [];
+  list.forEach((each, at) => {
+    if (opening.has(each)) open.push(at);
+    const from = closing.has(each) ? open.pop() : undefined;
+    const parent = open.at(-1);
+    if (from === undefined || parent === undefined) return;
+    const text = list.slice(from, at + 1).join('');
+    groups.push({ from, to: at, text, isInSet: list[parent] === '{' });
+  });
+  return groups;
+}
+
+function joined(list: readonly string[], own: readonly Group[], other: readonly Group[]): string[] {
+  const shared = new Set(other.map(({ text }) => text));
+  const whole = own.filter(({ text, isInSet }) => isInSet || shared.has(text));
+  const startingAt = new Map(whole.map((group) => [group.from, group]));
+  const result: string[] = [];
+  for (let at = 0; at < list.length; at += 1) {
+    const group = startingAt.get(at);
+    result.push(group?.text ?? list[at]!);
+    at = group?.to ?? at;
+  }
+  return result;
 }
 
 function commonStart(a: readonly string[], b: readonly string[]): number {

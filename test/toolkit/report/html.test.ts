@@ -176,6 +176,14 @@ describe('a difference of two values', () => {
     );
   });
 
+  it('marks whole records that leave a set or a sequence', () => {
+    const [one, two] = ['[id |-&#62; 1, to |-&#62; "a"]', '[id |-&#62; 2, to |-&#62; "a"]'];
+    const records = '[id |-> 1, to |-> "a"], [id |-> 2, to |-> "a"]';
+    const rest = '[id |-> 2, to |-> "a"]';
+    expect(shown(`{${records}}`, `{${rest}}`)).toEqual([`{<del>${one}, </del>${two}}`, `{${two}}`]);
+    expect(shown(`<<${records}>>`, `<<${rest}>>`)[0]).toContain(`<del>${one}, </del>${two}`);
+  });
+
   it('gives back both texts, whatever they are', () => {
     fc.assert(
       fc.property(fc.string(), fc.string(), (a, b) => {
