@@ -6,6 +6,7 @@ import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
 
 interface Flags extends VerbFlags {
   readonly pluscal: boolean;
+  readonly async: boolean;
   readonly language?: Language;
 }
 
@@ -24,6 +25,11 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
       pluscal: {
         kind: 'boolean',
         brief: 'Write the spec as a PlusCal algorithm and bind the code to its labels',
+        default: false,
+      },
+      async: {
+        kind: 'boolean',
+        brief: 'Write asynchronous code with a timer, and a running binding',
         default: false,
       },
       language: {
@@ -50,12 +56,16 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
     const { packageVersion } = await import('../sources/packageVersion.ts');
     return (flags: Flags, folder = '.') =>
       runVerb('init', flags, async ({ cwd }) => {
-        const { pluscal, language } = flags;
-        if (language === undefined)
-          return init({ folder, cwd, version: packageVersion(), pluscal });
-        if (pluscal) {
-          const message = '--language cannot be combined with --pluscal';
-          throw new UsageError('init-flags', message, 'Remove one of the two flags.');
+        const { pluscal, async, language } = flags;
+        const chosen = Object.entries({ language, pluscal, async }).filter(([, value]) => value);
+        if (chosen.length > 1) {
+          const [first, ...others] = chosen.map(([name]) => `--${name}`);
+          const message = `${first} cannot be combined with ${others.join(' or ')}`;
+          throw new UsageError('init-flags', message, 'Keep only one of these flags.');
+        }
+        if (language === undefined) {
+          const kind = pluscal ? 'pluscal' : async ? 'async' : 'pure';
+          return init({ folder, cwd, version: packageVersion(), kind });
         }
         const { initAdapter } = await import('./init/initAdapter.ts');
         return initAdapter({ folder, cwd, language });

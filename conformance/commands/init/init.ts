@@ -10,6 +10,7 @@ import type { InitReport } from '../../report/schemas/initReport.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
+import { asyncFiles } from './asyncExample.ts';
 import { exampleFiles, surroundingFiles } from './exampleFiles.ts';
 import { pluscalFiles } from './pluscalExample.ts';
 import { missingParts, needsToolkit, newManifest } from './manifest.ts';
@@ -24,11 +25,12 @@ export interface InitOptions {
   readonly cwd: string;
   /** The version of bisim that the project is to have. */
   readonly version: string;
-  /** The spec as a PlusCal algorithm. */
-  readonly pluscal?: boolean;
+  readonly kind?: keyof typeof examples;
 }
 
-export function init({ folder: given, cwd, version, pluscal = false }: InitOptions): Outcome {
+const examples = { pure: exampleFiles, pluscal: pluscalFiles, async: asyncFiles };
+
+export function init({ folder: given, cwd, version, kind = 'pure' }: InitOptions): Outcome {
   const folder = resolve(cwd, given);
   requireFolder(folder);
   const manifest = join(folder, 'package.json');
@@ -37,7 +39,7 @@ export function init({ folder: given, cwd, version, pluscal = false }: InitOptio
   const tarball = `vendor/bisim-${version}.tgz`;
   const toolkit = `file:${tarball}`;
   const example = {
-    ...(pluscal ? pluscalFiles : exampleFiles),
+    ...examples[kind],
     [workflowPath]: workflow(manager),
     ...(fresh && manager.files),
     ...(needsToolkit(manifest) && { [tarball]: packToolkit() }),
