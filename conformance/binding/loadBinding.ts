@@ -5,6 +5,7 @@
 import { loadModule } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Binding } from './binding.ts';
+import { checkSubjects } from './fields.ts';
 import { isRecordedSpec, type RecordedSpec } from './recordedSpec.ts';
 import type { RunningBinding } from './runningBinding.ts';
 
@@ -41,7 +42,10 @@ export async function loadAnyBinding(
   const module = await loadModule(path, cacheFolder === undefined ? {} : { cacheFolder });
   const found = Object.values(module).filter((value) => isPure(value) || isRunning(value));
   const [binding] = found;
-  if (binding !== undefined && found.every((other) => other === binding)) return binding;
+  if (binding !== undefined && found.every((other) => other === binding)) {
+    if (isRunning(binding)) checkSubjects(binding);
+    return binding;
+  }
   throw new UsageError(
     'no-binding',
     `${path} exports ${found.length} bindings, not one`,

@@ -33,7 +33,7 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
         values: ['edges', 'tours', 'simulation', 'walk', 'trace'],
         brief:
           'Replay strategy when there is no --trace: edges, tours or walk, as in bisim replay ' +
-          '(default: edges for a pure binding, tours for a running one)',
+          '(default: edges for a pure binding, tours and walks for a running one)',
         optional: true,
       },
       trace: {

@@ -77,12 +77,31 @@ export async function runVerb(
       process.env[jarHashVariable] = jarSha256;
     }
     const { env: environment, stderr: progress } = process;
-    const outcome = await body({ signal, cwd: process.cwd(), environment, progress });
+    const run = (): Promise<Outcome> => body({ signal, cwd: process.cwd(), environment, progress });
+    const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
     process.exitCode = await printOutcome(outcome, reporters, sinks());
   } catch (error) {
     process.exitCode = await failed(verb, error, { debug, reporters, signal });
   } finally {
     release();
+  }
+}
+
+const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate']);
+
+/** Keeps what the code under test prints out of the report. Worker threads write through this too. */
+async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {
+  const { stdout, stderr } = process;
+  const write = stdout.write.bind(stdout);
+  stdout.write = (...given: unknown[]): boolean => {
+    stderr.write(...(given as Parameters<typeof stderr.write>));
+    // A worker's pipe would otherwise wait for a drain event of stdout, which never comes.
+    return true;
+  };
+  try {
+    return await work();
+  } finally {
+    stdout.write = write;
   }
 }
 

@@ -24,15 +24,17 @@ export interface CodeWorkerData {
   readonly temporary: string;
   /** Of one mutant. */
   readonly timeoutMs: number;
+  readonly subjects?: number;
 }
 
 async function settingOf(data: CodeWorkerData): Promise<CodeSetting> {
   const graph = decodeGraph(data.graph);
   const { parameterNames, boundedLeaves, pairsMax, root, closure, temporary } = data;
+  const { timeoutMs, subjects } = data;
   const constants = constantsOf(graph, data);
   const binding = await loadAnyBinding(closure.entry);
   const replay = { constants, parameterNames, boundedLeaves, pairsMax, maxFailures: 1 };
-  return { graph, replay, root, closure, temporary, binding, timeoutMs: data.timeoutMs };
+  return { graph, replay, root, closure, temporary, binding, timeoutMs, subjects };
 }
 
 const setting = settingOf(workerData as CodeWorkerData);

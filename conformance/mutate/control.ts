@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { loadAnyBinding } from '../binding/loadBinding.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
+import { closing } from '../replay/running/closing.ts';
 import { codeRoot, stageCode } from '../sources/stageCode.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { firstFailure, type OnCode } from './firstFailure.ts';
@@ -43,7 +44,7 @@ export async function assertCopyConforms({ bound, graph, code, temporary }: Give
   let failure: string | undefined;
   try {
     const binding = await loadAnyBinding(staged.entry, join(temporary, 'transpiled'));
-    ({ failure } = await firstFailure(graph, { ...code, binding }));
+    ({ failure } = await closing(binding, () => firstFailure(graph, { ...code, binding })));
   } catch (error) {
     if (code.signal.aborted) throw error;
     failure = error instanceof Error ? error.message : String(error);

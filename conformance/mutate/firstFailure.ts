@@ -1,18 +1,24 @@
 /**
- * The first thing that the code does otherwise than a graph says: every edge of it for pure code, tours
- * and what is offered on their way for code that runs.
+ * The first thing that the code does otherwise than a graph says: every edge of it for pure code, and
+ * every phase of a replay for running code.
  */
 import type { StateGraph } from '../graph/graph.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
 import { replayGraph, type ReplayOptions } from '../replay/pure/replayGraph.ts';
-import { toursOf } from '../replay/shares/paths.ts';
-import { replayRunning } from '../replay/running/replayRunning.ts';
+import { runPhases } from '../replay/running/phases.ts';
+import { runningDefaults } from '../replay/shares/share.ts';
+
+/** Less than a replay takes, because every surviving mutant pays for it. */
+const walkSteps = 2_000;
+const randomPhaseMs = 3_000;
 
 export interface OnCode {
   readonly binding: AnyBinding | AnyRunningBinding;
   readonly replay: (graph: StateGraph) => ReplayOptions;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  /** This replay's part of a running binding's `subjects`. Default: all. */
+  readonly subjects?: number | undefined;
   /** The graph may have no edges: then the code must do nothing. */
   readonly mayStandStill?: boolean;
 }
@@ -32,18 +38,21 @@ export async function firstFailure(graph: StateGraph, o: OnCode): Promise<Found>
     return { failure: failures[0]?.summary, pairs };
   }
   const { constants, parameterNames, boundedLeaves = false } = options;
-  const paths = toursOf(graph, binding.ignored, { coverage: 'edge', inRow: 2, seed: 1 });
   const signal = AbortSignal.any([o.signal, AbortSignal.timeout(timeoutMs)]);
-  const { failed } = await replayRunning(graph, binding, {
-    constants,
-    parameterNames,
-    boundedLeaves,
-    paths,
-    maxFailures: 1,
-    signal,
+  const model = { constants, parameterNames, boundedLeaves };
+  const budgetMs = Math.min(randomPhaseMs, timeoutMs / 10);
+  const { failures, coverage } = await runPhases({
+    graph,
+    binding,
+    options: { ...model, maxFailures: 1, lanes: o.subjects ?? binding.subjects ?? 1, signal },
+    settings: { ...runningDefaults, steps: walkSteps, budgetMs },
+    shard: { index: 0, count: 1 },
   });
-  const [first] = failed;
-  if (first !== undefined) return { failure: first.failure.summary, pairs: 0 };
-  if (!signal.aborted) return { failure: undefined, pairs: 0 };
-  throw new Error(`its replay did not end within ${timeoutMs / 1_000} s`);
+  const [first] = failures;
+  if (first !== undefined) return { failure: first.summary, pairs: 0 };
+  if (signal.aborted) throw new Error(`its replay did not end within ${timeoutMs / 1_000} s`);
+  return {
+    failure: coverage.replayed === 0 ? 'the code took no step of the model' : undefined,
+    pairs: 0,
+  };
 }

@@ -25,6 +25,8 @@ export interface CodeSetting {
   readonly binding: AnyBinding | AnyRunningBinding;
   /** Of one mutant. */
   readonly timeoutMs: number;
+  /** How many subjects of a running binding one mutant may use. */
+  readonly subjects?: number | undefined;
 }
 
 type PureSetting = CodeSetting & { readonly binding: AnyBinding };

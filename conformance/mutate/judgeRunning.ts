@@ -1,11 +1,12 @@
 /**
- * Judges one mutant of a service by running it: tours of the model's graph, each on a fresh subject, and
- * what is offered on their way. What must hold: a survivor that some step runs is a hole, for of code
+ * Judges one mutant of a service by running it: every phase of a replay, each path on a fresh
+ * subject. What must hold: a survivor that some step runs is a hole, for of code
  * with a state of its own nobody can tell that it does the same.
  */
 import type { StateGraph } from '../graph/graph.ts';
 import type { AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
+import { closing } from '../replay/running/closing.ts';
 import { firstFailure } from './firstFailure.ts';
 import { firstLine, type MutantJudgement } from './verdict.ts';
 
@@ -13,6 +14,7 @@ interface RunningSetting {
   readonly graph: StateGraph;
   readonly replay: ReplayOptions;
   readonly timeoutMs: number;
+  readonly subjects?: number | undefined;
   readonly onSurvived: () => void;
 }
 
@@ -24,12 +26,13 @@ export type WithText = (
 
 export async function judgeRunning(
   { mutated, probed }: { readonly mutated: string; readonly probed: string },
-  { graph, replay, timeoutMs, onSurvived }: RunningSetting,
+  { graph, replay, timeoutMs, subjects, onSurvived }: RunningSetting,
   withText: WithText,
 ): Promise<Omit<MutantJudgement, 'seconds'>> {
   const { signal } = new AbortController();
   const fails = async (binding: AnyRunningBinding): Promise<string | undefined> => {
-    const found = await firstFailure(graph, { binding, replay: () => replay, timeoutMs, signal });
+    const code = { binding, replay: () => replay, timeoutMs, signal, subjects };
+    const found = await closing(binding, () => firstFailure(graph, code));
     return found.failure === undefined ? undefined : firstLine(found.failure);
   };
   const failure = await withText(mutated, fails);

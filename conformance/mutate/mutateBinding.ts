@@ -19,6 +19,7 @@ import { hashParts } from '../sources/contentHash.ts';
 import { codeRoot } from '../sources/stageCode.ts';
 import { type GraphOptions, prepareModel } from '../spec/graphOf.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { closing } from '../replay/running/closing.ts';
 import { constantsOf } from '../replay/replayModel.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
 import { CodePool } from './codePool.ts';
@@ -49,7 +50,7 @@ interface MutateOptions {
   readonly onWarning?: (text: string) => void;
 }
 
-const form = 'mutate-4';
+const form = 'mutate-5';
 /** Of the unchanged model and of the code on it. */
 const modelTimeoutMs = 600_000;
 /** A mutant that reaches more pairs than so many times those of the real code, and some, has no end. */
@@ -61,7 +62,7 @@ export async function mutateBinding(bound: BoundModel, o: MutateOptions): Promis
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
   const run = new MutationRun(bound, o, temporary);
   try {
-    return await run.report();
+    return await closing(bound.binding, () => run.report());
   } finally {
     await run.close();
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
@@ -73,6 +74,7 @@ class MutationRun {
   readonly #bound: BoundModel;
   readonly #o: MutateOptions;
   readonly #temporary: string;
+  readonly #subjects: number;
   readonly #cache: Cache;
   #codePool: CodePool | undefined;
   /** Names the spec, all it extends, the cfg and the jar. */
@@ -80,7 +82,11 @@ class MutationRun {
 
   constructor(bound: BoundModel, o: MutateOptions, temporary: string) {
     this.#bound = bound;
-    this.#o = o;
+    // Mutants that are judged at the same time share the subjects that a running binding allows.
+    const { binding } = bound;
+    const subjects = isRunning(binding) ? (binding.subjects ?? 1) : o.parallel;
+    this.#o = { ...o, parallel: Math.min(o.parallel, subjects) };
+    this.#subjects = Math.floor(subjects / this.#o.parallel);
     this.#temporary = temporary;
     const folder = o.cache ? cacheFolder('results') : join(temporary, 'cache');
     this.#cache = new Cache({ folder, ...(o.onWarning && { warn: o.onWarning }) });
@@ -91,12 +97,8 @@ class MutationRun {
   }
 
   async report(): Promise<MutateReport> {
-    const { code, max = Infinity, seed } = this.#o;
-    const { binding } = this.#bound;
-    const runs = isRunning(binding);
-    // A service is started anew for each path: its code is mutated where that was asked for by name.
-    const isWanted = code && !(runs && this.#o.spec);
-    const made = await makeMutants(this.#bound, { ...this.#o, code: isWanted });
+    const { max = Infinity, seed } = this.#o;
+    const made = await makeMutants(this.#bound, this.#o);
     const chosen = sampled(made.mutants, max, seed);
     const model = await this.#modelGraph();
     this.#model = model.key;
@@ -124,7 +126,7 @@ class MutationRun {
     const { signal, timeoutMs } = this.#o;
     const { binding } = this.#bound;
     const replay = (graph: StateGraph): ReplayOptions => optionsOf({ ...model, graph });
-    return { binding, replay, timeoutMs, signal };
+    return { binding, replay, timeoutMs, signal, subjects: this.#subjects };
   }
 
   async #control(model: ModelGraph, chosen: readonly Mutant[]): Promise<Control> {
@@ -196,6 +198,7 @@ class MutationRun {
       temporary: this.#temporary,
       pairsMax: pairsFactor * pairs + pairsSpare,
       timeoutMs: this.#o.timeoutMs,
+      subjects: this.#subjects,
     };
     const { timeoutMs, memoryMb, parallel } = this.#o;
     this.#codePool = new CodePool({ threads: parallel, data, timeoutMs, realMs: ms, memoryMb });

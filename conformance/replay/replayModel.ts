@@ -7,6 +7,7 @@ import type { ShownBehaviour } from '../report/reportPage.ts';
 import { replayGraph } from './pure/replayGraph.ts';
 import type { ReplayOptions, ReplayResult } from './pure/replayGraph.ts';
 import type { TlaValue } from '../value/value.ts';
+import { unknownFields } from '../binding/fields.ts';
 import type { AnyBinding } from '../binding/loadBinding.ts';
 import type { Facts } from '../model/exploration.ts';
 import { verifyOnly } from '../report/verifyOnly.ts';
@@ -65,6 +66,7 @@ export function replay(model: string, setting: Setting, detail: (text: string) =
   });
   const { problems, shown } = failuresOf(model, result.failures, result.failureCount);
   if (result.verdict === 'unknown') problems.push(`replay is inconclusive: ${result.reason ?? ''}`);
+  const warnings = unknownFields(binding);
   const left = result.edges - result.replayed - result.ignored;
   if (result.verdict === 'ok' && left > 0) problems.push(`${left} edges were not replayed`);
   return {
@@ -74,6 +76,7 @@ export function replay(model: string, setting: Setting, detail: (text: string) =
     seconds: result.seconds,
     actions: result.perAction.map(({ action, edges, replayed }) => ({ action, edges, replayed })),
     problems,
+    ...(warnings.length > 0 && { warnings }),
     shown,
     knownBad: result.verdict === 'ok' ? knownBadCases(model, setting, options) : [],
   };

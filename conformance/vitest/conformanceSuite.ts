@@ -9,27 +9,27 @@ import type { StateGraph } from '../graph/graph.ts';
 import { edgeSource } from '../graph/graph.ts';
 import { shortestPath, type Path } from '../graph/tour.ts';
 import type { Model as HistoryModel } from '../history/model.ts';
-import { traceOf } from '../replay/pure/behaviours.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
+import { unknownFields } from '../binding/fields.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { isRunning, type AnyBinding, type AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { GuidedBudget } from '../replay/guided/walkLimits.ts';
 import type { ReplayOptions, ReplayResult } from '../replay/pure/replayGraph.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import { staleOf, typesOfSpec } from '../types/staleTypes.ts';
 import { taskError } from '../model/taskError.ts';
-import { checkPath, pureRunner, toursOf, type RunPath } from './behaviourChecks.ts';
+import { pureRunner, toursOf, type RunPath } from './behaviourChecks.ts';
 import { checkFacts, modelTitle } from './checkedModel.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { actionTitle, checkAction, checkCoverage, checkStates, replayEdges } from './edgeChecks.ts';
 import { guidedTests } from './guidedTests.ts';
-import { historyModelOf } from './historyModelOf.ts';
 import { type SpoiltGraph, spoiltGraphs } from './knownBad.ts';
 import { modelGraph, replayFacts, type ModelGraph } from './modelGraph.ts';
-import { runningRunner } from './runningRunner.ts';
+import { runningTests } from './runningTests.ts';
 import { testFile } from './testFile.ts';
 import { checkTraceFile, traceFilesOf, type TraceCheck } from './traceChecks.ts';
-import { behaviourName } from './tourNames.ts';
+import { tourCases } from './tourCases.ts';
 
 /** Options for {@link conformanceSuite}. */
 export interface SuiteOptions {
@@ -37,19 +37,22 @@ export interface SuiteOptions {
   readonly model?: string;
   /**
    * `edges` checks every transition, with one test per action (pure bindings only, and their
-   * default). `tours` runs paths that together cover every edge, with one test per path. `guided`
+   * default). A running binding defaults to tours followed by walks, and `walk` runs only the
+   * walks. `tours` runs paths that together cover every edge, with one test per path. `guided`
    * samples a model that is too large to enumerate.
    */
-  readonly mode?: 'edges' | 'tours' | 'guided';
+  readonly mode?: 'edges' | 'tours' | 'walk' | 'guided';
   /** The budget of guided mode. Default: 10 seconds. */
   readonly guided?: GuidedBudget;
+  /** Total steps of a running binding's walks. Default: 10,000, or as many as fit in 20 seconds. */
+  readonly steps?: number;
   /** Random seed for tours and walks. */
   readonly seed?: number;
   /** Checks each tour's client history for linearizability under this model, such as `kv`. */
   readonly histories?: string | HistoryModel;
   /** Trace files or directories, relative to the test file. Each trace becomes a test. */
   readonly traces?: readonly string[];
-  /** Actions that are allowed to be never enabled in this model. */
+  /** Actions that are allowed to be never enabled in this model, or never taken by running code. */
   readonly mayMiss?: readonly string[];
   /** Timeout per test, in milliseconds. */
   readonly timeoutMs?: number;
@@ -58,8 +61,11 @@ export interface SuiteOptions {
 }
 
 const defaultTimeoutMs = 120_000;
-/** Beyond this many tours a test takes several. */
-const tourTestsMax = 100;
+const pureWalks = new UsageError(
+  'mode',
+  "mode 'walk' needs a running binding",
+  "Use 'edges' or 'tours'.",
+);
 
 interface Suite {
   readonly model: ModelGraph;
@@ -79,7 +85,8 @@ export function conformanceSuite<S>(
 ): void {
   const binding = given as AnyBinding | AnyRunningBinding;
   const from = options.from ?? testFile();
-  describe(`${binding.name} conforms to ${binding.spec}`, async () => {
+  describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
+    for (const warning of unknownFields(binding)) process.stderr.write(`warning: ${warning}\n`);
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
     if (options.mode === 'guided')
       return guidedTests(binding, { ...options, from, timeoutMs: timeout });
@@ -97,8 +104,8 @@ export function conformanceSuite<S>(
     if (graph === undefined) return void it.skip('replay: skipped unless TLC accepts the model');
     traceTests(options.traces ?? [], { binding, files: model.files, from, timeoutMs: timeout });
     const suite = { model, graph, replay: replayFacts(graph, facts), options, timeout };
-    if (isRunning(binding))
-      tourTests(suite, binding, (on) => runningRunner(on, binding, suite.replay));
+    if (isRunning(binding)) runningTests(suite, binding);
+    else if (options.mode === 'walk') failing('random walks conform', pureWalks);
     else if (options.mode === 'tours')
       tourTests(suite, binding, (on) => pureRunner(on, binding, suite.replay));
     else edgeTests(suite, binding);
@@ -181,24 +188,7 @@ function tourTests(
 ): void {
   const run = makeRun(graph);
   const tours = toursOf(graph, ignored, options.seed);
-  const { histories: named } = options;
-  const histories = named === undefined ? undefined : historyModelOf(named);
-  const each = Math.ceil(tours.length / tourTestsMax) || 1;
-  for (let first = 0; first < tours.length; first += each) {
-    const some = tours.slice(first, first + each);
-    const number = each === 1 ? `tour ${first + 1}` : `tours ${first + 1}–${first + some.length}`;
-    const title = `${number}: ${behaviourName(traceOf(graph, some[0]!))}`;
-    const given = { run, ...(histories !== undefined && { histories }) };
-    it(
-      title,
-      async ({ skip }) => {
-        const shown: (string | undefined)[] = [];
-        for (const path of some) shown.push(await checkPath(path, given));
-        if (shown.every((undecided) => undecided !== undefined)) skip(shown[0]);
-      },
-      timeout,
-    );
-  }
+  tourCases({ graph, options, timeout }, tours, run);
   it('the tours take every edge, and the model enables every action', () => {
     const taken = new Set(tours.flatMap(({ edges }) => [...edges]));
     const enabled = edgesByAction(graph);

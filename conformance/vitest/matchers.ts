@@ -15,7 +15,7 @@ import { actionsWithFailures, failuresOf, replayEdges } from './edgeChecks.ts';
 import { historyModelOf } from './historyModelOf.ts';
 import { historyText } from './historyText.ts';
 import { modelGraph, replayFacts, type ModelGraph } from './modelGraph.ts';
-import { runningRunner } from './runningRunner.ts';
+import { runningFailureText } from './runningTests.ts';
 import { testFile } from './testFile.ts';
 import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
 import { traceSteps, type GivenTrace } from './traceSteps.ts';
@@ -59,7 +59,8 @@ async function firstFailure(
   if (graph === undefined)
     throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
   const replay = replayFacts(graph, facts);
-  if (!isRunning(binding) && mode !== 'tours') {
+  if (isRunning(binding)) return runningFailureText({ graph, replay }, binding, { mode, seed });
+  if (mode !== 'tours') {
     const result = replayEdges(graph, binding, replay);
     if (result.verdict === 'ok') return undefined;
     const groups = [undefined, ...actionsWithFailures(result)];
@@ -68,9 +69,7 @@ async function firstFailure(
     if (result.verdict !== 'violation') throw new ConformanceError(text);
     return text;
   }
-  const run = isRunning(binding)
-    ? runningRunner(graph, binding, replay)
-    : pureRunner(graph, binding, replay);
+  const run = pureRunner(graph, binding, replay);
   const shown: (string | undefined)[] = [];
   for (const path of toursOf(graph, binding.ignored ?? [], seed)) {
     const { failure, undecided } = await run(path);

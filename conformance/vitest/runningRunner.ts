@@ -1,17 +1,9 @@
 /** Paths of a graph on subjects that run, for the tests of a suite. */
-import type { StateGraph } from '../graph/graph.ts';
-import type { AnyRunningBinding } from '../binding/loadBinding.ts';
-import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
 import { runPath } from '../replay/running/pathRun.ts';
-import { World } from '../replay/running/world.ts';
+import type { World } from '../replay/running/world.ts';
 import type { BehaviourRun, RunPath } from './behaviourChecks.ts';
 
-export function runningRunner(
-  graph: StateGraph,
-  binding: AnyRunningBinding,
-  options: ReplayOptions,
-): RunPath {
-  const world = new World(graph, binding, options);
+export function runningRunner(world: World<unknown>): RunPath {
   return async (path): Promise<BehaviourRun> => {
     const { verdict, events, failure } = await runPath(world, path);
     if (failure !== undefined) return { events, failure: failure.text };

@@ -68,11 +68,14 @@ async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   const { mode: _, traces: __, files: ___, cacheFolder: ____, ...rest } = o;
   const { report, taken, graph } = await replayBinding(bound, { ...rest, ...(mode && { mode }) });
   const model = graph!;
+  const { phases = [] } = report;
+  for (const warning of report.warnings ?? []) o.onWarning?.(`warning: ${warning}`);
   const problems = report.failures.map(({ text }) => text);
   if (report.reason !== null) problems.push(report.reason);
   return {
     model, taken: taken ?? new Uint8Array(model.graph.edgeCount), recorded: new Map(),
-    from: [`replay of ${report.mode}`], problems, verdict: report.verdict,
+    from: [`replay of ${phases.length > 1 ? phases.map(({ name }) => `${name}s`).join(', ') : report.mode}`],
+    problems, verdict: report.verdict,
   };
 }
 

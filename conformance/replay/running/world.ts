@@ -11,6 +11,7 @@ import {
   type Constants,
   type ModelState,
 } from '../../binding/binding.ts';
+import { checkSubjects } from '../../binding/fields.ts';
 import type { TlaValue } from '../../value/value.ts';
 import { lineOf } from '../pure/behaviours.ts';
 import { EdgeCoverage } from '../coverage.ts';
@@ -64,6 +65,7 @@ export class World<S> {
     const { constants, parameterNames } = options;
     const actions = new Set(Object.keys(parameterNames));
     checkBinding(binding, { actions, variables: graph.variables });
+    checkSubjects(binding);
     this.graph = graph;
     this.binding = binding;
     this.options = options;

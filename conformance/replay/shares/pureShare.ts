@@ -1,6 +1,7 @@
 /** A share of a replay of pure code: edges, tours, or walks of a graph. */
 import type { Path } from '../../graph/tour.ts';
 import { BehaviourRunner, traceOf } from '../pure/behaviours.ts';
+import { unknownFields } from '../../binding/fields.ts';
 import type { AnyBinding } from '../../binding/loadBinding.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import { replayGraph } from '../pure/replayGraph.ts';
@@ -40,7 +41,7 @@ function edges(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
   return {
     verdict: result.verdict,
     ...(result.reason !== undefined && { reason: result.reason }),
-    ...(result.warning !== undefined && { warning: result.warning }),
+    warning: [...unknownFields(ground.binding), result.warning ?? []].flat(),
     taken,
     paths: result.pairs,
     steps: result.calls,

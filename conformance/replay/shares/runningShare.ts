@@ -1,8 +1,9 @@
 /** A share of a running binding's replay: its phases, then the negative controls. */
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
+import { unknownFields } from '../../binding/fields.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { runControls } from '../running/controls.ts';
-import { runPhases } from '../running/phases.ts';
+import { type PhaseContext, type PhasesResult, runPhases } from '../running/phases.ts';
 import type { Ground, RawAnswer, ShareTools } from './runShare.ts';
 import type { ShareJob } from './share.ts';
 
@@ -40,7 +41,7 @@ export async function runRunning(
   return {
     verdict,
     ...(reason !== undefined && { reason }),
-    warning: run.warnings,
+    warning: [...unknownFields(binding), ...run.warnings, ...neverTaken(context, run)],
     taken: coverage.taken,
     paths: counts.reduce((sum, { paths }) => sum + paths, 0),
     steps: counts.reduce((sum, { steps }) => sum + steps, 0),
@@ -50,4 +51,13 @@ export async function runRunning(
     failures,
     failureCount: failures.length,
   };
+}
+
+/** Refusing an action everywhere is a valid refinement, but rarely what was meant. */
+function neverTaken({ binding }: PhaseContext, { verdict, coverage }: PhasesResult): string[] {
+  if (binding.refines !== true || verdict !== 'ok') return [];
+  return coverage
+    .actions([])
+    .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
+    .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);
 }

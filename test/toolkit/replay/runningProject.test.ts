@@ -1,0 +1,182 @@
+/** Running bindings in a project of their own: subjects, phases, refinement and misbehaving code. */
+import { symlinkSync, mkdirSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { unknownFields } from '../../../conformance/binding/fields.ts';
+import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
+import { bindingFiles, type BoundModel } from '../../../conformance/model/bindingFiles.ts';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../conformance/replay/replayBinding.ts';
+import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+import { ended, refuseOldBuild, ToyProject } from '../toyProject.ts';
+
+const spec = String.raw`---- MODULE Seats ----
+EXTENDS Naturals
+VARIABLE taken
+Init == taken = {}
+Seat == \E n \in (1..3) \ taken : taken' = taken \cup {n}
+Clear == taken # {} /\ taken' = {}
+Next == Seat \/ Clear
+====
+`;
+
+/** Always takes the lowest free seat. `fault` runs after each seat is taken. */
+const source = (fault = ''): string => `export const seats = {
+  name: 'seats', spec: 'specs/Seats.tla', model: 'specs/Seats.cfg', refines: true,
+  start: () => ({ taken: new Set(), clears: 0 }),
+  observe: (s) => ({ taken: s.taken }),
+  actions: {
+    Seat: (s) => { if (s.taken.size === 3) return false; s.taken.add(s.taken.size + 1); ${fault} },
+    Clear: (s) => s.taken.size > 0 && void (s.taken.clear(), s.clears++),
+  },
+};
+`;
+const lateBug = 'if (s.clears === 5) s.taken.add(9);';
+
+interface Hall {
+  readonly taken: Set<number>;
+}
+
+let toy: ToyProject;
+let bound: BoundModel;
+beforeAll(async () => {
+  refuseOldBuild();
+  const mutant = { id: 'overbook', title: 'a fourth seat', file: 'test/seats.ts' };
+  const patch = { find: '=== 3', replace: '=== 4', property: 'replay' };
+  toy = new ToyProject({
+    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
+    'specs/Seats.tla': spec,
+    'specs/Seats.cfg': 'INIT Init\nNEXT Next\n',
+    'specs/models.json': {
+      models: [{ model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true }],
+      mutants: 'mutants.json',
+    },
+    'specs/mutants.json': [{ ...mutant, ...patch, killedBy: 'Seats', control: 'Seats' }],
+    'test/seats.ts': source(),
+    'test/late.ts': source(lateBug),
+  });
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  vi.stubEnv('BISIM_CACHE', toy.cache);
+  bound = await bindingFiles({ path: 'test/seats.ts', from: toy.root });
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+  toy.remove();
+});
+
+let variants = 0;
+async function replay(
+  change: Partial<RunningBinding<Hall>>,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayReport> {
+  const binding = { ...bound.binding, ...change } as RunningBinding<unknown>;
+  const variant = { ...bound, binding, hash: `variant ${(variants += 1)}` };
+  return (await replayBinding(variant, { here: true, steps: 100, ...options })).report;
+}
+
+const withSeat = (Seat: (hall: Hall) => unknown): Partial<RunningBinding<Hall>> => ({
+  actions: { ...(bound.binding as RunningBinding<Hall>).actions, Seat },
+});
+
+async function command(fault: string): Promise<ReplayReport & { stderr: string }> {
+  toy.write({ 'test/faulty.ts': `console.log('loaded');\n${source(fault)}` });
+  const { stdout, stderr } = await toy.run(['replay', 'test/faulty.ts', '--json', '--steps', '20']);
+  return { ...(JSON.parse(stdout) as ReplayReport), stderr };
+}
+
+describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
+  it.each([
+    [undefined, 1],
+    [3, 3],
+  ])('with subjects %s has %i alive at once, and is closed once', async (subjects, expected) => {
+    let [alive, most, closes] = [0, 0, 0];
+    const report = await replay({
+      ...(subjects !== undefined && { subjects }),
+      start: () => {
+        most = Math.max(most, (alive += 1));
+        return Promise.resolve({ taken: new Set(), clears: 0 });
+      },
+      stop: () => (alive -= 1),
+      close: () => (closes += 1),
+    });
+    expect([report.verdict, most, alive, closes]).toEqual(['ok', expected, 0, 1]);
+  });
+
+  it('may choose among the results of the model only if it refines it', async () => {
+    expect(await replay({}, { mode: 'tours' })).toMatchObject({
+      verdict: 'ok',
+      replayed: 6,
+      knownBad: [{ rejected: true }],
+    });
+    expect((await replay({ refines: false })).failures[0]?.kind).toBe('missing');
+  });
+
+  it('that refines still fails for a forbidden step, a changing refusal, or no step', async () => {
+    const kindOf = async (seat: (hall: Hall) => unknown): Promise<string | undefined> =>
+      (await replay(withSeat(seat), { mode: 'tours' })).failures[0]?.kind;
+    expect(await kindOf(({ taken }) => void taken.add(taken.size + 1))).toBe('forbidden');
+    expect(await kindOf(({ taken }) => !taken.add(1))).toBe('mutated');
+    expect(await kindOf(() => false)).toBe('empty');
+  });
+
+  it('is walked after its tours, which miss a bug in a later round', async () => {
+    const late = await bindingFiles({ path: 'test/late.ts', from: toy.root });
+    const tours = await replayBinding(late, { here: true, mode: 'tours' });
+    const { report } = await replayBinding(late, { here: true });
+    expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
+    expect(report.phases?.map(({ name }) => name)).toEqual(['tour', 'walk']);
+  });
+
+  it('is replayed by verify, which also kills its mutants', async () => {
+    const { exitCode, report } = await toy.verify();
+    expect(report).toMatchObject({ problems: [], edges: 6, mutants: { killed: 1, total: 1 } });
+    expect(exitCode).toBe(0);
+  });
+
+  it('prints to stderr, and has a late background error traced to its steps', async () => {
+    const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
+    const { failures, stderr } = await command(`console.log('seated'); ${fault}`);
+    expect(stderr).toMatch(/loaded[^]*seated/);
+    expect(failures[0]?.summary).toContain('uncaught exception in the code under test: late');
+    expect(failures[0]?.path?.map(({ label }) => label)).toEqual(['Seat', 'Seat']);
+  });
+
+  it('fails at the step that calls process.exit', async () => {
+    const { failures } = await command('if (s.taken.size === 2) process.exit(0);');
+    expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
+  });
+
+  it('is walked in vitest too, where an action that is never taken fails', async () => {
+    const repository = fileURLToPath(new URL('../../..', import.meta.url));
+    mkdirSync(join(toy.root, 'node_modules'));
+    symlinkSync(repository, join(toy.root, 'node_modules/bisim'));
+    symlinkSync(join(repository, 'node_modules/vitest'), join(toy.root, 'node_modules/vitest'));
+    toy.write({
+      'test/seats.test.ts': `import { conformanceSuite } from 'bisim/vitest';
+        import { seats } from './late.ts';
+        conformanceSuite(seats);
+        const actions = { ...seats.actions, Clear: () => false };
+        conformanceSuite({ ...seats, name: 'stuck', actions }, { steps: 20 });`,
+    });
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
+    const env = { ...process.env, NO_COLOR: '1' };
+    const { stdout } = await ended(spawn(process.execPath, args, { cwd: toy.root, env }));
+    expect(stdout).toMatch(/✓ .*seats conforms .* tours of the state graph conform/);
+    expect(stdout).toMatch(/× .*seats conforms .* random walks conform/);
+    expect(stdout).toMatch(/× .*stuck conforms .* takes every action.*\n.*Clear: never taken/);
+    expect(stdout).toMatch(/✓ .*stuck conforms .* rejects corrupted models/);
+  });
+});
+
+it('warns about fields that a binding does not have', () => {
+  const binding = { name: 'b', start: 0, observe: 0, subject: 2, decode: 0, stepMs: 1 };
+  expect(unknownFields(binding)).toEqual([
+    'binding b has an unknown field `subject`, which is ignored; did you mean `subjects`?',
+    'binding b has an unknown field `decode`, which is ignored; it applies only to pure bindings',
+  ]);
+});
