@@ -1,6 +1,7 @@
 /** Files that are to be loaded, as anybody may write them. */
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Table } from '../../src/api/table/table.ts';
 import { inputRecords } from '../../src/api/transfer/inputRecords.ts';
@@ -8,7 +9,7 @@ import type { InputFormat } from '../../src/api/transfer/inputRecords.ts';
 
 const table = { partition: { name: 'k', type: 'N' } } as Table;
 const json = { isGzip: false };
-const csv = { isGzip: false, csv: { delimiter: ',', header: undefined } };
+const csv = { isGzip: false, csv: { delimiter: undefined, header: undefined } };
 
 async function recordsOf(pieces: Iterable<Buffer>, format: InputFormat): Promise<unknown[]> {
   const records: unknown[] = [];
@@ -35,18 +36,78 @@ it('reads lines wherever the pieces of their file end', async () => {
 it('reads CSV with quotes, gives keys their types, and leaves out what is empty', async () => {
   const text = '\ufeff"k",__proto__\r\n1,"a,""b""\nc"\n2,\n3\n4,"open';
   expect(await recordsOf(byBytes(text), csv)).toEqual([
-    [3, { Item: { k: { N: '1' }, ['__proto__']: { S: 'a,"b"\nc' } } }],
+    [2, { Item: { k: { N: '1' }, ['__proto__']: { S: 'a,"b"\nc' } } }],
     [4, { Item: { k: { N: '2' } } }],
     [5, 'it has 1 columns, the header 2'],
-    [6, saying('Quote Not Closed')],
+    [6, saying('not closed')],
   ]);
 });
 
-it('keeps the rows before a fault in the same piece', async () => {
-  expect(await recordsOf([Buffer.from('k\n1\n2"\n3\n')], csv)).toEqual([
-    [2, { Item: { k: { N: '1' } } }],
-    [3, saying('Invalid Opening Quote')],
+const row = (k: number, S: string): object => ({ Item: { k: { N: `${k}` }, v: { S } } });
+const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
+
+it.each([
+  ['CR', 'k,v\r1,é\r2,b\r'],
+  ['mixed line ends', 'k,v\r\n1,é\r2,b\n'],
+  ['semicolons and a BOM', '\ufeff"k";"v"\r\n1;é\r\n2;"b"'],
+  ['a sep= line', 'sep=:\nk:v\n1:é\n2:b'],
+  ['empty rows and columns', ',,,\nk,v,,\n1,é,,\n,,,\n \n2,b\n'],
+  ['UTF-16 with tabs', utf16('k\tv\r\n1\té\r\n2\tb\r\n')],
+  ['big-endian UTF-16', utf16('k,v\n1,é\n2,b').swap16()],
+])('reads CSV saved with %s', async (_, file) => {
+  const bytes = Buffer.from(file);
+  for (const pieces of [[bytes], [...bytes].map((byte) => Buffer.of(byte))])
+    expect(await recordsOf(pieces, csv)).toEqual([
+      [expect.any(Number), row(1, 'é')],
+      [expect.any(Number), row(2, 'b')],
+    ]);
+});
+
+it.each([
+  ['2,27" screen', row(2, '27" screen')],
+  ['2,"27 screen', saying('not closed')],
+  ['2,"27" screen', saying('not closed')],
+  ['2,Caf\xe9', saying('not valid UTF-8')],
+  ['2,a,b', 'it has 3 columns, the header 2'],
+])('loses no other row to %j', async (odd, result) => {
+  const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${odd}\n3,c\n4,"d"\n`, 'latin1');
+  expect(await recordsOf([bytes], csv)).toEqual([
+    [2, row(1, 'a\r\nb')],
+    [4, result],
+    [5, row(3, 'c')],
+    [6, row(4, 'd')],
   ]);
+});
+
+it.each([
+  ['K,v\n1,a', 'so rename "K"'],
+  ['Price list\nk,v\n1,a', 'Found: "Price list"'],
+  ['k,v,v\n1,a,b', 'the column "v" twice'],
+  ['k;v\n1;a', 'set Delimiter to ";"'],
+  ['PK\x03\x04', 'ZIP archive'],
+])('names what is wrong with the header of %j', async (text, fault) => {
+  const format = { ...csv, csv: { delimiter: ',', header: undefined } };
+  expect(await recordsOf([Buffer.from(text)], format)).toEqual([[1, saying(fault)]]);
+});
+
+it('gives up a file in which every line opens a quote', async () => {
+  const text = `k,v\n${`${'a'.repeat(1_000)}","b\n`.repeat(3_000)}`;
+  expect((await recordsOf([Buffer.from(text)], csv)).at(-1)).toContainEqual(saying('too many'));
+});
+
+it('reads back any quoted values, and arbitrary text without throwing', async () => {
+  const text = fc.string({ unit: fc.constantFrom(...'ké1,;" \r\n'), minLength: 1 });
+  const property = fc.asyncProperty(fc.array(text), async (values) => {
+    const lines = values.map((value, k) => `${k},"${value.replaceAll('"', '""')}"`);
+    expect(await recordsOf(byBytes(['k,v', ...lines].join('\r')), csv)).toEqual(
+      values.map((value, k) => [expect.any(Number) as unknown, row(k, value)]),
+    );
+    const noise = `k,v\n${values.join('')}`;
+    const records = await recordsOf([Buffer.from(noise)], csv);
+    expect(await recordsOf(byBytes(noise), csv)).toEqual(records);
+    expect(JSON.stringify(records)).not.toContain('cannot be read');
+  });
+  await fc.assert(property, { seed: 1, numRuns: process.env['BISIM_LONG'] === '1' ? 20_000 : 100 });
 });
 
 it.each([
@@ -66,7 +127,7 @@ it('tells of a file that is not packed, cut short, or no UTF-8', async () => {
     (await recordsOf([bytes], { isGzip })).flat().at(-1);
   expect(await last(Buffer.from('{"a":1}\n'), true)).toContain('incorrect header check');
   expect(await last(packed.subarray(0, -4), true)).toContain('unexpected end of file');
-  expect(await last(packed, false)).toContain('not valid for encoding utf-8');
+  expect(await last(packed, false)).toContain('set InputCompressionType to GZIP');
 });
 
 it('does not take a store that fails for a file that is broken', async () => {

@@ -49,7 +49,7 @@ describe.skipIf(!canBeApart)('from another container (skipped without root)', ()
         const { code, said } = await triadApart('node', '--config', config, '--node', id);
         expect([code, said]).toEqual([
           1,
-          expect.stringMatching(/is in use by another process\. Stop that process/),
+          expect.stringMatching(/is in use by another process\W+stop that process/i),
         ]);
       }
       const dev = await triadApart('dev', '--data', region.folder);

@@ -16,7 +16,7 @@ import type { Outcome } from './loading.ts';
 function formatOf(given: Parameters): InputFormat {
   const options = given.inner('InputFormatOptions')?.inner('Csv');
   const csv = {
-    delimiter: options?.text('Delimiter') ?? ',',
+    delimiter: options?.text('Delimiter'),
     header: options?.texts('HeaderList'),
   };
   return {

@@ -1,0 +1,110 @@
+/**
+ * Turns the bytes of an input file into numbered lines, in bounded memory. Lines may end in LF, CRLF
+ * or CR. Each is decoded by itself, so a wrong byte costs one line.
+ */
+import { isUtf8 } from 'node:buffer';
+import { pipeline, Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+
+export interface Line {
+  /** From 1. */
+  readonly number: number;
+  readonly text: string;
+  /** Its line break, which a quoted CSV field keeps. */
+  readonly end: string;
+  readonly isUtf8: boolean;
+}
+
+/** Nothing more can be read from the file. */
+export class BrokenFile extends Error {
+  /** Undefined: the line after the last record. */
+  readonly line: number | undefined;
+
+  constructor(message: string, line?: number) {
+    super(message);
+    this.line = line;
+  }
+}
+
+export const notUtf8 = 'it is not valid UTF-8; save the file as UTF-8';
+
+const pieceBytes = 64 << 10;
+const signatureBytes = 4;
+/** By the hexadecimal digits that they begin with. */
+const otherFormats = Object.entries({
+  '1f8b': 'it is compressed with gzip; set InputCompressionType to GZIP and compress it only once',
+  '504b0304': 'it is a ZIP archive or a workbook; unpack it, or save it as CSV',
+  '28b52ffd': 'it is compressed with Zstandard, which is not supported',
+  d0cf11e0: 'it is a workbook; save it as CSV',
+});
+const utf16Marks = new Map([
+  ['fffe', 'utf-16le'],
+  ['feff', 'utf-16be'],
+]);
+
+type Bytes = AsyncIterable<Uint8Array>;
+
+/** The first piece is long enough to show the file's signature, unless the file is shorter. */
+async function* piecesOf(bytes: Bytes): AsyncGenerator<Buffer> {
+  let head: Buffer | undefined = Buffer.alloc(0);
+  for await (const chunk of bytes) {
+    const all: Buffer = Buffer.concat(head === undefined ? [chunk] : [head, chunk]);
+    head = head !== undefined && all.length < signatureBytes ? all : undefined;
+    if (head !== undefined) continue;
+    for (let at = 0; at < all.length; at += pieceBytes) yield all.subarray(at, at + pieceBytes);
+  }
+  if (head !== undefined) yield head;
+}
+
+/** Converts UTF-16, drops a byte order mark, and rejects files that are not text. */
+async function* utf8Of(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let isFirst = true;
+  for await (let piece of pieces) {
+    if (isFirst) {
+      const signature = piece.toString('hex', 0, signatureBytes);
+      const other = otherFormats.find(([begin]) => signature.startsWith(begin));
+      if (other !== undefined) throw new BrokenFile(other[1]);
+      const encoding = utf16Marks.get(signature.slice(0, 4));
+      if (encoding !== undefined) decoder = new TextDecoder(encoding, { fatal: true });
+      if (signature.startsWith('efbbbf')) piece = piece.subarray(3);
+      isFirst = false;
+    }
+    yield decoder === undefined ? piece : Buffer.from(decoder.decode(piece, { stream: true }));
+  }
+  decoder?.decode();
+}
+
+/** `raw` has one character for each byte. */
+function lineOf(number: number, raw: string, end: string): Line {
+  if (!/[\x80-\xff]/.test(raw)) return { number, text: raw, end, isUtf8: true };
+  const bytes = Buffer.from(raw, 'latin1');
+  return { number, text: bytes.toString(), end, isUtf8: isUtf8(bytes) };
+}
+
+/** Yields the lines that each piece of the file completes. */
+export async function* linesOf(
+  bytes: Bytes,
+  { isGzip, lineBytesMax }: { readonly isGzip: boolean; readonly lineBytesMax: number },
+): AsyncGenerator<readonly Line[]> {
+  // Errors of either stream surface where the result is read.
+  const plain: Bytes = isGzip
+    ? pipeline(Readable.from(bytes, { objectMode: false }), createGunzip(), () => undefined)
+    : bytes;
+  let [begun, held, number] = ['', '', 0];
+  for await (const piece of utf8Of(piecesOf(plain))) {
+    const text = held + piece.toString('latin1');
+    // A final CR may be half of a CRLF.
+    held = text.endsWith('\r') ? '\r' : '';
+    const parts = text.slice(0, text.length - held.length).split(/(\r\n|\r|\n)/);
+    parts[0] = begun + parts[0]!;
+    begun = parts.pop()!;
+    const lines: Line[] = [];
+    for (let i = 0; i < parts.length; i += 2)
+      lines.push(lineOf((number += 1), parts[i]!, parts[i + 1]!));
+    yield lines;
+    if (begun.length > lineBytesMax)
+      throw new BrokenFile(`no line ends within ${lineBytesMax} bytes`, number + 1);
+  }
+  if (begun !== '') yield [lineOf(number + 1, begun, held)];
+}
