@@ -72,8 +72,10 @@ it('is a damaged log of a group that has got another member, and not before', ()
   inCalmRegion(async (calm) => {
     const { region, seconds } = calm;
     const machine = await replacedWhileAway(calm);
-    const others = ['n2', 'n3'];
+    // No copy of the damaged record is within reach, or it would be repaired.
+    const others = ['n1', 'n2', 'n3'];
     for (const host of others) region.kill(host);
+    region.objects.times = { ...region.objects.times, failing: 1 };
     machine.harmed = true;
     await tear(
       machine.disk,
