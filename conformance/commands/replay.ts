@@ -62,11 +62,11 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       },
       mode: {
         kind: 'enum',
-        values: ['edges', 'tours', 'simulation', 'walk', 'trace', 'guided'],
+        values: ['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
         brief:
           'What to run: edges (each transition; default for a pure binding), tours (covering ' +
           'paths; default for a running binding), simulation (random behaviours from TLC), walk' +
-          ' (random walks of the graph), trace (the --trace files) or guided (walks of a model too ' +
+          ' (random walks of the graph), overlap (enabled actions of a running binding, begun together), trace (the --trace files) or guided (walks of a model too ' +
           'large to enumerate, steered towards what they have not seen)',
         optional: true,
       },

@@ -96,7 +96,8 @@ function nothingRun(answers: readonly ShareAnswer[], o: Setting): string | undef
   const { mode } = o.settings;
   const what = mode === 'trace' || mode === 'simulation' ? 'trace' : 'tour';
   const where = o.shard.count > 1 ? ` for shard ${o.shard.index + 1} of ${o.shard.count}` : '';
-  if (answers.every(({ paths }) => paths === 0)) return `there is no ${what} to run${where}`;
+  if (answers.every(({ paths }) => paths === 0))
+    return `there is no ${mode === 'overlap' ? mode : what} to run${where}`;
   if (what === 'tour' || answers.some(({ steps }) => steps > 0)) return undefined;
   if (droppedOf(answers) > 0) return 'no trace has a step before its first ignored action';
   return o.kept ? undefined : 'no trace has a step';
@@ -165,8 +166,13 @@ function actionsOf(coverage: EdgeCoverage | undefined, o: Setting): ReplayReport
   }));
 }
 
-/** Guided walks are repeated by the share that failed, with enough steps in place of a time budget. */
+/**
+ * Overlapping calls are repeated without the phases before them. Guided walks are repeated by the
+ * share that failed, with enough steps in place of a time budget.
+ */
 function upTo(failure: SharedFailure, answers: readonly ShareAnswer[], o: Setting): Setting {
+  if (failure.failure.overlap !== undefined)
+    return { ...o, settings: { ...o.settings, mode: 'overlap', allPhases: false } };
   if (o.settings.mode !== 'guided') return o;
   const share = Math.max(
     0,
@@ -189,7 +195,11 @@ function repeatOf({
   words.push('--seed', String(settings.seed));
   const { steps, depth, coverage, inRow } = settings;
   const isGuided = settings.mode === 'guided';
-  const walks = isGuided || settings.mode === 'walk' || settings.allPhases === true;
+  const walks =
+    isGuided ||
+    settings.mode === 'walk' ||
+    settings.mode === 'overlap' ||
+    settings.allPhases === true;
   if (isGuided || (walks && steps !== runningDefaults.steps)) words.push('--steps', String(steps));
   if (walks && depth !== runningDefaults.depth) words.push('--depth', String(depth));
   if (!settings.offers) words.push('--no-offers');

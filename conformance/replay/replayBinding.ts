@@ -297,6 +297,13 @@ function modeOf(
       '--budget applies only to guided walks',
       'Add --mode guided.',
     );
+  if (mode === 'overlap' && (!isRunning(binding) || binding.overlap === false)) {
+    throw new UsageError(
+      'overlap-mode',
+      `the calls of ${binding.name} cannot overlap`,
+      '--mode overlap needs a running binding without `overlap: false`, and does not work with --exec.',
+    );
+  }
   if (mode === 'trace' && (traces ?? []).length === 0) {
     throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
   }

@@ -26,8 +26,8 @@ export class SubjectRuntime implements Environment {
   advances = 0;
   /** Time does not advance automatically beyond this value of `now`. */
   horizon = Infinity;
+  readonly autoAdvance: boolean;
   private readonly clock: VirtualClock;
-  private readonly autoAdvance: boolean;
   private readonly schedulerSeed: number;
   private scheduler: FastCheck.Scheduler | undefined;
   private readonly immediates = new Set<unknown>();

@@ -81,6 +81,8 @@ export const pointInTimeBinding = defineRunningBinding<World>({
   name: 'pointInTime',
   spec: 'specs/backup/PointInTime.tla',
   hidden: ['past', 'acknowledged'],
+  // Only Restore runs real code, and it reads a private copy of the archive.
+  overlap: false,
   start: ({ PlacesMax, WritesMax, TimeMax }) => ({
     places: Array.from({ length: PlacesMax as number }, (_, i) => i + 1),
     writesMax: WritesMax as number,

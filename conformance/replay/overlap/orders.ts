@@ -18,6 +18,8 @@ export interface Answer {
    * - `unconfirmed`: the action decided before the other calls could take effect.
    */
   readonly trust: 'strict' | 'awaited' | 'void' | 'unconfirmed';
+  /** The calls that must precede it, because they returned before it began. */
+  readonly after: readonly number[];
 }
 
 export interface Order {
@@ -68,7 +70,8 @@ export function explainingOrders<S>(
   const actionOf = (call: number): string => world.graph.labels[answers[call]!.label]!.action;
   const anyTaken = answers.some(({ taken }) => taken);
   return search(world, nodes, answers.length, (call, node, before) => {
-    const { label, taken, trust } = answers[call]!;
+    const { label, taken, trust, after } = answers[call]!;
+    if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
     const edges = edgesOf(world, [node], label);
     if (taken) {
       // Two calls of one action that both succeed are the classic race, so they get no such excuse.

@@ -3,6 +3,7 @@ import { edgeSource } from '../../graph/graph.ts';
 import { labelText } from '../coverage.ts';
 import type { Failure, FailureReport } from '../failure.ts';
 import { failureText } from '../failureText.ts';
+import { NoAnswer } from '../running/answerLimit.ts';
 import type { Nodes } from '../running/possible.ts';
 import type { Rejection } from '../running/rejected.ts';
 import { runningFailure } from '../running/runningFailure.ts';
@@ -116,10 +117,11 @@ function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapR
   const { graph, where } = session.world;
   return {
     step,
-    calls: calls.map(({ label, choice, result }) => ({
+    calls: calls.map(({ label, choice, result, after }) => ({
       label: labelText(graph, label),
       ...(choice !== undefined && { choice: where.choice(choice) }),
       result: resultText(result),
+      ...(after.length > 0 && { after: after.map((i) => i + 1) }),
     })),
     ...(gap.count > 0 && { gap: `${gap.count} ${gap.unit}${gap.count > 1 ? 's' : ''}` }),
   };
@@ -127,7 +129,7 @@ function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapR
 
 function resultText(result: BegunCall['result']): string {
   if (result === undefined) return 'blocked';
-  if ('error' in result) return 'failed';
+  if ('error' in result) return result.error instanceof NoAnswer ? 'blocked' : 'threw';
   if (typeof result.answer === 'string') return `taken as ${result.answer}`;
   return result.answer ? 'taken' : 'refused';
 }

@@ -1,12 +1,14 @@
 /** The replay phase that begins enabled actions together: linearizability, with the spec as the model. */
 import { performance } from 'node:perf_hooks';
-import type { Failure } from '../failure.ts';
 import type { PhaseContext, PhaseResult } from '../running/phases.ts';
 import { World } from '../running/world.ts';
 import { OverlapRunner } from './overlapRun.ts';
 import { Plan } from './plan.ts';
 import { Policy } from './policy.ts';
 import { shrinkOverlap } from './shrinkOverlap.ts';
+
+/** Waiting for a call that blocks is slow, so each combination of actions gets only a few chances. */
+const waitsMax = 2;
 
 /** Runs one subject at a time, and stops at the first failure. */
 export async function runOverlaps(context: PhaseContext): Promise<PhaseResult> {
@@ -32,40 +34,58 @@ async function search<S>(
   const runner = new OverlapRunner(world, policy);
   const until = performance.now() + budgetMs;
   const stepsMax = settings.steps / shard.count;
-  /** Waiting for a call that blocks is slow, so each combination of actions gets one chance. */
-  const blocking = new Set<string>();
+  const waits = new Map<string, number>();
+  const warnings = new Set<string>();
   let [number, paths] = [-1, 0];
-  const result = (verdict: PhaseResult['verdict'], failure?: Failure): PhaseResult => {
-    const failed = failure === undefined ? [] : [{ number, failure }];
-    return { verdict, paths, steps: runner.stepper.steps, diverged: 0, failed };
+  const result = (verdict: PhaseResult['verdict']): PhaseResult => {
+    const { steps } = runner.stepper;
+    const warning = verdict === 'ok' ? [...warnings] : [];
+    return { verdict, paths, steps, diverged: 0, failed: [], coverage: world.coverage, warning };
   };
   for (const given of plan.cases()) {
     number += 1;
     if (number % shard.count !== shard.index) continue;
     if (world.ended || runner.stepper.steps >= stepsMax) break;
     if (performance.now() >= until) {
-      const warning = `the overlapping calls stopped at their time budget of ${budgetMs / 1000} s; use --steps to run a fixed number of steps`;
-      return { ...result('ok'), warning };
+      warnings.add(
+        `the overlapping calls stopped at their time budget of ${budgetMs / 1000} s; use --steps to run a fixed number of steps`,
+      );
+      break;
     }
     const actions = plan.actionsOf(given.edges);
-    if (blocking.has(actions) && plan.isContested(given)) continue;
+    if ((waits.get(actions) ?? 0) >= waitsMax && plan.isContested(given)) continue;
     const outcome = await runner.run(given);
-    if (outcome === 'blocked') blocking.add(actions);
-    if (outcome === 'blocked' || outcome === 'skipped') continue;
+    if (outcome === 'skipped') continue;
+    if (outcome === 'blocked' && !isVirtual(world.binding))
+      waits.set(actions, (waits.get(actions) ?? 0) + 1);
+    if (outcome === 'blocked' || outcome === 'threw') {
+      warnings.add('overlaps in which the losing call blocked or threw are not checked or counted');
+      continue;
+    }
     paths += 1;
     options.onProgress?.(paths);
     if (outcome === 'matched') continue;
     const counts = result('violation');
-    if (outcome.overlap === undefined) return result('violation', outcome);
-    const failure = await shrinkOverlap(
-      { given, failure: outcome },
-      { run: (each) => runner.run(each), shallower: (pair) => plan.shallower(pair) },
-    );
+    const failure =
+      outcome.overlap === undefined
+        ? outcome
+        : await shrinkOverlap(
+            { given, failure: outcome },
+            { run: (each) => runner.run(each), shallower: (pair) => plan.shallower(pair) },
+          );
     return { ...counts, failed: [{ number, failure }] };
   }
   if (world.ended)
     return { ...result('unknown'), reason: `the run was stopped after ${paths} overlaps` };
-  if (paths > 0 || runner.stepper.steps === 0 || shard.count > 1) return result('ok');
-  const warning = 'no overlapping calls were checked: every attempt blocked or could not be set up';
-  return { ...result('ok'), warning };
+  if (policy.guessed.length > 0) {
+    warnings.add(
+      `not overlapped, because the name suggests a restart or a wait: ${policy.guessed.join(', ')}; set \`overlap.except\` in the binding to choose`,
+    );
+  }
+  return result('ok');
+}
+
+/** In virtual time, a blocked call is recognized without waiting. */
+function isVirtual<S>({ deterministic = false }: World<S>['binding']): boolean {
+  return typeof deterministic === 'object' ? deterministic.autoAdvance !== false : deterministic;
 }

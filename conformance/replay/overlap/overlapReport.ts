@@ -8,6 +8,8 @@ export interface OverlapReport {
     readonly label: string;
     readonly choice?: string;
     readonly result: string;
+    /** The calls, numbered from 1, that had returned before this one began. */
+    readonly after?: readonly number[];
   }[];
   /** The delay between their starts, if any. */
   readonly gap?: string;
@@ -25,10 +27,11 @@ export function overlapLines({ step, calls, gap, orders = [] }: OverlapReport): 
   return [
     `calls begun ${gap === undefined ? 'together' : `${gap} apart`} at step ${step}:`,
     ...calls.map(
-      ({ label, choice, result }) =>
-        `  ${label}${choice === undefined ? '' : ` with ${choice}`}: ${result}`,
+      ({ label, choice, result, after }) =>
+        `  ${label}${choice === undefined ? '' : ` with ${choice}`}: ${result}` +
+        (after === undefined ? '' : ` (begun after call ${after.join(' and ')} had returned)`),
     ),
     ...(orders.length === 0 ? [] : ['the model allows:', ...orders.map((order) => `  ${order}`)]),
-    'if these calls can never overlap in production, list an action in `overlap.except` of the binding',
+    'if these calls can never overlap in production, list an action in `overlap.except` of the binding, or set `overlap: false`',
   ];
 }

@@ -6,7 +6,7 @@ import { pathTree } from '../../graph/tour.ts';
 import { real } from '../../runtime/realTimers.ts';
 import type { Failure } from '../failure.ts';
 import { Random } from '../random.ts';
-import { RunEnded } from '../running/answerLimit.ts';
+import { NoAnswer, RunEnded } from '../running/answerLimit.ts';
 import { asOrigin, describeStrays } from '../running/origins.ts';
 import { rejectionOf } from '../running/rejected.ts';
 import { runningFailure } from '../running/runningFailure.ts';
@@ -17,13 +17,13 @@ import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
 import type { OverlapCase } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { Stepper } from './stepper.ts';
-import { type BegunCall, beginTogether, type PlannedCall } from './together.ts';
+import { type BegunCall, beginTogether, isTaken, type PlannedCall } from './together.ts';
 
 /**
- * `skipped`: the code did not reach the state, or the calls could not all be begun. `blocked`: a call
- * waited or threw where the model can disable it, which is legal and leaves nothing to compare.
+ * `skipped`: the code did not reach the state, or the calls could not all be begun. `blocked` and
+ * `threw`: a call did so where another can disable it, which is legal and leaves nothing to compare.
  */
-export type CaseResult = 'matched' | 'skipped' | 'blocked' | Failure;
+export type CaseResult = 'matched' | 'skipped' | 'blocked' | 'threw' | Failure;
 
 /** The state after the calls, and the orders that explain both it and their results. */
 interface Match {
@@ -31,8 +31,8 @@ interface Match {
   readonly orders: readonly Order[];
 }
 
-/** `observe` may wait only for the latest call. The others get this long before a mismatch counts. */
-const lateEffectsMs = 25;
+/** `observe` may wait only for the latest call. The others get these delays before a mismatch counts. */
+const lateEffectsMs = [25, 200];
 /** Code that picks among results at random may take an edge the next time. */
 const missesMax = 8;
 
@@ -106,7 +106,8 @@ export class OverlapRunner<S> {
     } finally {
       await session?.stop().catch((error: unknown) => {
         // A subject may well fail to stop while a call is blocked.
-        if (result !== 'blocked' && typeof result !== 'object') result = failed(error);
+        if (result !== 'blocked' && result !== 'threw' && typeof result !== 'object')
+          result = failed(error);
       });
     }
     return result;
@@ -118,21 +119,17 @@ export class OverlapRunner<S> {
     if (planned === undefined) return 'skipped';
     const { runtime } = session.live;
     const advances = runtime?.advances;
-    // A blocked call must not move time further than the calls do one after another.
-    if (runtime !== undefined && planned.some(({ contested }) => contested)) {
-      const durations = given.edges.map((edge) => stepper.known.get(edge)!.virtualMs);
-      runtime.horizon = durations.reduce((sum, ms) => sum + ms, runtime.now);
-    }
-    const calls = await beginTogether(session, planned, given.gap);
-    if (runtime !== undefined) runtime.horizon = Infinity;
+    const virtualMs = given.edges.reduce((ms, edge) => ms + stepper.known.get(edge)!.virtualMs, 0);
+    const calls = await beginTogether(session, planned, { gap: given.gap, virtualMs });
     stepper.steps += calls.length;
     const { node, gap } = given;
     const path = session.pathTo(node);
     const group: Group<S> = { session, calls, gap, node, nodes: session.nodes, path };
     describeStrays((rejection) => groupFailure(group, { rejection }));
-    const thrown = calls.find((call) => this.isFault(call))?.result;
+    const thrown = calls.find((call) => this.isFault(call, calls))?.result;
     if (thrown !== undefined && 'error' in thrown) return this.threw(group, thrown.error);
-    if (calls.some(({ result }) => result === undefined || 'error' in result)) return 'blocked';
+    if (calls.some(({ result }) => result === undefined)) return 'blocked';
+    if (calls.some(({ result }) => 'error' in result!)) return 'threw';
     // A guard before `advance` runs before the other calls have taken effect.
     const answers = calls.map((call) => this.answerOf(call, runtime?.advances === advances));
     const explaining = explainingOrders(world, session.nodes, answers);
@@ -164,9 +161,12 @@ export class OverlapRunner<S> {
     }));
   }
 
-  private isFault({ result, contested }: BegunCall): boolean {
+  private isFault({ result, contested }: BegunCall, calls: readonly BegunCall[]): boolean {
     if (result === undefined || !('error' in result)) return false;
-    return !contested || this.policy.strict || result.error instanceof RunEnded;
+    if (!contested || this.policy.strict || result.error instanceof RunEnded) return true;
+    if (calls.some(isTaken)) return false;
+    // Every call lost. Refining code may refuse them all, but it may not deadlock.
+    return this.world.binding.refines !== true || result.error instanceof NoAnswer;
   }
 
   private threw(group: Group<S>, error: unknown): CaseResult {
@@ -174,7 +174,10 @@ export class OverlapRunner<S> {
     return groupFailure(group, { rejection: rejectionOf(error) });
   }
 
-  private answerOf({ label, result, immediate, isVoid }: BegunCall, isTimeStill: boolean): Answer {
+  private answerOf(
+    { label, result, immediate, isVoid, after }: BegunCall,
+    isTimeStill: boolean,
+  ): Answer {
     const { world } = this;
     const { answer } = result as { readonly answer: boolean | string };
     const done =
@@ -183,7 +186,11 @@ export class OverlapRunner<S> {
         : label;
     const confirmed = isVoid === true ? 'void' : 'awaited';
     const trust = immediate || !isTimeStill ? 'unconfirmed' : confirmed;
-    return { label: done, taken: answer !== false, trust: this.policy.strict ? 'strict' : trust };
+    const taken = answer !== false;
+    // By default an action may return before its effect, so real time does not order the calls.
+    return this.policy.strict
+      ? { label: done, taken, trust: 'strict', after }
+      : { label: done, taken, trust, after: [] };
   }
 
   private async matching(session: Session<S>, orders: readonly Order[]): Promise<Match> {
@@ -191,11 +198,14 @@ export class OverlapRunner<S> {
       const row = await session.look();
       return { row, orders: orders.filter(({ end }) => this.world.shows(row, end)) };
     };
-    const found = await observe();
-    if (found.orders.length > 0 || orders.length === 0 || session.live.runtime !== undefined)
-      return found;
-    await new Promise((resolve) => real.setTimeout(resolve, lateEffectsMs));
-    return observe();
+    let found = await observe();
+    if (orders.length === 0 || session.live.runtime?.autoAdvance === true) return found;
+    for (const ms of lateEffectsMs) {
+      if (found.orders.length > 0) break;
+      await new Promise((resolve) => real.setTimeout(resolve, ms));
+      found = await observe();
+    }
+    return found;
   }
 
   private async followUp(
@@ -206,7 +216,7 @@ export class OverlapRunner<S> {
     const { session, calls } = group;
     // A call that ran where the model disables it may have left the binding's bookkeeping wrong.
     const isIdle = ({ call, edge }: Order['steps'][number]): boolean =>
-      edge === undefined && (calls[call]!.result as { answer: unknown }).answer !== false;
+      edge === undefined && isTaken(calls[call]!);
     if (orders.every(({ steps }) => steps.some(isIdle))) return undefined;
     describeStrays((rejection) => followUpFailure(group, orders, rejection));
     // No single edge describes the group, so the session's path starts again after it.

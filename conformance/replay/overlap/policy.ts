@@ -20,6 +20,8 @@ export const passesTime = (action: string): boolean => words(action).some((w) =>
 export class Policy<S> {
   /** Every result is the code's own verdict, and a caller may overlap with itself. */
   readonly strict: boolean;
+  /** The actions that are excluded only because of their names. */
+  readonly guessed: readonly string[];
   private readonly excluded: ReadonlySet<string>;
 
   constructor(private readonly world: World<S>) {
@@ -38,7 +40,11 @@ export class Policy<S> {
       words(action).some((word) => lifecycleWord.test(word)) ||
       (deterministic === false && passesTime(action));
     this.strict = strict;
-    this.excluded = new Set([...ignored, ...(except ?? actions.filter(isEnvironment))]);
+    this.guessed =
+      except === undefined
+        ? actions.filter((action) => isEnvironment(action) && !ignored.includes(action))
+        : [];
+    this.excluded = new Set([...ignored, ...(except ?? this.guessed)]);
   }
 
   admits(label: number): boolean {

@@ -110,6 +110,7 @@ export class Stepper<S> {
     const done = session.done ?? call;
     const edges = session.reached(this.world.graph.labels.indexOf(done.label));
     if (edges.length === 0) session.forbid(done.label, choice, true);
+    if (edges.length === 1) this.world.coverage.cover(edges[0]!);
     session.moved(edges, done, choice);
     return edges;
   }

@@ -18,6 +18,8 @@ export interface BegunCall {
   readonly label: number;
   readonly choice: unknown;
   readonly contested: boolean;
+  /** The calls that had returned an awaited result before this one began. */
+  readonly after: readonly number[];
   /** The result was decided before the action awaited anything. */
   immediate: boolean;
   /** The action's promise resolved to `undefined`. */
@@ -30,13 +32,21 @@ export interface BegunCall {
 const blockedAfterMs = 250;
 const blockedAfterFactor = 4;
 
-/** Resolves when every call has ended, or when only blocked calls remain. */
+export const isTaken = ({ result }: BegunCall): boolean =>
+  result !== undefined && 'answer' in result && result.answer !== false;
+
+/**
+ * Resolves when every call has ended, or when only blocked calls remain. `virtualMs` is how long the
+ * calls take one after another.
+ */
 export async function beginTogether<S>(
   session: Session<S>,
   planned: readonly PlannedCall[],
-  gap: Gap,
+  { gap, virtualMs }: { readonly gap: Gap; readonly virtualMs: number },
 ): Promise<BegunCall[]> {
   const startedAt = performance.now();
+  const { runtime } = session.live;
+  const horizon = (runtime?.now ?? 0) + virtualMs;
   const begun: BegunCall[] = [];
   const ends: Promise<void>[] = [];
   for (const { label, find, contested } of planned) {
@@ -48,21 +58,35 @@ export async function beginTogether<S>(
     const choices = isPromise(offered) ? await offered : offered;
     const position = find(choices);
     if (position < 0) continue;
-    const entry: BegunCall = { label, choice: choices[position], contested, immediate: true };
+    const after = begun.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
+    const entry: BegunCall = {
+      label,
+      choice: choices[position],
+      contested,
+      after,
+      immediate: true,
+    };
     begun.push(entry);
     ends.push(perform(session, call, entry));
   }
-  if (begun.length === 0) return begun;
-  await Promise.race(ends);
+  // Until some call has taken a step, none can have been disabled.
+  while (!begun.some(isTaken) && begun.some(({ result }) => result === undefined))
+    await Promise.race(ends.filter((_, i) => begun[i]!.result === undefined));
   await Promise.all(ends.filter((_, i) => !begun[i]!.contested));
+  if (begun.every(({ result }) => result !== undefined)) return begun;
   const graceMs = blockedAfterMs + blockedAfterFactor * (performance.now() - startedAt);
-  await new Promise<void>((resolve) => {
-    const timer = real.setTimeout(resolve, graceMs);
-    void Promise.all(ends).then(() => {
-      real.clearTimeout(timer);
-      resolve();
-    });
-  });
+  const waits: Promise<unknown>[] = [Promise.all(ends)];
+  let timer: NodeJS.Timeout | undefined;
+  waits.push(new Promise((resolve) => (timer = real.setTimeout(resolve, graceMs))));
+  if (runtime !== undefined) {
+    // A blocked call that polls must not move time until, for example, the winner's lease expires.
+    runtime.horizon = horizon;
+    // An exception from a timer also rejects the calls, which report it.
+    if (runtime.autoAdvance) waits.push(runtime.settle().catch(() => undefined));
+  }
+  await Promise.race(waits);
+  real.clearTimeout(timer);
+  if (runtime !== undefined) runtime.horizon = Infinity;
   return begun;
 }
 

@@ -29,7 +29,7 @@ export interface PhaseResult extends Pick<
   readonly coverage?: EdgeCoverage;
   /** Negative controls that the phase ran itself. */
   readonly knownBad?: readonly KnownBadCase[];
-  readonly warning?: string;
+  readonly warning?: string | readonly string[];
 }
 
 export interface Phase {
@@ -77,6 +77,7 @@ const walkPhase: Phase = {
 /** Tours and walks await each call, so they cannot find a race across an `await`. */
 const overlapPhase: Phase = {
   name: 'overlap',
+  mode: 'overlap',
   title: 'overlapping calls match an order that the model allows',
   appliesTo: ({ overlap }) => overlap !== false,
   run: runOverlaps,
@@ -103,7 +104,11 @@ export async function runPhases(context: PhaseContext): Promise<PhasesResult> {
   const counts: PhaseCount[] = [];
   for (const phase of phases) {
     if (settings.allPhases !== true && phase.mode !== settings.mode) continue;
-    if (phase.appliesTo?.(binding) === false) continue;
+    if (phase.appliesTo?.(binding) === false) {
+      // The summary shows what was not tried, too.
+      counts.push({ name: phase.name, paths: 0, steps: 0 });
+      continue;
+    }
     const result = await phase.run(context);
     const { paths, steps, verdict } = result;
     counts.push({ name: phase.name, paths, steps });

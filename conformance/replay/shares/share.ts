@@ -10,7 +10,7 @@ import type { KnownBadCase } from '../knownBadCase.ts';
 import type { ModelFacts } from '../../model/modelGraph.ts';
 import type { PackedLabel, PackedTraces } from './packedTraces.ts';
 
-export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'trace' | 'guided';
+export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
 
 export interface Shard {
   /** From 0. */

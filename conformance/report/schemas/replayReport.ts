@@ -55,7 +55,12 @@ const failure = z.object({
     .object({
       step: count,
       calls: z.array(
-        z.object({ label: z.string(), choice: z.string().optional(), result: z.string() }),
+        z.object({
+          label: z.string(),
+          choice: z.string().optional(),
+          result: z.string(),
+          after: z.array(count).optional(),
+        }),
       ),
       gap: z.string().optional(),
       orders: z.array(z.string()).optional(),
@@ -78,7 +83,7 @@ export const replayReportSchema = z.object({
   binding: z.string(),
   subject: z.enum(['pure', 'running']),
   model: z.string(),
-  mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'trace', 'guided']),
+  mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided']),
   seed: count,
   /** `2/4`: the second of four shares of the whole. */
   shard: z.string().nullable(),
