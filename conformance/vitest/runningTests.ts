@@ -44,7 +44,9 @@ export function runningTests(suite: RunningSuite, binding: AnyRunningBinding): v
   const world = new World(graph, binding, context.options);
   const { coverage } = world;
   const all = options.mode === undefined || options.mode === 'edges';
-  const chosen = phases.filter(({ mode }) => all || mode === options.mode);
+  const chosen = phases.filter(
+    (phase) => (all || phase.mode === options.mode) && phase.appliesTo?.(binding) !== false,
+  );
   // Refining code leaves planned tours, so its tours cannot be listed in advance.
   const isPlanned = chosen.includes(tourPhase) && binding.refines !== true;
   const tours = isPlanned ? toursOf(graph, binding.ignored ?? [], options.seed) : [];

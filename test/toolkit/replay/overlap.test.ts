@@ -130,6 +130,24 @@ describe('a lock', () => {
     expect({ verdict, running }).toEqual({ verdict: 'ok', running: 0 });
   });
 
+  it.each([
+    ['no-answer', () => new Promise(() => undefined)],
+    ['threw', () => Promise.reject(new Error('already locked'))],
+  ])('fails with %s if every caller loses', async (kind, lose) => {
+    const acquire = async (s: Lock, c: string): Promise<unknown> => {
+      if (s.holder !== '') return false;
+      s.contenders += 1;
+      await turn();
+      if (s.contenders > 1) return lose();
+      s.contenders = 0;
+      return (s.holder = c);
+    };
+    const binding = lock(acquire, { stepMs: 500 });
+    const { failed } = await runOverlaps(contextOf(lockModel, binding, 1));
+    expect(failed[0]?.failure.kind).toBe(kind);
+    expect(failed[0]?.failure.overlap?.calls).toHaveLength(2);
+  });
+
   it('does not expire in virtual time while the loser waits', async () => {
     const lease = async (s: Lock, c: string): Promise<unknown> => {
       if (s.holder !== '') return false;
