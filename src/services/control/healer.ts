@@ -44,6 +44,7 @@ const askMs = 1_000;
 const unwantedMs = 3_000;
 /** Copies that are begun in one look. */
 const buildsMax = 512;
+const isBuild = ({ op }: Deed): boolean => op.kind === 'build' || op.kind === 'resume';
 
 class Watched {
   /** Of the process that answered last; another one may have lost what this one had. */
@@ -188,8 +189,8 @@ export class Healer {
     const groups = [...region.groups, ...placed];
     const healing = new Healing({ ...region, groups }, seen, this.#failedMs);
     const all = healing.deeds(this.#o.written?.());
-    const builds = all.filter(({ op }) => op.kind === 'build').slice(0, buildsMax);
-    const deeds = [...all.filter(({ op }) => op.kind !== 'build'), ...builds];
+    const builds = all.filter(isBuild).slice(0, buildsMax);
+    const deeds = [...all.filter((deed) => !isBuild(deed)), ...builds];
     const troubled =
       !healing.whole || said.some((status, i) => status === undefined && isGone[i] !== true);
     this.#whole = healing.whole && deeds.length === 0 ? said : [];

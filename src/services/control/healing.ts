@@ -14,9 +14,11 @@ import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfi
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { zoneOfNode } from '../region/nodeZones.ts';
 import { nodeOf } from '../region/replicaNames.ts';
+import { returnMs } from '../replica/copying/absence.ts';
 import type { Change } from '../requests/requestCodec.ts';
 import { moves } from './moves.ts';
 import type { Move, Placed } from './moves.ts';
+import { confirmedMembers, hasUsableItems, sharesHistory } from './resumption.ts';
 
 /** A change to ask a node for. */
 export interface Deed {
@@ -166,8 +168,11 @@ export class Healing {
     const remains = (this.#remains.get(group.number) ?? []).filter(({ node }) => {
       return !members.some((member) => nodeOf(group, member) === node);
     });
+    const waiting = all.find(({ node }) => node === replacement?.target.id);
+    const isResumed = waiting !== undefined && this.#mayResume(group, leader.status, waiting);
     const retired = [...all, ...remains].filter(({ node, status }) => {
-      if (members.includes(status.replica)) return false;
+      if (members.includes(status.replica) || (isResumed && status === waiting.status))
+        return false;
       if (status.epoch > 0) return status.epoch <= epoch;
       // What has copied items goes on while another member fails and comes back: it is needed then.
       return node !== replacement?.target.id && (isWhole || this.#roleOf(node) !== 'storage');
@@ -181,8 +186,9 @@ export class Healing {
     );
     if (replacement === undefined) return ended;
     const { out, target } = replacement;
-    const waiting = all.find(({ node }) => node === target.id)?.status;
-    const next = this.#next(group, leader, out, target, waiting);
+    const next = isResumed
+      ? this.#resume(leader, waiting)
+      : this.#next(group, leader, out, target, waiting?.status);
     return next === undefined ? ended : [...ended, next];
   }
 
@@ -195,9 +201,61 @@ export class Healing {
   ): Replacement | undefined {
     for (const out of [...failed, ...logs]) {
       const target = this.#target(group, leader, out, failed.includes(out));
-      if (target !== undefined) return { out, target };
+      if (target === undefined) continue;
+      if (failed.includes(out) || !this.#awaitsReturn(group, leader, out, target))
+        return { out, target };
     }
     return undefined;
+  }
+
+  /**
+   * While a log replica stands in, writes are as durable as ever. So a full copy does not start while a
+   * node that may have the items, and could take the log replica's place, may only be restarting.
+   */
+  #awaitsReturn(group: GroupConfig, leader: GroupStatus, out: string, target: NodeEntry): boolean {
+    if (target.role === 'log' || this.#hasHeadStart(group, leader, target.id)) return false;
+    const held = leader.members.map((member) => nodeOf(group, member));
+    const kept = held.filter((node) => node !== nodeOf(group, out));
+    if (!spread(held, this.#zoneOf) && spread([...kept, target.id], this.#zoneOf)) return false;
+    return this.#region.nodes.some(({ id, role, leaving }) => {
+      const { status, downMs = Infinity } = this.#seen.get(id) ?? {};
+      if (status !== undefined || downMs >= returnMs || held.includes(id)) return false;
+      return (
+        role === 'storage' && leaving !== true && keepsSpread(held, [...kept, id], this.#zoneOf)
+      );
+    });
+  }
+
+  /** Whether a node is copying the group already, or can resume from a replica that was left out. */
+  #hasHeadStart(group: GroupConfig, leader: GroupStatus, node: string): boolean {
+    const here = this.#replicas.get(group.number)?.find((each) => each.node === node);
+    return here !== undefined && (here.status.epoch === 0 || this.#mayResume(group, leader, here));
+  }
+
+  /** Members that are silent but have not failed count for now: `#resume` waits for their answer. */
+  #mayResume(group: GroupConfig, leader: GroupStatus, { node, status }: Here): boolean {
+    const seen = this.#seen.get(node)?.status;
+    if (seen === undefined || this.#roleOf(node) !== 'storage') return false;
+    if (!hasUsableItems(seen, status, leader)) return false;
+    const silent = leader.members.filter((member) => {
+      const isSilent = this.#seen.get(nodeOf(group, member))?.status === undefined;
+      return isSilent && !this.#isFailed(group, member);
+    });
+    return sharesHistory(status, [...this.#confirmed(leader), ...silent]);
+  }
+
+  #confirmed(leader: GroupStatus): readonly string[] {
+    const all = this.#replicas.get(leader.group) ?? [];
+    return confirmedMembers(
+      leader,
+      all.map(({ status }) => status),
+    );
+  }
+
+  #resume(leader: Here, { node, status }: Here): Deed | undefined {
+    if (!sharesHistory(status, this.#confirmed(leader.status))) return undefined;
+    const { group, replica, epoch } = status;
+    return { node, group, op: { kind: 'resume', replica, epoch, source: leader.node } };
   }
 
   /** The copy that is to be built again, of those that were found damaged: one at a time. */
@@ -258,10 +316,11 @@ export class Healing {
   /** Where the replica that takes a member's place is to be: never where one zone would gain a quorum. */
   #target(
     group: GroupConfig,
-    { group: number, members, storage }: GroupStatus,
+    leader: GroupStatus,
     out: string,
     failed: boolean,
   ): NodeEntry | undefined {
+    const { group: number, members, storage } = leader;
     const kept = members.filter((member) => member !== out).map((each) => nodeOf(group, each));
     const zoneOf = this.#zoneOf;
     const held = members.map((each) => nodeOf(group, each));
@@ -286,7 +345,8 @@ export class Healing {
     const isGain = ({ id, role }: NodeEntry): boolean =>
       role === 'storage' || (spreads(id) && !spread(held, zoneOf));
     const usable = failed ? free : free.filter(isGain);
-    return [...usable].sort((a, b) => rank(a) - rank(b))[0];
+    const ahead = ({ id }: NodeEntry): number => Number(this.#hasHeadStart(group, leader, id));
+    return [...usable].sort((a, b) => rank(a) - rank(b) || ahead(b) - ahead(a))[0];
   }
 
   #next(

@@ -14,7 +14,9 @@ import type { Act, Action } from './actions.ts';
 import { askedAgain, isOutranked } from './askedAgain.ts';
 import { Calls } from './calls.ts';
 import type { CallsOptions } from './calls.ts';
+import { Absence, replacedByLog } from './copying/absence.ts';
 import { CatchUp } from './copying/catchUp.ts';
+import type { ChosenLog } from './copying/catchUp.ts';
 import { EpochNews } from './epochNews.ts';
 import type { ForceArgs } from './force.ts';
 import { copyRecord, entryOf, keptRecord } from './groupRecords.ts';
@@ -26,6 +28,7 @@ import { applies } from './items.ts';
 import { besideOf, ItemsSource } from './copying/itemsSource.ts';
 import type { Beside } from './copying/itemsSource.ts';
 import { behindSlots } from './joining.ts';
+import { usualLimits } from './limits.ts';
 import { isLease, LeaseShares } from './leaseShares.ts';
 import type { LeaseRound, Lasting } from './leaseShares.ts';
 import { LeaseWatch } from './leaseWatch.ts';
@@ -54,6 +57,7 @@ export class Replica {
   readonly #outbox: Outbox;
   readonly #news: EpochNews;
   readonly #itemsSource: ItemsSource;
+  #absence: Absence | undefined;
   readonly #beganMs: number;
   #durableWrites = 0;
   /** It serves nobody, and stands for no election: it was left out of an epoch, or is damaged. */
@@ -117,7 +121,8 @@ export class Replica {
       act: this.#act,
       state: this.#lasting,
       leader: () => this.leader,
-      held: () => Math.min(this.#catchUp.held, this.#itemsSource.held),
+      held: () =>
+        Math.min(this.#catchUp.held, this.#itemsSource.held, this.#absence?.held ?? Infinity),
     });
     this.records = new ReplicaRecords({
       group: o.number,
@@ -205,6 +210,7 @@ export class Replica {
   #entered(before: State): void {
     this.#catchUp.entered();
     this.floor.entered();
+    this.#absence = absenceOf(this.#o, before, this.#lasting, this.floor.needless);
     this.#shared.entered();
     this.#suspicion = suspicionOf(this.#o, this.state, this.#candidate);
     const nowMs = this.#o.nowMs();
@@ -392,6 +398,16 @@ export class Replica {
     this.#catchUp.follow(source);
   }
 
+  get chosenLog(): ChosenLog {
+    const { log, commit } = this.state;
+    return { ...besideOf(this.state, this.calls.tokens), entries: log.slice(log.base + 1, commit) };
+  }
+
+  /** See `CatchUp.inherit`; only before it has copied anything. */
+  inherit(chosen: ChosenLog): void {
+    this.#catchUp.inherit(chosen);
+  }
+
   /** Settled when nothing is written of it any more that comes from elsewhere. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -456,6 +472,24 @@ const catchUpOf = (
     items: o.takesItems ? o.items : undefined,
     turns: o.copies.made,
   });
+
+/** Retains the log if the epoch that was just entered replaces a storage replica by a log replica. */
+function absenceOf(
+  { nowMs, reaches, nodeOf, limits = usualLimits }: ReplicaOptions,
+  before: State,
+  state: () => State,
+  kept: number,
+): Absence | undefined {
+  const absent = replacedByLog(before.group, state().group);
+  if (absent === undefined || !applies(state())) return undefined;
+  return new Absence({
+    state,
+    nowMs,
+    limits,
+    kept,
+    reaches: () => reaches?.(nodeOf(absent)) !== false,
+  });
+}
 
 /** What it needs of its log no more: how it stands, and where that is written down. */
 function floorOf(

@@ -21,12 +21,21 @@ export type Change =
     }
   /** Without a name, and of epoch 0: what remains of a damaged one. */
   | { readonly kind: 'retire'; readonly replica: string; readonly epoch: number }
+  | Resume
   /** A group is made, or goes for good: see protocol/placement.ts. */
   | { readonly kind: 'bear'; readonly members: readonly string[] }
   | { readonly kind: 'drop' }
   | Split
   | Force
   | Without;
+
+/** `retire` and `build` in one, keeping the items. Only for nodes whose status says `resumes`. */
+export interface Resume {
+  readonly kind: 'resume';
+  readonly replica: string;
+  readonly epoch: number;
+  readonly source: string;
+}
 
 /** See node/serving/splitting.ts. */
 export interface Split {
@@ -174,6 +183,7 @@ const kinds = [
   'toll',
   'load',
   'without',
+  'resume',
 ] as const;
 const withValidity = { put: 'validPut', cas: 'validCas' } as const;
 
@@ -194,6 +204,7 @@ export function writeRequest(to: ByteWriter, request: Request): void {
   else if (op.kind === 'cas') to.text(op.token).optional(op.value).optional(op.expected);
   else if (op.kind === 'build') to.text(op.source);
   else if (op.kind === 'retire') to.text(op.replica).count(op.epoch);
+  else if (op.kind === 'resume') to.text(op.replica).count(op.epoch).text(op.source);
   else if (op.kind === 'checksum') to.count(op.slot).count(op.waitMs);
   else if (op.kind === 'wrong') to.text(op.replica);
   else if (op.kind === 'load') to.count(op.enough);
@@ -270,6 +281,10 @@ function requestOf(
       return { id, group, key, op: { kind, source: from.text() } };
     case 'retire':
       return { id, group, key, op: { kind, replica: from.text(), epoch: from.count() } };
+    case 'resume': {
+      const op = { kind, replica: from.text(), epoch: from.count(), source: from.text() };
+      return { id, group, key, op };
+    }
     case 'load':
       return { id, group, key, op: { kind, enough: from.count() } };
     case 'split':

@@ -4,6 +4,7 @@ import { Healing, lagMax } from '../../../src/services/control/healing.ts';
 import type { SeenNode } from '../../../src/services/control/healing.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import { returnMs } from '../../../src/services/replica/copying/absence.ts';
 import type { LogMode } from '../../../src/storage/log/log.ts';
 import { newReplica, nodeOf } from '../../../src/services/region/replicaNames.ts';
 
@@ -70,6 +71,7 @@ function deeds(
       const about = { node: id, zone, region: 'local', mode, peers: [] };
       const status = {
         ...about,
+        resumes: id !== 'earlier',
         groups,
         damaged,
         doubtful,
@@ -284,8 +286,9 @@ describe('a group with a log replica', () => {
   const n1 = [replica('n1-1', { ...now, serving: true })];
   const [n3, l1] = [[replica('n3-1', now)], [replica('l1-a', { ...now, role: 'log' })]];
 
-  it('ends what was left out, and then builds a storage replica in its place', () => {
-    expect(deeds({ n1, n2: [replica('n2-1')], n3, l1 })).toEqual({
+  it('ends what was left out and is too far behind, and then builds a storage replica in its place', () => {
+    const cut = [{ ...n1[0]!, base: 10 }];
+    expect(deeds({ n1: cut, n2: [replica('n2-1')], n3, l1 })).toEqual({
       found: [['n2', { kind: 'retire', replica: 'n2-1', epoch: 1 }]],
       whole: false,
     });
@@ -302,6 +305,48 @@ describe('a group with a log replica', () => {
     expect(deeds({ n1, n2: [waits], n3, l1 })).toEqual({
       found: [['n1', { kind: 'reconfigure', ...change }]],
       whole: false,
+    });
+  });
+
+  describe('and a node that has returned', () => {
+    const seen = { n1, n2: [replica('n2-1')], n3, l1 };
+    const kinds = (result: unknown): string[] =>
+      (result as { found: [string, { kind: string }][] }).found.map(
+        ([node, { kind }]) => `${kind} ${node}`,
+      );
+    const spare = { ...region, nodes: [{ ...nodes[1]!, id: 'n4' }, ...nodes] };
+
+    it('resumes from its old replica, even if another node is free', () => {
+      const found = [['n2', { kind: 'resume', replica: 'n2-1', epoch: 1, source: 'n1' }]];
+      expect(deeds(seen)).toEqual({ found, whole: false });
+      expect(deeds(seen, {}, spare)).toEqual({ found, whole: false });
+    });
+
+    it('copies nothing elsewhere while that node may be restarting', () => {
+      expect(kinds(deeds({ ...seen, n2: returnMs - 1 }, {}, spare))).toEqual([]);
+      expect(kinds(deeds({ ...seen, n2: returnMs }, {}, spare))).toEqual(['build n4']);
+    });
+
+    it('does not resume from a replica that is damaged or in doubt', () => {
+      expect(kinds(deeds(seen, {}, region, ['n2']))).toEqual(['retire n2']);
+      expect(kinds(deeds(seen, {}, region, [], ['n2']))).toEqual(['retire n2']);
+    });
+
+    it('does not ask an earlier version to resume', () => {
+      const within = { ...region, nodes: nodes.with(1, { ...nodes[1]!, id: 'earlier' }) };
+      const old = replica('earlier-1', { members: ['n1-1', 'earlier-1', 'n3-1'] });
+      expect(kinds(deeds({ n1, earlier: [old], n3, l1 }, {}, within))).toEqual(['retire earlier']);
+    });
+
+    it('does not resume if a forced recovery may have discarded what it has', () => {
+      const others = replica('n2-1', { members: ['n1-1', 'n2-1', 'n3-lost'] });
+      expect(kinds(deeds({ ...seen, n2: [others] }))).toEqual(['retire n2']);
+      const apart = [replica('n3-1', { epoch: 2, members: ['n1-1', 'n2-9', 'n3-1'] })];
+      expect(kinds(deeds({ ...seen, n3: apart }))).toEqual(['retire n2']);
+    });
+
+    it('keeps the old replica while a member that could vouch for it is briefly silent', () => {
+      expect(kinds(deeds({ ...seen, n3: afterMs - 1 }))).toEqual([]);
     });
   });
 

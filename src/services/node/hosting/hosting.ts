@@ -29,6 +29,7 @@ import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { Copies } from '../../replica/replicaOptions.ts';
 import { newReplica, nodesOf, replicaOn } from '../../region/replicaNames.ts';
+import type { Resume } from '../../requests/requestCodec.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { OwnIdentity } from '../disk/ownIdentity.ts';
 import { Ticks } from './timerWheel.ts';
@@ -276,6 +277,30 @@ export class Hosting {
       if (here.state.epoch > 0) return undefined;
       here.follow(source);
       return here.state.group.id;
+    });
+  }
+
+  /**
+   * Replaces a replica that was left out of its group by a new one that waits to become a member, and
+   * starts from the old one's items and chosen log. A crash in between leaves items that are ahead of
+   * the log, as after any copy of items.
+   */
+  resume(number: number, { replica, epoch, source }: Resume): Promise<boolean> {
+    return this.#changing.inTurn(number, async () => {
+      const { storage, node } = this.#o;
+      const [old, group] = [this.replicas.get(number), this.#groups.all.get(number)];
+      const isMeant = old?.state.group.id === replica && old.state.epoch === epoch && epoch > 0;
+      if (!isMeant || group === undefined || this.#damaged.has(number)) return false;
+      const chosen = old.chosenLog;
+      await this.#end(number);
+      // A log replica has no items for the slots that it has dropped.
+      const hasItems = storage.itemsOf(number).applied >= chosen.base;
+      if (!hasItems) await storage.forget(number);
+      const id = newReplica(node);
+      const next = await this.#begin(group, id, replicaRecord(id));
+      if (hasItems) next.inherit(chosen);
+      next.follow(source);
+      return true;
     });
   }
 

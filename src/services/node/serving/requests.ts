@@ -97,6 +97,7 @@ export interface RequestsOptions {
 const changes: readonly string[] = [
   'build',
   'retire',
+  'resume',
   'reconfigure',
   'force',
   'without',
@@ -292,6 +293,8 @@ export class Requests {
     switch (op.kind) {
       case 'retire':
         return this.#gone(group, hosting.retire(group, op.replica, op.epoch));
+      case 'resume':
+        return this.#gone(group, hosting.resume(group, op));
       case 'bear':
         return hosting.bear(group, op.members);
       case 'drop':

@@ -64,6 +64,8 @@ export interface NodeStatus {
   readonly remains?: readonly number[];
   /** The name of its disk, by which groups get members there; earlier versions bear none. */
   readonly disk?: string;
+  /** It understands `resume`; earlier versions do not. */
+  readonly resumes?: boolean;
 }
 
 /** What was told of a replica last, and its state then. */
@@ -108,7 +110,7 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const groups = [...node.replicas.values(), ...doubtful].map(groupStatus);
   const { mode, connectedPeers: peers, damagedGroups: damaged } = node;
   const { terms } = node.introductions;
-  const about = { node: entry.id, zone: entry.zone, region, mode, peers };
+  const about = { node: entry.id, zone: entry.zone, region, mode, peers, resumes: true };
   const disk = node.hosting?.disk ?? '';
   const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
   const overdue = (node.hosting?.doubts.overdue ?? []).map(groupStatus);

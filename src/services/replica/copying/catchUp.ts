@@ -46,9 +46,21 @@ interface CatchUpOptions {
   readonly items: Items | undefined;
 }
 
+/** What a replica knows to be chosen: `entries` follow `base`, and its items cover the slots up to `base`. */
+export interface ChosenLog extends Copied {
+  readonly entries: readonly Command[];
+}
+
 interface Hold {
   readonly slot: number;
   readonly untilMs: number;
+}
+
+/** The last slot of the piece that follows `start`. */
+function pieceEnd(start: number, end: number, at: (slot: number) => Command): number {
+  let last = start;
+  for (let bytes = 0; last < end && bytes < pieceBytes; last += 1) bytes += sizeOf(at(last + 1));
+  return last;
 }
 
 export class CatchUp {
@@ -108,6 +120,17 @@ export class CatchUp {
     }
   }
 
+  /** Starts from the chosen log of its predecessor on this node, whose items are still in the store. */
+  inherit({ base, from, tokens, entries }: ChosenLog): void {
+    if (base > 0) this.#takenUp(base, from, tokens);
+    // The whole log may be larger than a record can be.
+    for (let start = 0; start < entries.length;) {
+      const end = pieceEnd(start, entries.length, (slot) => entries[slot - 1]!);
+      this.#append(entries.slice(start, end));
+      start = end;
+    }
+  }
+
   tick(): void {
     this.#itemsCopy?.tick();
     if (this.#source === undefined || this.#o.state().epoch > 0) return;
@@ -152,10 +175,7 @@ export class CatchUp {
       return { type: 'takeUp', slot: log.base, from: { epoch, members, storage, opened } };
     }
     if (have >= chosen) return undefined;
-    let last = have;
-    for (let bytes = 0; last < chosen && bytes < pieceBytes; last += 1) {
-      bytes += sizeOf(log.at(last + 1));
-    }
+    const last = pieceEnd(have, chosen, (slot) => log.at(slot));
     return { type: 'copy', start: have, entries: log.slice(have + 1, last) };
   }
 
@@ -186,6 +206,12 @@ export class CatchUp {
     const fresh = entries.slice(Math.max(0, have - start));
     if (!this.#behind || this.#lacksItems || start > have || fresh.length === 0) return;
     this.#heardMs = this.#o.nowMs();
+    this.#append(fresh);
+    this.#ask(node);
+  }
+
+  #append(fresh: readonly Command[]): void {
+    const { have } = this;
     const { commit, epoch } = this.#o.state();
     if (this.#start + this.#entries.length < commit) {
       this.#start = commit;
@@ -196,7 +222,6 @@ export class CatchUp {
       this.#o.keep(have, fresh);
       this.#o.items?.copy(have + 1, fresh);
     }
-    this.#ask(node);
   }
 
   /** The source has dropped what this replica lacks. */

@@ -1,0 +1,32 @@
+/**
+ * Whether a replica that was left out of its group may pass its items on to its successor on the same
+ * node, which then copies only the rest of the log. In specs/membership/Membership.tla this is a `Copy`
+ * from the old replica. Pure. What must hold: the old replica's chosen log is a prefix of the group's.
+ */
+import { isQuorum } from '../../protocol/replication/operators.ts';
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
+
+/** Whether the node could resume from this replica, and the leader still has the log that follows it. */
+export function hasUsableItems(node: NodeStatus, old: GroupStatus, leader: GroupStatus): boolean {
+  if (node.resumes !== true || leader.members.includes(old.replica)) return false;
+  if ([node.damaged, node.doubtful].some((groups) => groups?.includes(old.group))) return false;
+  return old.epoch > 0 && old.epoch <= leader.epoch && old.commit >= leader.base;
+}
+
+/**
+ * A forced recovery can discard chosen slots, but only after a majority was lost for good. So the old
+ * replica has the group's history if a majority of its last members are still in the leader's epoch.
+ */
+export function sharesHistory(old: GroupStatus, current: readonly string[]): boolean {
+  const witnesses = old.members.filter((member) => current.includes(member));
+  return isQuorum(witnesses.length, old.members.length);
+}
+
+/** The members that report the same epoch and membership as the leader. */
+export function confirmedMembers(leader: GroupStatus, replicas: readonly GroupStatus[]): string[] {
+  const agrees = ({ epoch, members }: GroupStatus): boolean =>
+    epoch === leader.epoch && members.join() === leader.members.join();
+  return replicas
+    .filter((status) => leader.members.includes(status.replica) && agrees(status))
+    .map(({ replica }) => replica);
+}

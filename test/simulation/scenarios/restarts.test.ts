@@ -1,0 +1,108 @@
+/** A node that returns catches up from the items it has. */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import { bodyBytesMax } from '../../../src/storage/log/record.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+
+/** Logs are cut after a few writes, so a replica that starts empty has to copy items. */
+const times = { ...calmTimes, limits: { ...usualLimits, cutSlots: 4 } };
+const keys = 20;
+
+function stateOn({ region }: Calm, node: string) {
+  return region.machine(node).node?.replicas.get(1)?.lasting;
+}
+
+async function write({ region }: Calm, value: string, count = keys): Promise<void> {
+  const { client } = region.clientOn('writer', 20_000);
+  for (let i = 0; i < count; i += 1) await client.put(`k${i % keys}`, value);
+  client.close();
+}
+
+/** Restarts n2 once a log replica has replaced it. Returns how often items were copied. */
+async function restart(calm: Calm, meanwhile: () => Promise<void>): Promise<number> {
+  const { region, seconds } = calm;
+  await write(calm, 'before');
+  await seconds(20);
+  expect(stateOn(calm, 'n1')!.log.base).toBeGreaterThan(0);
+  const install = vi.spyOn(ItemStore.prototype, 'install');
+  onTestFinished(() => install.mockRestore());
+  region.close('n2');
+  await seconds(10);
+  expect(stateOn(calm, 'n1')!.group.members.join()).toContain('l1-');
+  await meanwhile();
+  region.start('n2');
+  await seconds(15);
+  expect(stateOn(calm, 'n1')!.group.storage).toHaveLength(3);
+  return install.mock.calls.length;
+}
+
+function valuesOn({ region }: Calm, node: string): readonly (string | null)[] {
+  const { calls } = region.machine(node).node!.replicas.get(1)!;
+  const values: (string | null)[] = [];
+  for (let i = 0; i < keys; i += 1) calls.read(`k${i}`, true, ({ value }) => values.push(value));
+  return values;
+}
+
+const all = (value: string): readonly string[] => Array.from({ length: keys }, () => value);
+
+it.each([
+  ['', false],
+  [', though its zone has a spare node', true],
+])('a restart of 60 s without writes copies no items%s', (_, isWide) => {
+  const work = async (calm: Calm): Promise<void> => {
+    expect(await restart(calm, () => calm.seconds(50))).toBe(0);
+    expect(valuesOn(calm, 'n2')).toEqual(all('before'));
+    expect(storageNodes.map((node) => calm.region.machine(node).ready)).toEqual([true, true, true]);
+  };
+  return inCalmRegion(work, undefined, 1, { ...times, isWide });
+});
+
+it.each([
+  ['a few writes come from the retained log', keys, 0],
+  ['too many writes are not retained, and come as items', 10 * keys, 1],
+])('during a restart, %s', (_, writes, copies) => {
+  const work = async (calm: Calm): Promise<void> => {
+    const meanwhile = async (): Promise<void> => {
+      await write(calm, 'during', writes);
+      await calm.seconds(30);
+    };
+    expect(await restart(calm, meanwhile)).toBe(copies);
+    expect(valuesOn(calm, 'n2')).toEqual(all('during'));
+  };
+  return inCalmRegion(work, undefined, 1, times);
+});
+
+it('a node resumes from a log that is larger than one record', () => {
+  const work = async (calm: Calm): Promise<void> => {
+    const { region, seconds } = calm;
+    await seconds(1);
+    // Without an archive nothing is cut from the log.
+    region.objects.times = { ...times.objects, failing: 1 };
+    await write(calm, 'x'.repeat(bodyBytesMax / 10), 11);
+    region.close('n2');
+    await seconds(10);
+    region.start('n2');
+    await seconds(5);
+    expect(stateOn(calm, 'n2')!.commit).toBe(stateOn(calm, 'n1')!.commit);
+    expect(stateOn(calm, 'n1')!.group.storage).toHaveLength(3);
+  };
+  return inCalmRegion(work, undefined, 1, times);
+});
+
+it('a node that stays away is replaced by the spare node, and the log is cut again', () => {
+  const work = async (calm: Calm): Promise<void> => {
+    await write(calm, 'before');
+    calm.region.kill('n2');
+    await calm.seconds(10);
+    await write(calm, 'during');
+    await calm.seconds(130);
+    expect(valuesOn(calm, 'n4')).toEqual(all('during'));
+    const { group, log } = stateOn(calm, 'n1')!;
+    expect(group.storage).toHaveLength(3);
+    expect(log.base).toBeGreaterThan(2 * keys - times.limits.cutSlots);
+  };
+  return inCalmRegion(work, undefined, 1, { ...times, isWide: true });
+});
