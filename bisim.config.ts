@@ -32,7 +32,16 @@ export default defineConfig({
       binding: ['test/conformance/scrub.ts'],
       code: ['src/protocol'],
     },
-    { title: 'Secondary indexes', specs: 'specs/indexes' },
+    {
+      title: 'Secondary indexes',
+      specs: 'specs/indexes',
+      binding: [
+        'test/conformance/indexFeed.ts',
+        'test/conformance/indexBackfill.ts',
+        'test/conformance/indexSplit.ts',
+      ],
+      code: ['src/api/indexes', 'src/item'],
+    },
     {
       title: 'Point-in-time recovery',
       specs: 'specs/backup',
@@ -42,8 +51,8 @@ export default defineConfig({
     {
       title: 'Replica placement',
       specs: 'specs/placement',
-      binding: ['test/conformance/placement.ts'],
-      code: ['src/protocol'],
+      binding: ['test/conformance/placement.ts', 'test/conformance/childPlacement.ts'],
+      code: ['src/protocol', 'src/services/metadata'],
     },
     {
       title: 'Partition splits',

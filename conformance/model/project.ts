@@ -164,7 +164,16 @@ function readModel(context: RoomContext, row: ModelRow): Model {
   const named = bindings.filter(({ spec }) => includesModule(closure, spec));
   // A comment may speak of another spec of the room.
   const used = named.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
-  const fitting = named.filter(({ spec }) => includesModule(used, spec));
+  const included = named.filter(({ spec }) => includesModule(used, spec));
+  // The binding of a spec that extends another one takes precedence over that one's.
+  const fitting = included.filter(
+    ({ spec }) =>
+      !included.some(
+        (other) =>
+          other.spec !== spec &&
+          includesModule(specClosure(other.spec, libraries, withoutComments), spec),
+      ),
+  );
   const [binding] = fitting;
   if (binding === undefined && exec !== undefined) return withExec(model, exec);
   if (binding === undefined || fitting.length > 1) {

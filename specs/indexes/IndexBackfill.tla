@@ -59,7 +59,8 @@ Find(f) ==
   /\ life = "made"
   /\ fenced
   /\ feeder[f].phase = "idle"
-  /\ feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = {Found}]]
+  /\ feeder' = [feeder EXCEPT ![f] =
+       [Idle EXCEPT !.phase = IF Found.keys = {} THEN "applied" ELSE "taken", !.marks = {Found}]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes, fenced, life>>
 
 Feed(f) == (Take(f) \/ Locate(f) \/ Read(f) \/ Crash(f)) /\ UNCHANGED <<fenced, life>>
@@ -74,17 +75,29 @@ IsTaken == life \in {"made", "filled"}
 
 TakeEntries(w) == IsTaken /\ Apply(w) /\ UNCHANGED <<fenced, life>>
 
-(* Its feeder is told that all is well: there is nothing to do any more. *)
+(* A dropped index takes only deletions, and its feeder is told that all is well. *)
 PassOver(w) ==
   /\ ~IsTaken
   /\ w \in sent
   /\ w.count = count
   /\ count' = count + 1
   /\ sent' = sent \ {w}
+  /\ index' = [k \in Keys |-> IF k \in Touched(w) /\ Entry(w, k) = 0 THEN 0 ELSE index[k]]
   /\ Tell(w, "applied")
-  /\ UNCHANGED <<item, marks, index, crashes, fenced, life>>
+  /\ UNCHANGED <<item, marks, crashes, fenced, life>>
 
-RefuseEntries(w) == Refuse(w) /\ UNCHANGED <<fenced, life>>
+(* No mark is stored for an item that was found, so its feeder tries again itself. *)
+Retry(w) ==
+  /\ w.count # count
+  /\ sent' = sent \ {w}
+  /\ feeder' = [feeder EXCEPT ![w.by] = [Idle EXCEPT !.phase = "taken", !.marks = w.marks]]
+  /\ UNCHANGED <<item, marks, index, count, crashes>>
+
+RefuseEntries(w) ==
+  /\ IF Waits(w) /\ Fills(w.by) THEN Retry(w) ELSE Refuse(w)
+  /\ UNCHANGED <<fenced, life>>
+
+DeliverEntries == \E w \in sent : TakeEntries(w) \/ PassOver(w) \/ RefuseEntries(w)
 
 Drop ==
   /\ IsTaken
@@ -100,7 +113,7 @@ Empty ==
 Work ==
   \/ Fence
   \/ \E f \in Feeders : Find(f) \/ Feed(f) \/ End(f)
-  \/ \E w \in sent : TakeEntries(w) \/ PassOver(w) \/ RefuseEntries(w)
+  \/ DeliverEntries
 
 BackfillNext ==
   \/ \E k \in Keys \cup {None} : WriteUnmarked(k) \/ WriteMarked(k)
@@ -118,7 +131,7 @@ BackfillFairness ==
        /\ WF_allVars(Locate(f) /\ UNCHANGED <<fenced, life>>)
        /\ WF_allVars(Read(f) /\ UNCHANGED <<fenced, life>>)
        /\ WF_allVars(End(f))
-  /\ WF_allVars(\E w \in sent : TakeEntries(w) \/ PassOver(w) \/ RefuseEntries(w))
+  /\ WF_allVars(DeliverEntries)
 
 LiveBackfillSpec == BackfillSpec /\ BackfillFairness
 

@@ -48,11 +48,13 @@ Init ==
   /\ crashes = 0
 
 -----------------------------------------------------------------------------
-(* The item is written, and its mark with it. *)
+(* The item is written, and its mark with it, unless no entry can change. *)
 Write(k) ==
   /\ item.write < WritesMax
   /\ item' = [key |-> k, write |-> item.write + 1]
-  /\ marks' = marks \cup {[write |-> item.write + 1, keys |-> {item.key, k} \ {None}]}
+  /\ LET keys == {item.key, k} \ {None}
+     IN marks' = IF keys = {} THEN marks
+                 ELSE marks \cup {[write |-> item.write + 1, keys |-> keys]}
   /\ UNCHANGED <<index, count, feeder, sent, crashes>>
 
 (* Any of them, in any order: those that wait for a group that is away are passed. *)
@@ -110,6 +112,8 @@ Refuse(w) ==
   /\ Tell(w, "idle")
   /\ UNCHANGED <<item, marks, index, count, crashes>>
 
+Deliver == \E w \in sent : Apply(w) \/ Refuse(w)
+
 (* The marks that were taken go; later ones stay. *)
 Clear(f) ==
   /\ feeder[f].phase = "applied"
@@ -128,13 +132,13 @@ Crash(f) ==
 Next ==
   \/ \E k \in Keys \cup {None} : Write(k)
   \/ \E f \in Feeders : Take(f) \/ Locate(f) \/ Read(f) \/ Clear(f) \/ Crash(f)
-  \/ \E w \in sent : Apply(w) \/ Refuse(w)
+  \/ Deliver
 
 Spec == Init /\ [][Next]_vars
 
 Fairness ==
   /\ \A f \in Feeders : WF_vars(Take(f)) /\ WF_vars(Locate(f)) /\ WF_vars(Read(f)) /\ WF_vars(Clear(f))
-  /\ WF_vars(\E w \in sent : Apply(w) \/ Refuse(w))
+  /\ WF_vars(Deliver)
 
 LiveSpec == Spec /\ Fairness
 

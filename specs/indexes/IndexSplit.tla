@@ -15,12 +15,12 @@ CONSTANT Late   \* those of the feeders that feed from the child
 
 VARIABLES
   cut,       \* the writes up to this one left their marks with the parent
-  apart,     \* the group that has the entries has split
+  apart,     \* the count with which the group of the entries split; 0: it has not
   writers    \* auxiliary: for each write of the index, whether it came from the child
 
 splitVars == <<vars, cut, apart, writers>>
 
-SplitInit == Init /\ cut = WritesMax /\ apart = FALSE /\ writers = <<>>
+SplitInit == Init /\ cut = WritesMax /\ apart = 0 /\ writers = <<>>
 
 -----------------------------------------------------------------------------
 Mine(f) == {m \in marks : (m.write > cut) = (f \in Late)}
@@ -42,23 +42,31 @@ TakeWrite(w) ==
 
 RefuseWrite(w) == Refuse(w) /\ UNCHANGED <<cut, apart, writers>>
 
+DeliverWrite == \E w \in sent : TakeWrite(w) \/ RefuseWrite(w)
+
+(* A feeder learns of the split after it has located the parent, and begins again. *)
+NoticeSplit(f) ==
+  /\ feeder[f].phase = "located" /\ feeder[f].count < apart
+  /\ feeder' = [feeder EXCEPT ![f] = Idle]
+  /\ UNCHANGED <<item, marks, index, count, sent, crashes, cut, apart, writers>>
+
 SplitTable ==
-  /\ cut = WritesMax
+  /\ cut = WritesMax /\ item.write < WritesMax
   /\ cut' = item.write
   /\ UNCHANGED <<vars, apart, writers>>
 
 (* What was made for the parent is refused there, and not sent on to the child. *)
 SplitIndex ==
-  /\ ~apart
-  /\ apart' = TRUE
+  /\ apart = 0
+  /\ apart' = count + 1
   /\ count' = count + 1
   /\ writers' = Append(writers, FALSE)
   /\ UNCHANGED <<item, marks, index, feeder, sent, crashes, cut>>
 
 SplitNext ==
   \/ \E k \in Keys \cup {None} : WriteItem(k)
-  \/ \E f \in Feeders : TakeMine(f) \/ Follow(f)
-  \/ \E w \in sent : TakeWrite(w) \/ RefuseWrite(w)
+  \/ \E f \in Feeders : TakeMine(f) \/ Follow(f) \/ NoticeSplit(f)
+  \/ DeliverWrite
   \/ SplitTable
   \/ SplitIndex
 

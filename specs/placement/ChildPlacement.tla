@@ -3,8 +3,8 @@
 (* How a table is deleted while one of its groups splits.  The parent's    *)
 (* log tells its members to fork a child, each on its own disk.  The       *)
 (* child's number stands in the table's record before anybody asks for     *)
-(* that; and a child that nobody has seen is struck off only once the      *)
-(* parent has ended, since until then it may come.                         *)
+(* that; and a child is struck off only once most disks have dropped its   *)
+(* number, even if nobody has seen it, since until then it may come.       *)
 (*                                                                         *)
 (* And how a split is given up.  Any splitter goes on with a number that   *)
 (* it finds in the record, and its requests may come at any time.  So the  *)
@@ -26,7 +26,7 @@ CONSTANTS
 
 VARIABLES
   table,      \* what its record says: active, deleting, deleted
-  child,      \* what the record says of the child: none, listed, refused, ended
+  child,      \* what the record says of the child: none, listed, born, refused, ended
   reserved,   \* the generation that the record names
   generation, \* of the parent, until it splits
   working,    \* by splitters: the generation that each asks in, or 0
@@ -42,7 +42,7 @@ vars == <<table, child, asking, split, parents, children, dropped>>
 
 TypeOK ==
   /\ table \in {"active", "deleting", "deleted"}
-  /\ child \in {"none", "listed", "refused", "ended"}
+  /\ child \in {"none", "listed", "born", "refused", "ended"}
   /\ reserved \in 1..Generations /\ generation \in 1..Generations
   /\ working \in [Splitters -> 0..Generations]
   /\ givenUp \subseteq Splitters
@@ -78,7 +78,7 @@ GoOn(s) ==
 
 (* It does not look at the record again. *)
 Ask(s) ==
-  /\ working[s] = generation
+  /\ working[s] = generation /\ ~split
   /\ asked' = asked \cup {working[s]}
   /\ UNCHANGED <<table, child, reserved, generation, working, givenUp, split,
                  parents, children, dropped>>
@@ -112,6 +112,13 @@ Split ==
   /\ split' = TRUE
   /\ UNCHANGED <<table, child, asking, parents, children, dropped>>
 
+(* A splitter reads that the parent has this child, and records that. *)
+Confirm(s) ==
+  /\ working[s] # 0 /\ split
+  /\ table = "active" /\ child = "listed"
+  /\ child' = "born"
+  /\ UNCHANGED <<table, asking, split, parents, children, dropped>>
+
 (* A member applies the entry. *)
 Fork(d) ==
   /\ split
@@ -123,7 +130,8 @@ Fork(d) ==
 Delete ==
   /\ table = "active"
   /\ table' = "deleting"
-  /\ UNCHANGED <<child, asking, split, parents, children, dropped>>
+  /\ child' = IF child = "born" THEN "listed" ELSE child
+  /\ UNCHANGED <<asking, split, parents, children, dropped>>
 
 DropParent(d) ==
   /\ table # "active"
@@ -131,10 +139,10 @@ DropParent(d) ==
   /\ parents' = parents \ {d}
   /\ UNCHANGED <<table, child, asking, split, children, dropped>>
 
-(* Of a child that was seen. *)
+(* Also on a disk that has not forked it yet: now it never will. *)
 DropChild(d) ==
   /\ table # "active"
-  /\ children # {}
+  /\ child \in {"listed", "ended"}
   /\ d \notin dropped
   /\ children' = children \ {d}
   /\ dropped' = dropped \cup {d}
@@ -142,12 +150,11 @@ DropChild(d) ==
 
 ParentEnded == ~IsQuorum(parents, Disks)
 
-(* It was never seen, or most of its members are gone for good. *)
+(* Most of its members are gone for good. *)
 EndChild ==
   /\ table = "deleting"
   /\ child = "listed"
-  /\ \/ children = {} /\ ParentEnded
-     \/ IsQuorum(dropped, Disks)
+  /\ IsQuorum(dropped, Disks)
   /\ child' = "ended"
   /\ UNCHANGED <<table, asking, split, parents, children, dropped>>
 
@@ -166,6 +173,7 @@ Next ==
   \/ \E s \in Splitters : GiveUp(s)
   \/ \E s \in Splitters : RefuseChild(s)
   \/ Split
+  \/ \E s \in Splitters : Confirm(s)
   \/ \E d \in Disks : Fork(d)
   \/ Delete
   \/ \E d \in Disks : DropParent(d)

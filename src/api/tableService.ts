@@ -128,7 +128,7 @@ export class TableService {
         jobs: new JobQueue(),
         transfers: new JobQueue(),
       },
-      feed: new Feed(items, clock),
+      feed: new Feed(items, clock, randomName),
       contributors: new Contributors(nowMs),
       regions: new Regions(o.regions, clock),
       newId: () => randomBytes(tableIdLength / 2).toString('hex'),

@@ -15,20 +15,7 @@ export interface Clock {
   soon(run: () => void): void;
 }
 
-/** Resolves after `delayMs`, or as soon as `signal` aborts. It never rejects: callers check the signal. */
-export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal === undefined) return void clock.after(delayMs, resolve);
-    if (signal.aborted) return resolve();
-    const wake = (): void => {
-      timer.cancel();
-      signal.removeEventListener('abort', wake);
-      resolve();
-    };
-    const timer = clock.after(delayMs, wake);
-    signal.addEventListener('abort', wake);
-  });
-}
+export { sleep } from './sleep.ts';
 
 /** Of the wall clock: it goes on while the machine is suspended, and is set now and then. */
 export const wallMs = (): number => Date.now();

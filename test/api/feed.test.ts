@@ -15,6 +15,7 @@ import { Unavailable } from '../../src/services/requests/client.ts';
 import type { Changed, ItemsAsk } from '../../src/services/requests/itemClient.ts';
 import { itemGroupOf } from '../../src/storage/placement.ts';
 import { realClock } from '../../src/world/clock.ts';
+import { randomName } from '../../src/world/random.ts';
 
 const groups = 2;
 const index: Index = {
@@ -139,11 +140,11 @@ it.prop(
     }
   };
   const feed = async (requests: number): Promise<void> => {
-    const feeder = new Feed(region.for(requests), realClock);
+    const feeder = new Feed(region.for(requests), realClock, randomName);
     for (let group = 1; group <= groups; group += 1) while (await feeder.step(group));
   };
   const crash = async (requests: number): Promise<void> => {
-    const feeder = new Feed(region.for(requests, lost), realClock);
+    const feeder = new Feed(region.for(requests, lost), realClock, randomName);
     for (let i = 0; ; i += 1) {
       try {
         await feeder.step(1 + (i % groups));

@@ -2,7 +2,7 @@
  * The groups that have left the feeders of an endpoint without an answer. What must hold: nobody waits for
  * such a group again, but its own feeder, who finds out when it is back.
  */
-import { GroupGone, isUnanswered, Unavailable } from '../../services/requests/client.ts';
+import { GroupGone, isUnanswered, Unavailable } from '../../services/requests/requestErrors.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 
 /** Of one group: once it is over, what was passed over for it is worth another look. */

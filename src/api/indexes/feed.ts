@@ -10,19 +10,18 @@ import type { Several } from '../../item/change.ts';
 import { entryOf, hasEntry } from '../../item/indexes.ts';
 import type { Mark } from '../../item/indexes.ts';
 import { readStored, storedText } from '../../item/storedText.ts';
-import { isUnanswered } from '../../services/requests/client.ts';
+import { isUnanswered } from '../../services/requests/requestErrors.ts';
 import {
   keyInGroup,
   partitionPrefix,
   placedAfter,
   tableIdLength,
-} from '../../services/requests/itemClient.ts';
+} from '../../storage/placement.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Clock } from '../../world/clock.ts';
-import { randomName } from '../../world/random.ts';
 import { AwayGroups } from './awayGroups.ts';
 import type { Absence } from './awayGroups.ts';
-import { entryKey, marksRange } from './indexing.ts';
+import { entryKey, marksRange } from './entries.ts';
 
 const marksAtOnce = 50;
 /** One write of an index ends with the entry with which it gets so long. */
@@ -87,6 +86,7 @@ interface Passed {
 export class Feed {
   readonly #items: Items;
   readonly #clock: Clock;
+  readonly #newName: () => string;
   readonly #away: AwayGroups;
   /** By group: marks gather as long as another one is away, and are not read again and again. */
   readonly #passed = new Map<number, Passed>();
@@ -98,7 +98,9 @@ export class Feed {
   /** By source: of two that feed from it at once one would begin again. */
   readonly #turns = new Map<number, Promise<unknown>>();
 
-  constructor(items: Items, clock: Clock) {
+  /** `newName` returns a text that no feeder has written before. */
+  constructor(items: Items, clock: Clock, newName: () => string) {
+    this.#newName = newName;
     this.#items = items;
     this.#clock = clock;
     this.#away = new AwayGroups(items);
@@ -252,7 +254,7 @@ export class Feed {
   async #writeIn(place: string, stands: string | null, writes: readonly Write[]): Promise<boolean> {
     let expected = stands;
     for (const also of inParts(writes)) {
-      const value = randomName();
+      const value = this.#newName();
       const change = severalText({ expected, value, also });
       const { isDone } = await this.#away.ask(place, () => this.#items.change(place, change));
       if (!isDone) return false;

@@ -5,7 +5,7 @@
  */
 import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
-import { foundMark } from './indexing.ts';
+import { foundMark } from './entries.ts';
 import { itemPages } from './itemPages.ts';
 import type { ItemPage } from './itemPages.ts';
 import type { Index, IndexWork, Table } from '../table/table.ts';

@@ -5,10 +5,10 @@
  */
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { itemMark } from '../../services/requests/itemClient.ts';
-import { sleep } from '../../world/clock.ts';
+import { itemMark } from '../../storage/placement.ts';
+import { sleep } from '../../world/sleep.ts';
 import type { Context } from '../context.ts';
-import { entryKey } from './indexing.ts';
+import { entryKey } from './entries.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import type { Index, Table } from '../table/table.ts';
 

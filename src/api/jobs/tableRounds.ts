@@ -2,7 +2,7 @@
  * What an endpoint does for each table again and again, beside requests. What must hold: every table
  * gets its turn, however many others have groups that are away, or work that never ends.
  */
-import { sleep } from '../../world/clock.ts';
+import { sleep } from '../../world/sleep.ts';
 import type { Context } from '../context.ts';
 import type { Table } from '../table/table.ts';
 

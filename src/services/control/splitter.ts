@@ -9,7 +9,14 @@ import { middlePlace, placedAfter, rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
-import { childIsBorn, childIsRefused, openChildren, reserveChild } from '../metadata/children.ts';
+import {
+  childIsBorn,
+  childIsRefused,
+  generationToAsk,
+  openChildren,
+  reserveChild,
+  splitOutcome,
+} from '../metadata/children.ts';
 import { Metadata } from '../metadata/metadata.ts';
 import { TableRecords } from '../metadata/tableRecords.ts';
 import type { PlacedRecord } from '../metadata/tableRecords.ts';
@@ -190,8 +197,7 @@ export class Splitter {
       const { number: child, from: at } = open;
       if (seen !== undefined && !this.#isLed(record, at, seen)) continue;
       const now = await this.#rangeAt(record, at);
-      // Who has seen that generation end may be striking the child off right now.
-      const range = { ...now, generation: open.generation ?? now.generation };
+      const range = { ...now, generation: generationToAsk(open, now) };
       if (now.group === child) await this.#born(record, child, now);
       else await this.#finish(record, { range, child, at }).catch(refusedOnly);
     }
@@ -292,9 +298,10 @@ export class Splitter {
       const text = await items.get(rangeKey, false, group);
       if (text === null) throw new SplitRefused(`group ${group} is gone`);
       const range = readRange(text);
-      if (range.child?.group === child) return range;
+      const outcome = splitOutcome(range, child, generation);
+      if (outcome === 'born') return range;
       // What was asked for before cannot be chosen any more.
-      if (range.generation !== generation) {
+      if (outcome === 'over') {
         const why = refused === '' ? 'has split already' : `cannot split: ${refused}`;
         throw new SplitRefused(`group ${group} ${why}`);
       }

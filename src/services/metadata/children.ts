@@ -4,6 +4,7 @@
  * struck off only with its table.
  */
 import type { State } from '../../protocol/placement.ts';
+import type { Range } from '../../protocol/split.ts';
 
 interface ReservedChild {
   readonly number: number;
@@ -20,6 +21,18 @@ export function reserveChild(state: State, child: ReservedChild): State | undefi
   const { table, groups } = state;
   if (table !== 'active' || groups.some(({ number }) => number === child.number)) return undefined;
   return { ...state, groups: [...groups, { ...child, phase: 'making' }] };
+}
+
+/** Not the parent's current one: a splitter that saw the reserved one end may be striking the child off. */
+export const generationToAsk = (child: ReservedChild, parent: Range): number =>
+  child.generation ?? parent.generation;
+
+/** `open`: the split may still happen. `over`: it never will. */
+export type SplitOutcome = 'born' | 'open' | 'over';
+
+export function splitOutcome(parent: Range, child: number, generation: number): SplitOutcome {
+  if (parent.child?.group === child) return 'born';
+  return parent.generation === generation ? 'open' : 'over';
 }
 
 /** It is there: its table has one part more. */

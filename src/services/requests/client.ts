@@ -2,6 +2,14 @@
  * The native client. Invariant: an operation is reported as failed only if it had no effect; when
  * that is not known, it rejects with `OutcomeUnknown`.
  */
+import {
+  DiskFull,
+  GroupGone,
+  isUnanswered,
+  OutcomeUnknown,
+  Unavailable,
+  WrongRegion,
+} from './requestErrors.ts';
 import { ageFromNow } from '../../world/age.ts';
 import type { BothClocks } from '../../world/age.ts';
 import { realClock, sleep, wallMs } from '../../world/clock.ts';
@@ -55,36 +63,7 @@ export interface CallOptions {
 
 export type { NodeAddress };
 
-/** A write got no definite response. It may have been applied, or may be applied later. */
-export class OutcomeUnknown extends Error {
-  override readonly name = 'OutcomeUnknown';
-}
-
-/** The operation could not be served in time. It had no effect and is safe to retry. */
-export class Unavailable extends Error {
-  override readonly name: string = 'Unavailable';
-}
-
-/** A write was rejected because disks are full. It had no effect, and can succeed once space is freed. */
-export class DiskFull extends Unavailable {
-  constructor(reason: string) {
-    super(`The partition rejects writes: ${reason}`);
-  }
-}
-
-/** The group is no more: its table was deleted. The operation had no effect. */
-export class GroupGone extends Unavailable {
-  override readonly name = 'GroupGone';
-}
-
-/** The region's name or group count differs from the client's. The operation had no effect. */
-export class WrongRegion extends Unavailable {
-  override readonly name = 'WrongRegion';
-}
-
-/** Whatever became of the operation, the region has not answered it. */
-export const isUnanswered = (error: unknown): boolean =>
-  error instanceof Unavailable || error instanceof OutcomeUnknown;
+export { DiskFull, GroupGone, isUnanswered, OutcomeUnknown, Unavailable, WrongRegion };
 
 /**
  * The condition does not hold, where it was asked last. A request that was sent before and not

@@ -1,0 +1,56 @@
+/**
+ * Binding of specs/indexes/IndexSplit.tla to `Feed` and the routing cache, while the groups of the item and
+ * of its entries split. A feeder learns of splits when it locates the index, or in `NoticeSplit`.
+ */
+import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
+import { Feeding } from './indexes/feeding.ts';
+import type { OfFeeder, OfKey } from './indexes/feeding.ts';
+import { entryKeyOf, Groups, itemKey } from './indexes/groups.ts';
+
+const parent = new Groups().ownerOf(itemKey);
+
+class Splitting extends Feeding {
+  cut = this.writesMax;
+  apart = 0;
+  child: number | undefined;
+}
+
+export const indexSplitBinding = defineRunningBinding<Splitting>({
+  name: 'indexSplit',
+  spec: 'specs/indexes/IndexSplit.tla',
+  hidden: ['writers'],
+  // The binding schedules every request, so the model's interleavings are all that exist.
+  overlap: false,
+  start: (constants) => new Splitting(constants),
+  choices: { DeliverWrite: (world) => world.inFlight(), Follow: () => ['step', 'crash'] },
+  actions: {
+    WriteItem: (world, { k }: OfKey) => world.write(k),
+    TakeMine: (world, { f }: OfFeeder, _, { Late }) => {
+      const group = (Late as ReadonlySet<string>).has(f) ? world.child : parent;
+      return group !== undefined && world.take(f, ~0, group);
+    },
+    Follow: async (world, { f }: OfFeeder, choice) => {
+      if (choice === 'crash') return world.crash(f);
+      return (await world.locate(f)) || (await world.read(f)) || world.clear(f);
+    },
+    NoticeSplit: (world, { f }: OfFeeder) => {
+      const { endpoint, count } = world.feeders.get(f)!;
+      if (world.phaseOf(f) !== 'located' || count >= world.apart) return false;
+      endpoint.learnSplits();
+      return world.read(f);
+    },
+    DeliverWrite: (world, _, nth: number) => world.deliver(nth),
+    SplitTable: (world) => {
+      if (world.child !== undefined || world.item.write === world.writesMax) return false;
+      [world.cut, world.child] = [world.item.write, world.groups.splitAt(itemKey)];
+      return true;
+    },
+    SplitIndex: (world) => {
+      if (world.apart > 0) return false;
+      world.apart = world.count += 1;
+      return world.firstCounts.set(world.groups.splitAt(entryKeyOf('any')), world.apart);
+    },
+  },
+  observe: (world) => ({ ...world.view(), cut: world.cut, apart: world.apart }),
+  stop: () => undefined,
+});

@@ -1,0 +1,149 @@
+/**
+ * An endpoint that runs the real feeder and index builder. Each of its requests waits until the binding
+ * answers it, so the request that it waits for shows which step of the spec it has reached.
+ */
+import type { Context } from '../../../src/api/context.ts';
+import { Feed } from '../../../src/api/indexes/feed.ts';
+import { workOnIndexes } from '../../../src/api/indexes/indexWork.ts';
+import type { Table } from '../../../src/api/table/table.ts';
+import type { Changed, ItemsAsk } from '../../../src/services/requests/itemClient.ts';
+import { PlacedTables } from '../../../src/services/requests/placedTables.ts';
+import {
+  isFence,
+  itemGroupOf,
+  keyInGroup,
+  placeOfKey,
+  tableOfKey,
+} from '../../../src/storage/placement.ts';
+import type { Clock } from '../../../src/world/clock.ts';
+import { index, itemKey, parts, plainTable } from './groups.ts';
+import type { Groups } from './groups.ts';
+
+export interface Request {
+  readonly kind: 'marks' | 'count' | 'item' | 'entries' | 'clear' | 'fence' | 'page' | 'record';
+  readonly key: string;
+  readonly group: number;
+  /** Of a change. */
+  readonly text?: string;
+  /** Does what was asked, and returns the response. */
+  readonly run: () => unknown;
+  readonly reply: (response: unknown) => void;
+}
+
+export interface Surroundings {
+  readonly groups: Groups;
+  /** The table's record. */
+  table: Table;
+  /** How many unique names have been given out. */
+  names: number;
+}
+
+const timer = { cancel: () => undefined };
+/** Time stands still, and pauses end at once. */
+const clock: Clock = {
+  nowMs: () => 0,
+  every: () => timer,
+  after: (_, run) => (queueMicrotask(run), timer),
+  soon: queueMicrotask,
+};
+
+export class Endpoint {
+  readonly waiting: Request[] = [];
+  readonly #around: Surroundings;
+  readonly #placed = new PlacedTables();
+  readonly #items = this.#client();
+  readonly #feed: Feed;
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(around: Surroundings) {
+    this.#around = around;
+    this.#placed.place([plainTable.id, index.id], parts);
+    this.#feed = new Feed(this.#items, clock, () => `${(around.names += 1)}`);
+  }
+
+  #ask<T>(request: Omit<Request, 'reply' | 'run'>, run: () => T): Promise<T> {
+    return new Promise((reply) => this.waiting.push({ ...request, run, reply } as Request));
+  }
+
+  #client(): Context['items'] {
+    const placed = this.#placed;
+    const groupOf = (key: string): number =>
+      placed.ownerOf(tableOfKey(key), placeOfKey(key))?.group ?? itemGroupOf(key, 1);
+    const items: Partial<Context['items']> = {
+      groupOf,
+      rootOf: (group) => placed.rootOf(group),
+      placeWith: (id, key) => placed.placeWith(id, tableOfKey(key)),
+      isPlaced: (id) => placed.has(id),
+      groupsOf: (id) => placed.ownersOf(id)!.map(({ group }) => group),
+      look: async () => undefined,
+      get: async (key, _, group = groupOf(key)) => {
+        const { groups } = this.#around;
+        if (isFence(key)) return groups.get(key, group);
+        if (key === itemKey) return this.#ask({ kind: 'item', key, group }, () => groups.get(key));
+        return this.#ask({ kind: 'count', key, group }, () => groups.get(key, group));
+      },
+      change: (key, text, group = groupOf(key)) => {
+        const isClear = key === keyInGroup(group, 'marks');
+        const kind = isFence(key) ? 'fence' : isClear ? 'clear' : 'entries';
+        return this.#ask({ kind, key, group, text }, (): Changed => {
+          return { isDone: this.#around.groups.change(key, text, group), seen: undefined };
+        });
+      },
+      range: (asked: ItemsAsk) => {
+        const { from: key, group } = asked;
+        const kind = group === undefined ? 'page' : 'marks';
+        return this.#ask({ kind, key, group: group ?? 0 }, () => {
+          return { items: this.#around.groups.range(asked, group), isCut: false };
+        });
+      },
+    };
+    return items as Context['items'];
+  }
+
+  /** Lets the code run until it waits for a response, or ends. */
+  async settle(): Promise<void> {
+    await new Promise((resolve) => setImmediate(resolve));
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  #start(work: Promise<unknown>): Promise<void> {
+    work.catch((error: unknown) => (this.#failure = { error }));
+    return this.settle();
+  }
+
+  feed(group: number): Promise<void> {
+    return this.#start(this.#feed.step(group));
+  }
+
+  /** Takes up the work that the table's record names. `stale` is a record that it read earlier. */
+  build(stale?: Table): Promise<void> {
+    const around = this.#around;
+    const tables = {
+      find: async () => stale ?? around.table,
+      update: (key: string, change: (table: Table) => Table) =>
+        this.#ask({ kind: 'record', key, group: 0 }, () => (around.table = change(around.table))),
+    };
+    const context = { tables, items: this.#items, feed: this.#feed, clock, nowMs: () => 0 };
+    const { signal } = new AbortController();
+    return this.#start(workOnIndexes(context as unknown as Context, plainTable.name, signal));
+  }
+
+  learnSplits(): void {
+    for (const range of this.#around.groups.ranges.values()) this.#placed.learn(range);
+  }
+
+  waitsFor(kind: Request['kind']): boolean {
+    return this.waiting[0]?.kind === kind;
+  }
+
+  /** Answers the oldest request, which must be of this kind, and returns the response. */
+  async answer<T>(kind: Request['kind'], given?: T): Promise<T> {
+    const request = this.waiting.shift();
+    if (request?.kind !== kind)
+      throw new Error(`the next request should be for ${kind}, but is for ${request?.kind}`);
+    const response = given ?? (request.run() as T);
+    request.reply(response);
+    await this.settle();
+    return response;
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * The groups of a table with one item and one global index. Each group is a map; what a change writes
+ * is decided by the leader's own code. The item and its index entries start in different groups.
+ */
+import { entryKey, indexesOf, marksRange } from '../../../src/api/indexes/entries.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
+import type { Index, Table } from '../../../src/api/table/table.ts';
+import { changeText, orderOf } from '../../../src/item/change.ts';
+import type { Mark } from '../../../src/item/indexes.ts';
+import { attributesOf } from '../../../src/item/json.ts';
+import { readStored } from '../../../src/item/storedText.ts';
+import type { Attributes } from '../../../src/item/value.ts';
+import { init, owns, split } from '../../../src/protocol/split.ts';
+import type { Range } from '../../../src/protocol/split.ts';
+import { ownersOf } from '../../../src/services/requests/placedTables.ts';
+import { fenceOf, hasPlace, placedAfter, placeOfKey } from '../../../src/storage/placement.ts';
+
+export const none = 'none';
+
+export type ItemView = { readonly key: string; readonly write: number };
+export type MarkView = { readonly write: number; readonly keys: ReadonlySet<string> };
+
+/** The spec's keys are its sort keys, so that all entries are in one group. */
+export const index: Index = {
+  name: 'index',
+  id: '1'.repeat(16),
+  partition: { name: 'shelf', type: 'S' },
+  sort: { name: 'key', type: 'S' },
+  projection: 'ALL',
+};
+
+export const plainTable: Table = {
+  name: 'table',
+  id: '0'.repeat(16),
+  status: 'ACTIVE',
+  createdMs: 0,
+  isProtected: false,
+  partition: { name: 'id', type: 'S' },
+};
+
+const itemOf = ({ key, write }: ItemView): Attributes =>
+  attributesOf({
+    id: { S: 'item' },
+    shelf: { S: 'shelf' },
+    write: { S: `${write}` },
+    ...(key !== none && { key: { S: key } }),
+  });
+
+export function itemView(text: string | null): ItemView {
+  const item = text === null ? undefined : readStored(text);
+  const textOf = (name: string): string | undefined => {
+    const value = item?.get(name);
+    return value?.type === 'S' ? value.value : undefined;
+  };
+  return { key: textOf('key') ?? none, write: Number(textOf('write') ?? 0) };
+}
+
+export function markView(text: string): MarkView {
+  const { mark, items } = JSON.parse(text) as Mark;
+  const keys = new Set(items.map((item) => itemView(item).key));
+  return { write: Number(mark.slice(marksRange.from.length)), keys };
+}
+
+export const itemKey = keyOfItem(plainTable, itemOf({ key: none, write: 0 }));
+export const entryKeyOf = (key: string): string =>
+  entryKey(index, itemOf({ key, write: 0 }), itemKey)!;
+
+const [, laterPlace] = [itemKey, entryKeyOf('any')].map(placeOfKey).sort();
+export const parts = ['', laterPlace!.charAt(0)].map((from, i) => ({
+  from,
+  group: placedAfter + 1 + i,
+}));
+
+export class Groups {
+  readonly ranges = new Map<number, Range>();
+  readonly #stores = new Map<number, Map<string, string>>();
+
+  constructor() {
+    for (const owner of ownersOf(parts)) {
+      this.ranges.set(owner.group, init({ ...owner, table: plainTable.id }));
+      this.#stores.set(owner.group, new Map());
+    }
+  }
+
+  ownerOf(key: string): number {
+    return [...this.ranges.values()].find((range) => owns(range, placeOfKey(key)))!.group;
+  }
+
+  get(key: string, group = this.ownerOf(key)): string | null {
+    return this.#stores.get(group)!.get(key) ?? null;
+  }
+
+  /** The values from one key to another, of one group or of all. */
+  range({ from, until }: { from: string; until: string }, group?: number): string[] {
+    return [...this.#stores]
+      .flatMap(([number, store]) => ((group ?? number) === number ? [...store] : []))
+      .flatMap(([key, value]) => (from <= key && key < until ? [value] : []));
+  }
+
+  fence(key: string, group = this.ownerOf(key)): number {
+    return Number(this.get(fenceOf(key), group));
+  }
+
+  /** Returns whether the group took the change. `slot` numbers the mark that it may leave. */
+  change(key: string, text: string, group: number, slot = 0): boolean {
+    const fences = (of: string): number => this.fence(of, group);
+    const decided = orderOf(text, key).decision(this.get(key, group), slot, fences);
+    if (decided === undefined) return false;
+    const writes = [{ key, value: decided.value }, ...(decided.also ?? [])];
+    if (writes.some((each) => hasPlace(each.key) && this.ownerOf(each.key) !== group)) return false;
+    const store = this.#stores.get(group)!;
+    for (const each of writes) {
+      if (each.value === null) store.delete(each.key);
+      else store.set(each.key, each.value);
+    }
+    return true;
+  }
+
+  /** Writes the item as an endpoint does that knows the table as `table`. */
+  put(table: Table, key: string): boolean {
+    const write = itemView(this.get(itemKey)).write + 1;
+    const item = itemOf({ key, write });
+    const put = { kind: 'put', item, values: new Map(), version: table.version } as const;
+    const text = changeText({ ...put, indexing: table.global && indexesOf(table, itemKey, 0) });
+    return this.change(itemKey, text, this.ownerOf(itemKey), write);
+  }
+
+  /** Gives the place of `key` to a new group, and returns its number. Marks and counts stay behind. */
+  splitAt(key: string): number {
+    const range = this.ranges.get(this.ownerOf(key))!;
+    const group = placedAfter + 1 + this.ranges.size;
+    const ask = { generation: range.generation, at: placeOfKey(key), group, members: [] };
+    const { parent, child } = split(range, ask)!;
+    this.ranges.set(parent.group, parent).set(group, child);
+    const store = this.#stores.get(parent.group)!;
+    const moved = [...store].filter(([each]) => hasPlace(each) && this.ownerOf(each) === group);
+    for (const [each] of moved) store.delete(each);
+    this.#stores.set(group, new Map(moved));
+    return group;
+  }
+}
