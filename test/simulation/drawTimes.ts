@@ -9,7 +9,7 @@ import type { RegionTimes } from './simulatedRegion.ts';
 export const cutSlotsMost = 64;
 
 /** A region that lives for seconds cuts its logs all the same, and forgets who asked for what. */
-function limitsOf(random: SeededRandom): Limits {
+export function limitsOf(random: SeededRandom): Limits {
   return {
     cutSlots: random.pick([1, 8, cutSlotsMost]),
     cutBytes: usualLimits.cutBytes,

@@ -27,6 +27,8 @@ const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twic
   --tables                 clients of DynamoDB are there too, and endpoints that end at any time
   --transactions           or those of a bank, whose coordinators end, stop and have wrong clocks
   --splits                 tables have groups for themselves, and these split and move
+  --disasters              restores, forced recovery, archive loss, zone loss and full disks,
+                           singly and in pairs, while clients transfer money
 `;
 
 function readArguments() {
@@ -47,6 +49,7 @@ function readArguments() {
         tables: { type: 'boolean', default: false },
         transactions: { type: 'boolean', default: false },
         splits: { type: 'boolean', default: false },
+        disasters: { type: 'boolean', default: false },
         held: { type: 'boolean', default: false },
         aimed: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
@@ -86,6 +89,7 @@ const chosen = {
   tables: values.tables,
   transactions: values.transactions,
   splits: values.splits,
+  disasters: values.disasters,
   held: values.held,
   aimed: values.aimed,
   ...(only !== undefined && { only }),
@@ -159,7 +163,8 @@ async function tell(failed: StormResult): Promise<void> {
   const { seed } = failed;
   total.failed.push(seed);
   tellFailure(`seed ${seed}: ${failed.failure}`);
-  const isGiven = only !== undefined;
+  // A seed of disasters has at most two, and no other faults to leave out.
+  const isGiven = only !== undefined || values.disasters;
   const limitMs = isGiven ? 0 : numberOf('shrink-seconds') * 1_000;
   const { options } = isGiven
     ? { options: { seed, ...chosen } }

@@ -48,6 +48,7 @@ export function commandOf({ seed, only, clients, ...o }: StormOptions): string {
     ...(o.tables === true ? ['--tables'] : []),
     ...(o.transactions === true ? ['--transactions'] : []),
     ...(o.splits === true ? ['--splits'] : []),
+    ...(o.disasters === true ? ['--disasters'] : []),
     ...(o.held === true ? ['--held'] : []),
     ...(o.aimed === true ? ['--aimed'] : []),
     ...(clients === undefined ? [] : [`--clients ${clients}`]),

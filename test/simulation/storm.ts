@@ -9,6 +9,7 @@ import { usualLimits } from '../../src/services/replica/limits.ts';
 import { watchArchive } from './archiveWatch.ts';
 import { isAtRest } from './atRest.ts';
 import { BankWorkload } from './bankWorkload.ts';
+import { disasterStorm } from './disasters/disasters.ts';
 import { closeCalls } from './drills/closeCalls.ts';
 import { drill } from './drills/drills.ts';
 import { clientHosts, deeds, drawFaults } from './faults.ts';
@@ -380,6 +381,7 @@ class Storm {
 }
 
 export async function storm(o: StormOptions): Promise<StormResult> {
+  if (o.disasters === true) return disasterStorm(o.seed);
   const held: HeldSteps[] = [];
   try {
     if (o.held === true) held.push(await holdSteps());

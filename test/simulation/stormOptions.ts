@@ -1,6 +1,7 @@
 /** What one seed runs with, beside all that it draws, and what comes of it. */
 import type { Operation } from '../../conformance/history.ts';
 import type { Flight, Said } from './diagram.ts';
+import type { DisasterKind } from './disasters/kinds.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import type { HeldSteps } from './heldSteps.ts';
 
@@ -19,6 +20,8 @@ export interface StormOptions {
   readonly held?: boolean;
   /** Before its faults the region goes through close calls; see drills/closeCalls.ts, and laterIndex.ts for tables. */
   readonly aimed?: boolean;
+  /** Runs disasters/disasters.ts instead, which takes no other option. */
+  readonly disasters?: boolean;
   /** Told of every frame. */
   readonly flew?: (flight: Flight) => void;
 }
@@ -35,7 +38,7 @@ export interface StormResult {
   readonly events: number;
   readonly faults: readonly Fault[];
   /** Of the faults, those that befell anybody. */
-  readonly happened: readonly FaultKind[];
+  readonly happened: readonly (FaultKind | DisasterKind)[];
   readonly leaders: number;
   /** Of members. */
   readonly changes: number;

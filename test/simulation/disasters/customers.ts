@@ -1,0 +1,114 @@
+/** Clients that transfer money through the table API, and audits of what the table then holds. */
+import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
+import type { BankItem } from '../bankCalls.ts';
+import type { Endpoints } from '../endpoints.ts';
+import type { SeededRandom } from '../seededRandom.ts';
+import { Ledger } from './ledger.ts';
+import type { Accounts } from './ledger.ts';
+
+export interface CustomersOptions {
+  readonly random: SeededRandom;
+  /** The endpoints of the current site. */
+  readonly endpoints: () => Endpoints;
+  readonly nowMs: () => number;
+  /** Retries until the check returns no problem, and throws the last problem after the limit. */
+  readonly within: (seconds: number, check: () => Promise<string | undefined>) => Promise<void>;
+}
+
+const clientCount = 3;
+const pauseUs = 400_000;
+const rejections = ['ServiceUnavailable', 'TransactionCanceled', 'TransactionConflict'];
+/** Abandoned transactions are recovered, and indexes catch up, within this time. */
+const settleSeconds = 30;
+
+const listed = (items: Iterable<BankItem | undefined>): string =>
+  [...items]
+    .flatMap((item) => (item === undefined ? [] : JSON.stringify(item)))
+    .sort()
+    .join();
+
+export class Customers {
+  readonly ledger = new Ledger();
+  readonly accounts: readonly string[];
+  readonly #o: CustomersOptions;
+  #clients: Promise<void>[] = [];
+  #isRunning = false;
+
+  constructor(o: CustomersOptions) {
+    this.#o = o;
+    this.accounts = Array.from({ length: o.random.pick([4, 8, 16]) }, (_, i) => `account${i}`);
+  }
+
+  async createTable(): Promise<void> {
+    const endpoints = this.#o.endpoints();
+    await endpoints.insist('CreateTable', createBank, { already: 'ResourceInUse' });
+    await this.#o.within(settleSeconds, async () => {
+      const { json } = await endpoints.ask('DescribeTable', { TableName: bankTable });
+      return JSON.stringify(json).includes('"TableStatus":"ACTIVE"') ? undefined : 'no table';
+    });
+  }
+
+  start(): void {
+    this.#isRunning = true;
+    this.#clients = Array.from({ length: clientCount }, async () => {
+      while (this.#isRunning) {
+        await this.transfer();
+        await this.#o.endpoints().wait(1 + this.#o.random.around(pauseUs));
+      }
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    await Promise.all(this.#clients);
+  }
+
+  /** Returns why the transfer was not acknowledged. */
+  async transfer(): Promise<string | undefined> {
+    const { random, nowMs } = this.#o;
+    const from = random.pick(this.accounts);
+    const to = random.pick(this.accounts.filter((each) => each !== from));
+    const amount = random.between(1, 10);
+    const transfer = this.ledger.begin({ from, to, amount, sentMs: nowMs() });
+    const TransactItems = [
+      { Update: booking(from, transfer.id, -amount) },
+      { Update: booking(to, transfer.id, amount) },
+    ];
+    const { error, json } = await this.#o.endpoints().ask('TransactWriteItems', { TransactItems });
+    if (error === undefined) Object.assign(transfer, { status: 'ok', answeredMs: nowMs() });
+    else if (rejections.includes(error)) transfer.status = 'fail';
+    else this.#o.endpoints().expect('TransactWriteItems', error, json);
+    return error && `no transfer commits: ${error}: ${String(json['message'])}`;
+  }
+
+  /** Returns why some account cannot be read. */
+  async unreadable(): Promise<string | undefined> {
+    for (const account of this.accounts) {
+      const { error } = await this.#o.endpoints().ask('GetItem', itemAt(account));
+      if (error !== undefined) return `a read fails: ${account}: ${error}`;
+    }
+    return undefined;
+  }
+
+  /** Call it while the clients are stopped. The first atomic read that succeeds must be right. */
+  async audit(): Promise<void> {
+    await this.#o.within(settleSeconds, async () => {
+      const accounts = await this.#read();
+      if (typeof accounts === 'string') return accounts;
+      const discrepancy = this.ledger.audit(accounts);
+      if (discrepancy !== undefined) throw new Error(discrepancy);
+      const scan = { TableName: bankTable, IndexName: 'byMoney' };
+      const { Items = [] } = (await this.#o.endpoints().ask('Scan', scan)).json;
+      const [index, table] = [listed(Items as BankItem[]), listed(accounts.values())];
+      return index === table ? undefined : `the index differs: it has ${index}, the table ${table}`;
+    });
+  }
+
+  async #read(): Promise<Accounts | string> {
+    const TransactItems = this.accounts.map((account) => ({ Get: itemAt(account) }));
+    const { error, json } = await this.#o.endpoints().ask('TransactGetItems', { TransactItems });
+    if (error !== undefined) return `the accounts cannot be read: ${JSON.stringify(json)}`;
+    const responses = json['Responses'] as readonly { readonly Item?: BankItem }[];
+    return new Map(this.accounts.map((account, i) => [account, responses[i]?.Item]));
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * One seed of `npm run storm -- --disasters`: one or two disasters strike a region while clients
+ * transfer money. No acknowledged transfer may be lost, except after the time that a restore prints.
+ * Every audit must find whole transactions, all the money, and an index equal to its table.
+ */
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { calmTimes } from '../calmRegion.ts';
+import { limitsOf } from '../drawTimes.ts';
+import { Events } from '../events.ts';
+import { sayStates } from '../sayStates.ts';
+import { SeededRandom } from '../seededRandom.ts';
+import type { RegionTimes } from '../simulatedRegion.ts';
+import type { StormResult } from '../stormOptions.ts';
+import { Exercise } from './exercise.ts';
+import { disasters, serviceSeconds } from './kinds.ts';
+import type { DisasterKind, Repair } from './kinds.ts';
+import { restoreAfterTotalLoss } from './restoring.ts';
+import { Site } from './site.ts';
+
+const limitUs = 1_200_000_000;
+const kinds = Object.keys(disasters) as readonly DisasterKind[];
+
+/** Each disaster alone, then each ordered pair. Consecutive seeds cycle through them. */
+export const combinations: readonly (readonly DisasterKind[])[] = [
+  ...kinds.map((kind) => [kind]),
+  ...kinds.flatMap((first) => kinds.flatMap((next) => (next === first ? [] : [[first, next]]))),
+];
+
+export const combinationOf = (seed: number): readonly DisasterKind[] =>
+  combinations[seed % combinations.length]!;
+
+function timesOf(random: SeededRandom): RegionTimes {
+  return {
+    ...calmTimes,
+    network: { ...calmTimes.network, jitterUs: random.pick([200, 2_000, 10_000]) },
+    disk: { ...calmTimes.disk, syncUs: random.pick([200, 1_000, 10_000]) },
+    objects: { answerUs: random.between(1, 50) * 1_000, failing: 0 },
+    groups: random.between(1, 2),
+    // With small limits the logs are truncated, so a lost archive cannot be refilled from them.
+    limits: random.chance(0.4) ? usualLimits : limitsOf(random),
+    logZone: random.pick(['z1', 'z4']),
+  };
+}
+
+async function run(exercise: Exercise, combination: readonly DisasterKind[]): Promise<void> {
+  const { customers } = exercise;
+  exercise.site.start();
+  await customers.createTable();
+  exercise.restorableFromMs = exercise.site.nowMs;
+  customers.start();
+  await exercise.archived(serviceSeconds);
+
+  const repairs = new Map<DisasterKind, Repair>();
+  const repair = async (isDue: (kind: DisasterKind) => boolean): Promise<void> => {
+    // In the order of dependence: recovery needs space, and a new archive needs leaders.
+    for (const kind of ['fullDisks', 'zoneLoss', 'forcedRecovery', 'archiveLoss'] as const) {
+      if (!isDue(kind)) continue;
+      await repairs.get(kind)?.();
+      repairs.delete(kind);
+      exercise.unrepaired = repairs.size;
+    }
+  };
+  for (const kind of combination) {
+    await exercise.seconds(0, 6);
+    if (disasters[kind].destroysNodes) await repair((each) => disasters[each].destroysNodes);
+    const { site } = exercise;
+    const rest = await disasters[kind].strike(exercise);
+    if (exercise.site !== site) repairs.clear();
+    if (rest !== undefined) repairs.set(kind, rest);
+    exercise.unrepaired = repairs.size;
+  }
+  await exercise.seconds(0, 6);
+  await repair(() => true);
+  await exercise.within(serviceSeconds, () => customers.transfer());
+  await customers.stop();
+  await customers.audit();
+
+  // Whatever happened, the region must again be restorable.
+  customers.start();
+  await exercise.archived(serviceSeconds);
+  await exercise.seconds(0, 5);
+  await restoreAfterTotalLoss(exercise);
+  await exercise.within(serviceSeconds, () => customers.transfer());
+}
+
+export async function disasterStorm(seed: number): Promise<StormResult> {
+  const random = new SeededRandom(seed, 11);
+  const events = new Events();
+  const site = new Site({ seed, events, times: timesOf(random), places: random.chance(0.7) });
+  const exercise = new Exercise(site, random);
+  const happened = combinationOf(seed);
+  let [isOver, thrown] = [false, undefined as string | undefined];
+  const fail = (error: unknown): void => {
+    thrown ??= error instanceof Error ? error.message : String(error);
+  };
+  const failureNow = (): string | undefined => thrown ?? exercise.site.failure;
+  process.on('unhandledRejection', fail);
+  try {
+    run(exercise, happened).then(() => (isOver = true), fail);
+    await events.until(limitUs, () => isOver || failureNow() !== undefined);
+    const failure = failureNow() ?? (isOver ? undefined : 'the exercise does not end');
+    if (failure !== undefined) sayStates(exercise.site.region);
+    return {
+      seed,
+      failure,
+      failedUs: events.nowUs,
+      digest: events.digest,
+      simulatedMs: Math.round(events.nowUs / 1_000),
+      events: events.count,
+      faults: [],
+      happened,
+      leaders: 0,
+      changes: 0,
+      splits: 0,
+      servedMs: 0,
+      readyMs: 0,
+      held: [],
+      history: exercise.customers.ledger.history,
+      said: exercise.log,
+    };
+  } finally {
+    // Each region replaced the source of randomness, so they are ended in reverse.
+    for (const { region } of exercise.sites.toReversed()) region.end();
+    process.off('unhandledRejection', fail);
+  }
+}

@@ -1,0 +1,69 @@
+/** The state that the disasters of one seed share, and the means to wait in simulated time. */
+import type { Said } from '../diagram.ts';
+import type { Events } from '../events.ts';
+import type { SeededRandom } from '../seededRandom.ts';
+import { Customers } from './customers.ts';
+import type { Site } from './site.ts';
+
+const pollUs = 500_000;
+
+export class Exercise {
+  readonly random: SeededRandom;
+  readonly customers: Customers;
+  /** The last one is in service. */
+  readonly sites: Site[];
+  /** The earliest time at which a restore must find the table. */
+  restorableFromMs = 0;
+  /** The archive was lost, and is not known to be complete again. */
+  isArchiveLost = false;
+  /** Disasters that have struck and are not yet repaired. */
+  unrepaired = 0;
+  readonly #events: Events;
+
+  constructor(site: Site, random: SeededRandom) {
+    this.sites = [site];
+    this.random = random;
+    this.#events = site.region.events;
+    this.customers = new Customers({
+      random,
+      endpoints: () => this.site.endpoints,
+      nowMs: () => this.site.nowMs,
+      within: (seconds, check) => this.within(seconds, check),
+    });
+  }
+
+  get site(): Site {
+    return this.sites.at(-1)!;
+  }
+
+  get log(): readonly Said[] {
+    return this.sites.flatMap(({ region }) => region.said).sort((a, b) => a.atUs - b.atUs);
+  }
+
+  /** Waits for a random time in this range. */
+  seconds(least: number, most = least): Promise<void> {
+    return this.site.endpoints.wait(this.random.between(least * 1e6, most * 1e6));
+  }
+
+  /** Retries until the check returns no problem, and throws the last problem after the limit. */
+  async within(
+    seconds: number,
+    check: () => string | undefined | Promise<string | undefined>,
+  ): Promise<void> {
+    const endUs = this.#events.nowUs + seconds * 1e6;
+    for (let problem = await check(); problem !== undefined; problem = await check()) {
+      if (this.#events.nowUs >= endUs) throw new Error(`${problem} (after ${seconds} s)`);
+      await this.site.endpoints.wait(pollUs);
+    }
+  }
+
+  /** Waits until the archive is marked complete through the present. */
+  async archived(withinSeconds: number): Promise<void> {
+    const { site } = this;
+    const { nowMs } = site;
+    await this.within(withinSeconds, () =>
+      site.archivedThroughMs >= nowMs ? undefined : 'the archive does not become complete',
+    );
+    this.isArchiveLost = false;
+  }
+}

@@ -1,0 +1,113 @@
+/** The disasters, each with the procedure that the manual gives an operator for it. */
+import { fillDisk } from '../diskFaults.ts';
+import { deeds } from '../faults.ts';
+import { forceRecovery } from '../operator.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+import type { Exercise } from './exercise.ts';
+import { restoreAfterTotalLoss } from './restoring.ts';
+
+export type Repair = () => Promise<void>;
+
+interface Disaster {
+  /** Two of these at once could destroy every copy, so the first is repaired before the second. */
+  readonly destroysNodes: boolean;
+  /** Returns the repair, if any is left to do. */
+  readonly strike: (exercise: Exercise) => Promise<Repair | undefined>;
+}
+
+export const serviceSeconds = 40;
+export const readySeconds = 90;
+const reseedSeconds = 180;
+
+async function recoverAndReplace(
+  exercise: Exercise,
+  lost: readonly string[],
+  replace: () => void,
+): Promise<void> {
+  const { site, customers } = exercise;
+  await exercise.within(serviceSeconds, async () => {
+    const failed = (await forceRecovery(site.region, lost)).find(({ why }) => why !== undefined);
+    return failed ? `recovery fails: group ${failed.group}: ${failed.why}` : customers.transfer();
+  });
+  replace();
+  await exercise.within(readySeconds, () => site.unready);
+}
+
+export const disasters = {
+  restore: {
+    destroysNodes: false,
+    strike: async (exercise) => void (await restoreAfterTotalLoss(exercise)),
+  },
+
+  forcedRecovery: {
+    destroysNodes: true,
+    async strike(exercise) {
+      const { site, random } = exercise;
+      const first = random.pick(storageNodes);
+      const second = random.pick(storageNodes.filter((node) => node !== first));
+      const replacements = [site.destroy([first])];
+      // Too short for healing. Every quorum in this gap includes the survivor, so nothing may be lost.
+      await exercise.seconds(0.3, 1);
+      replacements.push(site.destroy([second]));
+      const replace = (): void => replacements.forEach((each) => each());
+      return () => recoverAndReplace(exercise, [first, second], replace);
+    },
+  },
+
+  archiveLoss: {
+    destroysNodes: false,
+    async strike(exercise) {
+      const { region } = exercise.site;
+      region.say('the archive is lost');
+      region.objects.all.clear();
+      exercise.isArchiveLost = true;
+      return async () => {
+        await exercise.archived(reseedSeconds);
+        exercise.restorableFromMs = exercise.site.nowMs;
+      };
+    },
+  },
+
+  zoneLoss: {
+    destroysNodes: true,
+    async strike(exercise) {
+      const { site, random } = exercise;
+      const { nodes } = site.region.config;
+      const { zone } = random.pick(nodes.filter(({ role }) => role === 'storage'));
+      const lost = nodes.filter((node) => node.zone === zone).map(({ id }) => id);
+      // Outages elsewhere give the doomed zone every chance to acknowledge writes alone.
+      const outages: ((() => unknown) | undefined)[] = [];
+      for (const node of storageNodes.filter((each) => !lost.includes(each))) {
+        if (!random.chance(0.6)) break;
+        site.region.say(`${node} is disconnected`);
+        outages.push(deeds.unplug(site.region, random, node));
+        await exercise.seconds(1, 8);
+      }
+      const replace = site.destroy(lost);
+      for (const end of outages) end?.();
+      return async () => {
+        // The operator must not take a node for lost that has yet to reconnect.
+        await exercise.seconds(outages.length > 0 ? 15 : 1);
+        await recoverAndReplace(exercise, lost, replace);
+      };
+    },
+  },
+
+  fullDisks: {
+    destroysNodes: false,
+    async strike(exercise) {
+      const { site, random, customers } = exercise;
+      const level = random.pick(['low', 'full'] as const);
+      site.region.say(`the disks of all storage nodes are ${level}`);
+      const frees = storageNodes.map((node) => fillDisk(site.region, node, level));
+      await exercise.seconds(1, 10);
+      if (exercise.unrepaired === 0) await exercise.within(5, () => customers.unreadable());
+      return async () => {
+        site.region.say('space is freed');
+        for (const free of frees) free();
+      };
+    },
+  },
+} as const satisfies Record<string, Disaster>;
+
+export type DisasterKind = keyof typeof disasters;

@@ -1,0 +1,77 @@
+/** The clients' own record of their transfers, against which the accounts are audited. */
+import type { Operation, Status } from '../../../conformance/history.ts';
+import { bookedOn, firstMoney, moneyOf } from '../bankCalls.ts';
+import type { BankItem } from '../bankCalls.ts';
+
+export interface Transfer {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  readonly amount: number;
+  readonly sentMs: number;
+  /** `info` until the outcome is known. */
+  status: Status;
+  answeredMs: number;
+}
+
+/** Accounts that were never written to are undefined. */
+export type Accounts = ReadonlyMap<string, BankItem | undefined>;
+
+export class Ledger {
+  readonly #transfers = new Map<number, Transfer>();
+
+  /** Each transfer, with the outcome that the last audit expected of it. */
+  get history(): readonly Operation[] {
+    return [...this.#transfers.values()].map(({ id, from, to, amount, status, ...times }) => ({
+      process: id,
+      op: 'transfer',
+      value: { from, to, amount },
+      status,
+      invoke: times.sentMs,
+      return: status === 'ok' ? times.answeredMs : null,
+    }));
+  }
+
+  begin(about: Pick<Transfer, 'from' | 'to' | 'amount' | 'sentMs'>): Transfer {
+    const id = this.#transfers.size + 1;
+    const transfer: Transfer = { ...about, id, status: 'info', answeredMs: Infinity };
+    this.#transfers.set(id, transfer);
+    return transfer;
+  }
+
+  /**
+   * After a restore to this time. Transfers acknowledged before it must be present. A restore
+   * completes transactions that were in flight, which may bring along `slackMs` of later ones.
+   */
+  rollBack(cutMs: number, slackMs: number): void {
+    for (const transfer of this.#transfers.values()) {
+      if (transfer.status === 'fail' || transfer.answeredMs < cutMs) continue;
+      transfer.status = transfer.sentMs > cutMs + slackMs ? 'fail' : 'info';
+      transfer.answeredMs = Infinity;
+    }
+  }
+
+  /** Returns the first discrepancy. No transfer may start while the accounts are read. */
+  audit(accounts: Accounts): string | undefined {
+    const booked = new Map([...accounts].map(([name, item]) => [name, bookedOn(item)]));
+    const balances = new Map([...accounts.keys()].map((name) => [name, firstMoney]));
+    for (const { id, from, to, amount, status } of this.#transfers.values()) {
+      const [debits, credits] = [from, to].map(
+        (name) => booked.get(name)!.filter((each) => each === id).length,
+      ) as [number, number];
+      const name = `transfer ${id} of ${amount} from ${from} to ${to}`;
+      if (debits !== credits) return `a transaction is torn: ${name}`;
+      if (debits > 1) return `a transaction was applied twice: ${name}`;
+      if (debits === 0 && status === 'ok') return `an acknowledged write is lost: ${name}`;
+      if (debits === 1 && status === 'fail') return `a transaction must be absent: ${name}`;
+      balances.set(from, balances.get(from)! - debits * amount);
+      balances.set(to, balances.get(to)! + credits * amount);
+    }
+    for (const [name, item] of accounts) {
+      const [actual, expected] = [moneyOf(item), balances.get(name)];
+      if (actual !== expected)
+        return `money is not conserved: ${name} has ${actual}, and its transfers give ${expected}`;
+    }
+    return undefined;
+  }
+}

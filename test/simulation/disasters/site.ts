@@ -1,0 +1,110 @@
+/** A simulated region with its endpoints. A restore replaces the whole site. */
+import type { ArchiveMarker } from '../../../src/services/control/archiveMarker.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
+import { Endpoints } from '../endpoints.ts';
+import type { Events } from '../events.ts';
+import { clientHosts } from '../faults.ts';
+import type { ProcessLife } from '../processLife.ts';
+import { SeededRandom } from '../seededRandom.ts';
+import { SimulatedRegion } from '../simulatedRegion.ts';
+import type { RegionTimes } from '../simulatedRegion.ts';
+
+export interface SiteOptions {
+  readonly seed: number;
+  readonly times: RegionTimes;
+  readonly events: Events;
+  /** Whether tables get their own groups. */
+  readonly places: boolean;
+}
+
+export class Site {
+  readonly options: SiteOptions;
+  readonly region: SimulatedRegion;
+  readonly endpoints: Endpoints;
+  /** The process in which the operator's commands run. */
+  readonly operator: ProcessLife;
+  readonly #destroyed = new Set<string>();
+  #marker: ArchiveMarker | undefined;
+
+  constructor(options: SiteOptions) {
+    const { seed, times, events, places } = options;
+    this.options = options;
+    this.region = new SimulatedRegion(seed, times, false, events);
+    const random = new SeededRandom(seed, 7);
+    const hosts = clientHosts.slice(-2);
+    this.endpoints = new Endpoints({ region: this.region, random, hosts, places });
+    this.operator = this.region.lifeOn('control');
+  }
+
+  get nowMs(): number {
+    return this.operator.wallMs();
+  }
+
+  get archivedThroughMs(): number {
+    return this.#marker?.throughMs ?? 0;
+  }
+
+  /** Why some node is not ready. */
+  get unready(): string | undefined {
+    const machine = [...this.region.machines.values()].find(({ ready }) => !ready);
+    if (machine === undefined) return undefined;
+    const { id, node, around } = machine;
+    const health = node && around && nodeHealth(node, around);
+    return `a node is not ready: ${id}: ${JSON.stringify(health ?? 'it is not running')}`;
+  }
+
+  get failure(): string | undefined {
+    return this.region.wrong ?? this.endpoints.wrong;
+  }
+
+  start(): void {
+    this.region.startAll();
+    this.region.startHealers();
+    this.endpoints.begin();
+    const control = this.region.controls[0]!;
+    this.#marker = control.beginMarking(this.region.objects.storeOf(control.life));
+  }
+
+  /** The nodes stay down until `startNodes`. */
+  stopNodes(ids: readonly string[]): void {
+    for (const id of ids) {
+      this.region.machine(id).isAway = true;
+      this.region.powerOff(id);
+    }
+  }
+
+  startNodes(ids: readonly string[]): void {
+    for (const id of ids) {
+      this.region.machine(id).isAway = false;
+      this.region.start(id);
+    }
+  }
+
+  /** Every process but the operator's stops. Returns what starts them again, on their old disks. */
+  blackOut(): () => void {
+    const { region, endpoints } = this;
+    this.stopNodes(region.hosts);
+    for (const endpoint of endpoints.all) endpoint.kill();
+    for (const { life } of region.controls) life.stop();
+    return () => {
+      this.startNodes(region.hosts.filter((id) => !this.#destroyed.has(id)));
+      for (const endpoint of endpoints.all) endpoint.start();
+      for (const { life } of region.controls) life.goOn();
+    };
+  }
+
+  /** The machines are gone, with their disks. Returns what brings empty ones in their place. */
+  destroy(ids: readonly string[]): () => void {
+    this.region.say(`${ids.join(', ')}: destroyed`);
+    this.stopNodes(ids);
+    for (const id of ids) {
+      this.#destroyed.add(id);
+      this.region.machine(id).wipe();
+    }
+    return () => {
+      this.region.say(`${ids.join(', ')}: replaced by empty machines`);
+      for (const id of ids) this.#destroyed.delete(id);
+      this.startNodes(ids);
+    };
+  }
+}
