@@ -1,0 +1,67 @@
+/** `bisim init --language`: each example passes as written, and fails once its code has a bug. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { adapterExamples, type Language } from '../../../conformance/commands/init/initAdapter.ts';
+import { commandWords } from '../../../conformance/replay/exec/commandWords.ts';
+import { commandHere } from '../commandHere.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasToolchain } from '../toolchains.ts';
+import { ToyProject } from '../toyProject.ts';
+
+/** Each lets the holder of the lock ask for it again. */
+const bugs: Record<Language, readonly [file: string, find: string, replace: string]> = {
+  go: ['adapter/lock.go', 'if client == l.holder {', 'if false {'],
+  python: ['adapter/lock.py', 'client == self.holder or ', ''],
+  rust: ['adapter/src/lock.rs', 'self.holder.as_deref() == Some(client) || ', ''],
+  java: ['adapter/Adapter.java', 'client.equals(holder) || ', ''],
+};
+
+const first = new ToyProject();
+const projects = [first];
+afterAll(() => projects.forEach((project) => project.remove()));
+
+function emptyProject(): ToyProject {
+  const project = new ToyProject({}, first.cache);
+  projects.push(project);
+  for (const name of ['bisim.config.ts', 'package.json', 'specs', 'src', 'test'])
+    rmSync(join(project.root, name), { recursive: true, force: true });
+  return project;
+}
+
+describe('init --language', () => {
+  for (const language of Object.keys(bugs) as Language[]) {
+    it.skipIf(!hasJava || !hasToolchain(language))(
+      `writes an example in ${language} that conforms, and that catches a bug`,
+      { timeout: 600_000 },
+      async () => {
+        const project = emptyProject();
+        const environment = { TLA2TOOLS_JAR: (await presentJar()).path };
+        const { stdout } = await commandHere(project, ['init', '--language', language]);
+        const replay = [...commandWords(/bisim (replay .*)/.exec(stdout)![1]!), '--steps', '200'];
+        // A first build on a busy machine can take longer than an adapter may to start.
+        const [program, ...args] = commandWords(adapterExamples[language].command);
+        if (language === 'go' || language === 'rust')
+          execFileSync(program!, args, { cwd: project.root, input: '' });
+        const passed = await commandHere(project, replay, environment);
+        expect(passed.stdout + passed.stderr).toMatch(/conforms: .* (\d+) of \1 edges/);
+        const [file, find, replace] = bugs[language];
+        const code = readFileSync(join(project.root, file), 'utf8');
+        project.write({ [file]: code.replace(find, replace) });
+        const failed = await commandHere(project, replay, environment);
+        expect(failed.stdout).toContain('forbidden: the code can do Ask(');
+        expect(failed.exitCode).toBe(1);
+      },
+    );
+  }
+
+  it('keeps the go.mod of a project, and writes nothing twice', async () => {
+    const project = emptyProject();
+    project.write({ 'go.mod': 'module mine\n' });
+    expect((await commandHere(project, ['init', '--language', 'go'])).exitCode).toBe(0);
+    expect(readFileSync(join(project.root, 'go.mod'), 'utf8')).toBe('module mine\n');
+    expect((await commandHere(project, ['init', '--language', 'python'])).exitCode).toBe(2);
+    expect(existsSync(join(project.root, 'adapter/main.py'))).toBe(false);
+  });
+});
