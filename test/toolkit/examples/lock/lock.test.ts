@@ -1,5 +1,5 @@
-/** The example as its users test it: the suite that its binding makes, and nothing else. */
+/** The example as its users test it: the suite that its binding makes. Each step costs several round trips. */
 import { conformanceSuite } from '../../../../conformance/vitest.ts';
 import { lock } from './binding.ts';
 
-conformanceSuite(lock);
+conformanceSuite(lock, { steps: 1_000 });

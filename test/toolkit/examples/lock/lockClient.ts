@@ -60,9 +60,12 @@ export class LockClient {
   }
 
   private async connected(): Promise<Socket> {
-    const socket = connect(this.port, '127.0.0.1');
+    const socket = connect({ port: this.port, host: '127.0.0.1', noDelay: true });
     this.socket = socket;
-    createInterface({ input: socket }).on('line', (text) => this.hear(text));
+    // A grant may still arrive on a connection that the client has left.
+    createInterface({ input: socket }).on('line', (text) => {
+      if (this.socket === socket) this.hear(text);
+    });
     await once(socket, 'connect');
     return socket;
   }

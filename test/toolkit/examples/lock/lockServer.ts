@@ -11,7 +11,7 @@ interface Member {
 }
 
 export class LockServer {
-  private readonly server = createServer((socket) => this.serve(socket));
+  private readonly server = createServer({ noDelay: true }, (socket) => this.serve(socket));
   private members: readonly Member[] = [];
 
   static async listen(): Promise<LockServer> {
