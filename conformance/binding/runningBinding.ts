@@ -84,7 +84,7 @@ export interface RunningBinding<S> {
   readonly deterministic?: boolean | RuntimeOptions;
   /**
    * Whether enabled actions are also begun together. Their results and the final state must then
-   * match some order of them in the model. Default: true.
+   * match some order of them in the model. Default: true, unless the subject opens sockets.
    */
   readonly overlap?: boolean | OverlapOptions;
   /**

@@ -53,11 +53,18 @@ export function runningTests(suite: RunningSuite, binding: AnyRunningBinding): v
   const parts = tourCases({ graph, options, timeout }, tours, runningRunner(world));
   for (const phase of chosen) {
     if (phase === tourPhase && isPlanned) continue;
-    let run: Promise<void> | undefined;
-    const once = (signal?: AbortSignal): Promise<void> =>
+    let run: Promise<string | undefined> | undefined;
+    const once = (signal?: AbortSignal): Promise<string | undefined> =>
       (run ??= checkPhase(phase, withSignal(context, signal), coverage));
-    it(phase.title, ({ signal }) => once(signal), timeout);
-    parts.push(once);
+    it(
+      phase.title,
+      async ({ signal, skip }) => {
+        const skipped = await once(signal);
+        if (skipped !== undefined) skip(skipped);
+      },
+      timeout,
+    );
+    parts.push(async () => void (await once()));
   }
   // A name filter may have left out the tests that these two build on.
   const runAll = (): Promise<unknown> =>
@@ -125,11 +132,12 @@ function withSignal(context: PhaseContext, signal: AbortSignal | undefined): Pha
   return signal === undefined ? context : { ...context, options: { ...context.options, signal } };
 }
 
+/** Returns the reason if the phase was skipped. */
 async function checkPhase(
   phase: Phase,
   context: PhaseContext,
   coverage: EdgeCoverage,
-): Promise<void> {
+): Promise<string | undefined> {
   const result = await phase.run(context);
   if (result.coverage !== undefined) coverage.merge(result.coverage.taken);
   const [first] = result.failed;
@@ -139,6 +147,7 @@ async function checkPhase(
   }
   if (result.verdict === 'unknown') throw new ConformanceError(result.reason ?? 'undecided');
   checkControls(result.knownBad ?? []);
+  return result.skipped;
 }
 
 async function shortest(failure: Failure, context: PhaseContext): Promise<Failure> {

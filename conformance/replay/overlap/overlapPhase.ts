@@ -6,19 +6,26 @@ import { OverlapRunner } from './overlapRun.ts';
 import { Plan } from './plan.ts';
 import { Policy } from './policy.ts';
 import { shrinkOverlap } from './shrinkOverlap.ts';
+import { SocketWatch } from './socketWatch.ts';
 
 /** Waiting for a call that blocks is slow, so each combination of actions gets only a few chances. */
 const waitsMax = 2;
 
+const usesSockets =
+  'calls were not overlapped, because failures over real sockets may not repeat; set `overlap` in the binding to true or false';
+
 /** Runs one subject at a time, and stops at the first failure. */
 export async function runOverlaps(context: PhaseContext): Promise<PhaseResult> {
-  const { graph, binding, options } = context;
+  const { graph, binding, options, settings } = context;
   const world = new World(graph, binding, options);
   const end = (): void => world.housing.limit.end();
   options.signal?.addEventListener('abort', end, { once: true });
+  const sockets = new SocketWatch();
+  if (binding.overlap === undefined && settings.mode !== 'overlap') sockets.start();
   try {
-    return await search(world, context);
+    return await search(world, context, sockets);
   } finally {
+    sockets.stop();
     options.signal?.removeEventListener('abort', end);
     end();
   }
@@ -27,11 +34,12 @@ export async function runOverlaps(context: PhaseContext): Promise<PhaseResult> {
 async function search<S>(
   world: World<S>,
   { options, settings, shard }: PhaseContext,
+  sockets: SocketWatch,
 ): Promise<PhaseResult> {
   const { seed, budgetMs = Infinity } = settings;
   const policy = new Policy(world);
   const plan = new Plan(world, policy, seed);
-  const runner = new OverlapRunner(world, policy);
+  const runner = new OverlapRunner(world, policy, sockets);
   const until = performance.now() + budgetMs;
   const stepsMax = settings.steps / shard.count;
   const waits = new Map<string, number>();
@@ -55,6 +63,7 @@ async function search<S>(
     const actions = plan.actionsOf(given.edges);
     if ((waits.get(actions) ?? 0) >= waitsMax && plan.isContested(given)) continue;
     const outcome = await runner.run(given);
+    if (outcome === 'skipped' && sockets.seen) return { ...result('ok'), skipped: usesSockets };
     if (outcome === 'skipped') continue;
     if (outcome === 'blocked' && !isVirtual(world.binding))
       waits.set(actions, (waits.get(actions) ?? 0) + 1);

@@ -16,6 +16,7 @@ import { type Answer, explainingOrders, isContested, modelOrders, type Order } f
 import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
 import type { OverlapCase } from './plan.ts';
 import type { Policy } from './policy.ts';
+import type { SocketWatch } from './socketWatch.ts';
 import { Stepper } from './stepper.ts';
 import { type BegunCall, beginTogether, isTaken, type PlannedCall } from './together.ts';
 
@@ -44,6 +45,7 @@ export class OverlapRunner<S> {
   constructor(
     private readonly world: World<S>,
     private readonly policy: Policy<S>,
+    private readonly sockets: SocketWatch,
   ) {
     this.stepper = new Stepper(world);
   }
@@ -116,7 +118,7 @@ export class OverlapRunner<S> {
   private async overlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
     const { world, stepper } = this;
     const planned = this.planned(session, given);
-    if (planned === undefined) return 'skipped';
+    if (planned === undefined || this.sockets.seen) return 'skipped';
     const { runtime } = session.live;
     const advances = runtime?.advances;
     const virtualMs = given.edges.reduce((ms, edge) => ms + stepper.known.get(edge)!.virtualMs, 0);

@@ -30,6 +30,8 @@ export interface PhaseResult extends Pick<
   /** Negative controls that the phase ran itself. */
   readonly knownBad?: readonly KnownBadCase[];
   readonly warning?: string | readonly string[];
+  /** Why the phase declined to check this subject. */
+  readonly skipped?: string;
 }
 
 export interface Phase {
@@ -129,6 +131,6 @@ export async function runPhases(context: PhaseContext): Promise<PhasesResult> {
     diverged: results.reduce((sum, { diverged }) => sum + diverged, 0),
     failures,
     knownBad: results.flatMap(({ knownBad = [] }) => knownBad),
-    warnings: results.flatMap(({ warning }) => warning ?? []),
+    warnings: results.flatMap(({ warning, skipped }) => skipped ?? warning ?? []),
   };
 }

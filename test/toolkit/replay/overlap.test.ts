@@ -1,4 +1,6 @@
 /** Overlapping calls: races are found, shrunk and repeated, and correct code raises no alarm. */
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { graphOf } from '../../../bench/modelGraph.ts';
@@ -96,6 +98,22 @@ describe('a lock', () => {
     }
     const misspelt = lock(checkThenAct, { overlap: { except: ['Aquire'] } });
     await expect(failureOf(lockModel, misspelt)).rejects.toThrow('names Aquire');
+  });
+
+  it('is overlapped only on request if it opens sockets', async () => {
+    const overSockets = (more = {}) =>
+      lock(checkThenAct, {
+        start: async (_constants, _initial, runtime) => {
+          const server = createServer();
+          await once(server.listen(0, '127.0.0.1'), 'listening');
+          server.close();
+          return { holder: '', contenders: 0, runtime };
+        },
+        ...more,
+      });
+    const { verdict, warnings } = await runPhases(contextOf(lockModel, overSockets(), 1));
+    expect([verdict, warnings]).toEqual(['ok', [expect.stringContaining('were not overlapped')]]);
+    expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
 
   it('passes if it checks and acts atomically', async () => {
