@@ -21,7 +21,7 @@ import {
   partitionPrefix,
   tableIdLength,
   tableOfKey,
-} from '../services/requests/itemClient.ts';
+} from '../services/requests/keyLayout.ts';
 import { entryKey, heldNames, marksRange } from './indexes/indexing.ts';
 import { keyAttributes, keyOfItem } from './table/itemKeys.ts';
 import type { Index, Table } from './table/table.ts';

@@ -102,11 +102,6 @@ export interface Part {
 
 /** In their order as keys. */
 export const placeLetters = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
-/** Whether a text may be where a group begins. */
-export const isPlace = (text: string): boolean =>
-  text.length > 0 &&
-  text.length <= placeLength &&
-  [...text].every((letter) => placeLetters.includes(letter));
 
 /** So many letters tell where a part begins. */
 const partLetters = 2;

@@ -5,7 +5,7 @@
 import { changeText } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
 import type { Attributes } from '../../item/value.ts';
-import { fenceOf } from '../../services/requests/itemClient.ts';
+import { fenceOf } from '../../services/requests/keyLayout.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';

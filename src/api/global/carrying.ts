@@ -7,7 +7,7 @@ import { readStored } from '../../item/storedText.ts';
 import { endOf, idsBeside } from '../../services/global/copies.ts';
 import type { Listed } from '../../services/global/copies.ts';
 import { Unavailable } from '../../services/requests/client.ts';
-import { tableOfKey } from '../../services/requests/itemClient.ts';
+import { tableOfKey } from '../../services/requests/keyLayout.ts';
 import type { Context } from '../context.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import type { Member } from '../table/table.ts';

@@ -4,7 +4,7 @@ import { copySchema, listedIn } from '../../services/global/copies.ts';
 import type { Copy, Listed } from '../../services/global/copies.ts';
 import type { ReplicaStep } from '../../services/transactions/replicaSteps.ts';
 import { Unavailable } from '../../services/requests/client.ts';
-import { itemMark } from '../../services/requests/itemClient.ts';
+import { itemMark } from '../../services/requests/keyLayout.ts';
 import type { Answers } from '../../services/transactions/steps.ts';
 import type { Context } from '../context.ts';
 import { indexingOf } from '../indexes/indexing.ts';

@@ -18,7 +18,7 @@ import {
   partitionOfKey,
   partitionPrefix,
   tableIdLength,
-} from '../../storage/placement.ts';
+} from '../../services/requests/keyLayout.ts';
 import type { Index, Table } from '../table/table.ts';
 
 /** In each group, those of its own items. */

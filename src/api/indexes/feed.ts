@@ -16,7 +16,7 @@ import {
   partitionPrefix,
   placedAfter,
   tableIdLength,
-} from '../../storage/placement.ts';
+} from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Clock } from '../../world/clock.ts';
 import { AwayGroups } from './awayGroups.ts';

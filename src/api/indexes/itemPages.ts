@@ -5,7 +5,7 @@
  */
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { itemMark } from '../../storage/placement.ts';
+import { itemMark } from '../../services/requests/keyLayout.ts';
 import { sleep } from '../../world/sleep.ts';
 import type { Context } from '../context.ts';
 import { entryKey } from './entries.ts';

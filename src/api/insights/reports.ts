@@ -5,7 +5,7 @@
  */
 import { severalText } from '../../item/change.ts';
 import { textBytes } from '../../item/size.ts';
-import { partitionPrefix, tableIdLength } from '../../services/requests/itemClient.ts';
+import { partitionPrefix, tableIdLength } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';

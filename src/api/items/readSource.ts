@@ -18,7 +18,7 @@ import type { KeyNames } from '../../item/expressions/keyCondition.ts';
 import { endOfBeginning } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
-import { itemMark, partitionPrefix } from '../../services/requests/itemClient.ts';
+import { itemMark, partitionPrefix } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Units } from '../capacity/capacity.ts';
 import { invalidValues, validation } from '../errors.ts';

@@ -4,7 +4,7 @@
  */
 import { severalText } from '../../item/change.ts';
 import { ownId } from '../../services/metadata/placements.ts';
-import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import type { Context } from '../context.ts';
 
 const renewMs = 2_000;

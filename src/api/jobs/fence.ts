@@ -3,7 +3,7 @@
  * hold: once its fence is raised, no group takes those any more.
  */
 import { severalText } from '../../item/change.ts';
-import { fenceOf, guardOf, inTable, tableOfKey } from '../../storage/placement.ts';
+import { fenceOf, guardOf, inTable, tableOfKey } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { ItemPage } from '../indexes/itemPages.ts';
 

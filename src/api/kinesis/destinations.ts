@@ -5,7 +5,7 @@
 import { changeText } from '../../item/change.ts';
 import type { Streaming } from '../../item/streamRecord.ts';
 import { ownId } from '../../services/metadata/placements.ts';
-import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { recordsPrefix } from '../../services/requests/shardReader.ts';
 import type { Context } from '../context.ts';
 import { tableNotThere, validation } from '../errors.ts';

@@ -1,4 +1,4 @@
-import { placeAfter } from '../../services/requests/itemClient.ts';
+import { placeAfter } from '../../services/requests/keyLayout.ts';
 import type { Context, Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';

@@ -5,7 +5,7 @@
 import { severalText } from '../../item/change.ts';
 import { keptPrefix } from '../../services/backup/keptStream.ts';
 import { ownId } from '../../services/metadata/placements.ts';
-import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import type { Stream, Table } from '../table/table.ts';

@@ -5,7 +5,7 @@
 import { checkKeySize, isKeyValue, keyText } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { partitionPrefix } from '../../storage/placement.ts';
+import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { notOfSchema } from '../input/limits.ts';
 import type { KeyAttribute, Table } from './table.ts';

@@ -9,7 +9,7 @@ import type { Change } from '../../item/change.ts';
 import { Expressions } from '../../item/expressions/expressions.ts';
 import type { Attributes } from '../../item/value.ts';
 import { Unavailable } from '../../services/requests/client.ts';
-import { partitionPrefix, tableIdLength } from '../../services/requests/itemClient.ts';
+import { partitionPrefix, tableIdLength } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { tablesId } from '../../services/metadata/metadata.ts';
 import { tableIn } from '../../services/metadata/tableRecords.ts';

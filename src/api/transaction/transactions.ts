@@ -1,5 +1,5 @@
 /** Every endpoint is a coordinator of transactions, and sweeps up after those that have gone. */
-import { fenceOf, tableOfKey } from '../../services/requests/itemClient.ts';
+import { fenceOf, tableOfKey } from '../../services/requests/keyLayout.ts';
 import { Coordinator } from '../../services/transactions/coordinator.ts';
 import { Ledger } from '../../services/transactions/ledger.ts';
 import type { FindLedger } from '../../services/transactions/ledger.ts';

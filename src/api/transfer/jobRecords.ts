@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { severalText } from '../../item/change.ts';
 import { ownId } from '../../services/metadata/placements.ts';
-import { partitionPrefix } from '../../services/requests/itemClient.ts';
+import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { WallClocks } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';

@@ -30,21 +30,6 @@ import type { Response } from './requestCodec.ts';
 import { changeBytesMax, isLonger, refusalOf } from './texts.ts';
 
 export type { Part };
-export {
-  indexMarksPrefix,
-  fenceOf,
-  guardOf,
-  inTable,
-  isPlace,
-  itemMark,
-  keyInGroup,
-  partitionOfKey,
-  partitionPrefix,
-  placeAfter,
-  placedAfter,
-  tableIdLength,
-  tableOfKey,
-} from '../../storage/placement.ts';
 
 /** What became of a change. */
 export interface Changed {

@@ -3,7 +3,7 @@
  * number of sweeps may run, beside coordinators that are only slow; what one cannot end holds up no other.
  */
 import type { Clock } from '../../world/clock.ts';
-import { tableOfKey } from '../requests/itemClient.ts';
+import { tableOfKey } from '../requests/keyLayout.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import type { Coordinator } from './coordinator.ts';
 import type { Holder } from './guards.ts';

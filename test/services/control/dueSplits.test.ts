@@ -4,7 +4,7 @@ import { Consumption, heatMs } from '../../../src/services/admission/consumption
 import { DueSplits } from '../../../src/services/control/dueSplits.ts';
 import type { Loaded } from '../../../src/services/control/splitter.ts';
 import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
-import { partitionPrefix } from '../../../src/services/requests/itemClient.ts';
+import { partitionPrefix } from '../../../src/services/requests/keyLayout.ts';
 import { table, whole } from '../metadata/metadataWorld.ts';
 
 const hot = (group: number, generation = 1): Loaded => {

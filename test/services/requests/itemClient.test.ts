@@ -12,7 +12,8 @@ import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';
 import { connect } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
-import { ItemClient, partitionPrefix } from '../../../src/services/requests/itemClient.ts';
+import { ItemClient } from '../../../src/services/requests/itemClient.ts';
+import { partitionPrefix } from '../../../src/services/requests/keyLayout.ts';
 
 const groups = 3;
 const limitMs = 120_000;
