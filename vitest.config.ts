@@ -22,9 +22,12 @@ const built: Plugin = {
   },
 };
 
+/** `npm run case-studies` installs libraries under `test/`, and some of them ship their tests. */
+const installed = 'test/case-studies/npm/node_modules/';
+
 const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .map((name) => `test/${name}`)
-  .filter((path) => path.endsWith('.test.ts'));
+  .filter((path) => path.endsWith('.test.ts') && !path.startsWith(installed));
 
 function mentions(path: string, pattern: RegExp): boolean {
   return pattern.test(readFileSync(join(root, path), 'utf8'));
@@ -87,7 +90,7 @@ const projects: TestProjectConfiguration[] = [
       ...common,
       name: 'together',
       include: ['test/**/*.test.ts'],
-      exclude: [...apart, ...anew],
+      exclude: [...apart, ...anew, `${installed}**`],
       isolate: false,
     },
   },

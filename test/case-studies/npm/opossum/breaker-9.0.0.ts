@@ -1,0 +1,4 @@
+import Breaker from 'opossum';
+import { bindBreaker } from './breaker.ts';
+
+export const binding = bindBreaker(Breaker);

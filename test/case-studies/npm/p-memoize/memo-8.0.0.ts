@@ -1,0 +1,4 @@
+import * as library from 'p-memoize';
+import { bindMemo } from './memo.ts';
+
+export const binding = bindMemo(library);

@@ -1,0 +1,4 @@
+import PQueue from 'p-queue';
+import { bindFixed } from './fixed.ts';
+
+export const binding = bindFixed(PQueue);
