@@ -4,6 +4,7 @@
  * it was asked, and the facts say for what, and where it may lead.
  */
 import { z } from 'zod';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
 import type { Failure, FailingCase } from './failure.ts';
 import { probeOf } from './shares/failingCase.ts';
@@ -26,15 +27,15 @@ export type KeptFacts = z.output<typeof factSchema>;
 
 export function failureFacts(o: {
   readonly graph: StateGraph;
-  readonly binding: string;
+  readonly binding: AnyBinding | AnyRunningBinding;
   readonly failure: Failure;
   readonly failing: FailingCase;
 }): Record<string, string> {
   const { graph, binding, failure, failing } = o;
-  const probe = probeOf(graph, failing);
+  const probe = probeOf(graph, failing, binding);
   const { kind, action, summary } = failure;
   const facts: KeptFacts = {
-    binding,
+    binding: binding.name,
     kind,
     ...(action !== undefined && { action }),
     ...(probe !== undefined && {

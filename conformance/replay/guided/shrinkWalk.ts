@@ -158,7 +158,7 @@ export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise
   }
   await shortest(o, confirmed, fails);
   const { graph, failing, failure } = last!;
-  const facts = failureFacts({ graph, binding: binding.name, failure, failing });
+  const facts = failureFacts({ graph, binding, failure, failing });
   const { parameterNames } = options;
   return {
     failure,

@@ -28,13 +28,13 @@ export function caseRunner(
       const offerable = remoteOf(binding)?.offerable(endOf(graph, failing));
       if (failing.probe !== undefined && offerable?.includes(failing.probe) === false) return;
       const path = { start: failing.start, edges: Int32Array.from(failing.edges) };
-      return (await runPath(world, path, probeOf(graph, failing))).failure;
+      return (await runPath(world, path, probeOf(graph, failing, binding))).failure;
     };
   }
   const runner = new BehaviourRunner(graph, binding, options);
   const where = new Whereabouts(graph, options.parameterNames, new Int32Array(0));
   return (failing) => {
-    const { failure } = runner.run(traceOfCase(graph, failing), probeOf(graph, failing));
+    const { failure } = runner.run(traceOfCase(graph, failing), probeOf(graph, failing, binding));
     return Promise.resolve(failure && withEnabled(failure, where, graph, failing));
   };
 }
@@ -57,18 +57,56 @@ export function traceOfCase(graph: StateGraph, { start, edges }: FailingCase): T
   return traceOf(graph, { start, edges: Int32Array.from(edges) });
 }
 
-/** What is asked for at the end, and where the model lets it lead. */
-export function probeOf(graph: StateGraph, failing: FailingCase): Probe | undefined {
-  if (failing.probe === undefined) return undefined;
+/**
+ * What is asked for at the end, and where the model lets it lead. Running code with hidden variables
+ * may be in any state that looks like the path's last, so the successors of all of them are allowed.
+ */
+export function probeOf(
+  graph: StateGraph,
+  failing: FailingCase,
+  binding: AnyBinding | AnyRunningBinding,
+): Probe | undefined {
+  const { probe } = failing;
+  if (probe === undefined) return undefined;
+  const { hidden = [] } = binding;
+  const nodes =
+    isRunning(binding) && hidden.length > 0
+      ? possibleEnds(graph, failing, hidden)
+      : [endOf(graph, failing)];
   const width = graph.variables.length;
-  const node = endOf(graph, failing);
-  const allowed: Int32Array[] = [];
-  for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
-    if (graph.edgeLabel[edge] !== failing.probe) continue;
-    const target = graph.edgeTarget[edge]!;
-    allowed.push(graph.states.slice(target * width, (target + 1) * width));
+  const allowed = successors(graph, nodes, probe).map((node) =>
+    graph.states.slice(node * width, (node + 1) * width),
+  );
+  return { label: graph.labels[probe]!, allowed };
+}
+
+/** The ends of all paths that differ from the case's in hidden variables alone. */
+function possibleEnds(
+  graph: StateGraph,
+  { start, edges }: FailingCase,
+  hidden: readonly string[],
+): number[] {
+  const { variables, states } = graph;
+  const width = variables.length;
+  const looksLike = (a: number, b: number): boolean =>
+    variables.every(
+      (name, i) => hidden.includes(name) || states[a * width + i] === states[b * width + i],
+    );
+  let nodes = [start, ...graph.initial.filter((node) => looksLike(node, start))];
+  for (const edge of edges) {
+    const next = successors(graph, nodes, graph.edgeLabel[edge]!);
+    nodes = next.filter((node) => looksLike(node, graph.edgeTarget[edge]!));
   }
-  return { label: graph.labels[failing.probe]!, allowed };
+  return nodes;
+}
+
+function successors(graph: StateGraph, nodes: readonly number[], label: number): number[] {
+  const found = new Set<number>();
+  for (const node of nodes) {
+    for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1)
+      if (graph.edgeLabel[edge] === label) found.add(graph.edgeTarget[edge]!);
+  }
+  return [...found];
 }
 
 /** The node where the case's edges end. */

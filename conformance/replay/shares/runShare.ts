@@ -147,7 +147,7 @@ async function shrunk(
   const leaked = await unconfirmed(remoteOf(binding), run, { failure, failing: small.failing });
   if (leaked !== undefined) return { failure: leaked };
   const { parameterNames } = options;
-  const facts = failureFacts({ graph, binding: binding.name, ...small });
+  const facts = failureFacts({ graph, binding, ...small });
   return {
     failure: { ...small.failure, failing: small.failing },
     trace: writeItf(traceOfCase(graph, small.failing), { parameterNames, facts }),

@@ -1,11 +1,12 @@
 /** Failing cases, shrunk: past the state they were found in, told once, and honest about chance. */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
 import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 import { edgeSource } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../../conformance/binding/loadBinding.ts';
-import { caseRunner } from '../../../conformance/replay/shares/failingCase.ts';
+import { caseRunner, probeOf } from '../../../conformance/replay/shares/failingCase.ts';
 import { runShare } from '../../../conformance/replay/shares/runShare.ts';
 import type { ShareSettings } from '../../../conformance/replay/shares/share.ts';
 import { shrink } from '../../../conformance/replay/shares/shrink.ts';
@@ -143,5 +144,41 @@ describe('a subject that is hard to catch', () => {
     };
     const { failures } = await share(toggling, 'edges');
     expect(new Set(failures.map(({ failure }) => failure.kind))).toEqual(new Set(['unstable']));
+  });
+});
+
+describe('a failing case of running code with hidden variables', () => {
+  // Toss picks a hidden side, and Reveal shows it.
+  const coin = graphOf({
+    initial: [{ side: 0, shown: 0 }],
+    labels: ['Toss', 'Reveal'].flatMap((action) => labelsOf(action)),
+    next: (s, { action }) => {
+      if (action === 'Toss') return s['side'] === 0 ? [1, 2].map((side) => ({ ...s, side })) : [];
+      return s['shown'] === s['side'] ? [] : [{ ...s, shown: s['side']! }];
+    },
+  });
+  const showing = (side: number) =>
+    ({
+      name: 'coin',
+      spec: 'Coin.tla',
+      hidden: ['side'],
+      start: () => ({ shown: 0 }),
+      actions: { Toss: () => {}, Reveal: (s: { shown: number }) => void (s.shown = side) },
+      observe: (s: { shown: number }) => ({ ...s }),
+    }) as AnyRunningBinding;
+  const probe = coin.labels.findIndex(({ action }) => action === 'Reveal');
+  const failing = { start: 0, edges: [0], probe };
+  const run = (side: number) =>
+    caseRunner(coin, showing(side), { ...facts, parameterNames: { Toss: [], Reveal: [] } })(
+      failing,
+    );
+
+  it('passes if any state that looks the same allows the step', async () => {
+    expect([await run(1), await run(2)]).toEqual([undefined, undefined]);
+    expect(probeOf(coin, failing, showing(1))!.allowed).toHaveLength(2);
+  });
+
+  it('fails if none does', async () => {
+    expect(await run(3)).toMatchObject({ kind: 'forbidden', differences: [{ variable: 'shown' }] });
   });
 });
