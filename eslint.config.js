@@ -76,7 +76,7 @@ export default tseslint.config(
     ignores: [
       'dist/',
       'node_modules/',
-      '.bisim/',
+      '**/.bisim/',
       'reports/',
       'coverage/',
       'test/released/program/',
@@ -126,5 +126,10 @@ export default tseslint.config(
   {
     files: ['test/**/*.ts', 'bench/**/*.ts'],
     rules: { 'max-lines-per-function': 'off', 'no-console': 'off' },
+  },
+  {
+    // The root install omits these libraries, and without their types any assertion looks unnecessary.
+    files: ['test/case-studies/npm/**/*.ts'],
+    rules: { '@typescript-eslint/no-unnecessary-type-assertion': 'off' },
   },
 );
