@@ -49,6 +49,9 @@ function isNear({ copied }: GroupStatus, { base, commit }: GroupStatus): boolean
 const writes = (status: NodeStatus | undefined): status is NodeStatus =>
   status?.mode === 'up' || status?.mode === 'quarantined';
 
+/** Only the reserve is left on its disk, so it refuses to start a copy. */
+const isLow = (status: NodeStatus | undefined): boolean => status?.terms?.isLow === true;
+
 interface Here {
   readonly node: string;
   readonly status: GroupStatus;
@@ -116,8 +119,10 @@ export class Healing {
         isStuck: !all.some(({ status }) => this.#leadsWhole(group, status)),
       };
     });
-    const takes = ({ id }: NodeEntry, kept: readonly string[]): boolean =>
-      writes(this.#seen.get(id)?.status) && this.#isKnown(id, kept);
+    const takes = ({ id }: NodeEntry, kept: readonly string[]): boolean => {
+      const status = this.#seen.get(id)?.status;
+      return writes(status) && !isLow(status) && this.#isKnown(id, kept);
+    };
     const planned = moves(nodes, placed, takes, nodeWrites);
     return groups.flatMap((group) => this.#deedsOf(group, planned.get(group.number)));
   }
@@ -336,7 +341,10 @@ export class Healing {
     // What is damaged on a node stays there, and its log with it, until it is built anew there.
     const isDamaged = (node: string): boolean =>
       this.#seen.get(node)?.status?.damaged?.includes(number) === true;
+    const lacksSpace = (node: string): boolean =>
+      isLow(this.#seen.get(node)?.status) && !this.#hasHeadStart(group, leader, node);
     const rank = ({ id, role, zone }: NodeEntry): number =>
+      (lacksSpace(id) ? 16 : 0) +
       (spreads(id) ? 0 : 8) +
       (role === first ? 0 : 4) +
       (zones.has(zone) ? 2 : 0) +

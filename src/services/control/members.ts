@@ -12,6 +12,8 @@ export const membersOfGroup = 3;
 interface Place {
   readonly node: NodeEntry;
   readonly disk: string;
+  /** Only the reserve is left on the disk. */
+  readonly isLow: boolean;
   replicas: number;
   leads: number;
 }
@@ -28,7 +30,8 @@ function placesOf(
       const disk = status?.mode === 'up' ? status.disk : undefined;
       const groups = status?.groups ?? [];
       const leads = groups.filter(({ phase }) => phase === 'leader').length;
-      return { node, disk: disk || noDisk, replicas: groups.length, leads };
+      const isLow = status?.terms?.isLow === true;
+      return { node, disk: disk || noDisk, isLow, replicas: groups.length, leads };
     });
 }
 
@@ -47,7 +50,7 @@ export function newMembers(
       const zones = new Set(chosen.map(({ node }) => node.zone));
       // A second member in one zone would let that zone acknowledge writes alone.
       const rank = (place: Place): number =>
-        (zones.has(place.node.zone) ? 2 : 0) + (isUp(place) ? 0 : 1);
+        (zones.has(place.node.zone) ? 4 : 0) + (isUp(place) ? 0 : 2) + Number(place.isLow);
       const [next] = places
         .filter((place) => !chosen.includes(place))
         .sort((a, b) => rank(a) - rank(b) || a.replicas - b.replicas);

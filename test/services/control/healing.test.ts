@@ -4,6 +4,7 @@ import { Healing, lagMax } from '../../../src/services/control/healing.ts';
 import type { SeenNode } from '../../../src/services/control/healing.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import { termsOf } from '../../../src/services/region/terms.ts';
 import { returnMs } from '../../../src/services/replica/copying/absence.ts';
 import type { LogMode } from '../../../src/storage/log/log.ts';
 import { newReplica, nodeOf } from '../../../src/services/region/replicaNames.ts';
@@ -60,6 +61,7 @@ function deeds(
   damagedAt: readonly string[] = [],
   doubtfulAt: readonly string[] = [],
   remainsAt: readonly string[] = [],
+  lowAt: readonly string[] = [],
 ): unknown {
   const all = new Map<string, SeenNode>(
     within.nodes.map(({ id, zone }) => {
@@ -76,6 +78,7 @@ function deeds(
         damaged,
         doubtful,
         remains: remainsAt.includes(id) ? [1] : [],
+        ...(lowAt.includes(id) && { terms: { ...termsOf(within, id, ''), isLow: true } }),
       };
       return [id, { status, downMs: 0 }];
     }),
@@ -325,6 +328,13 @@ describe('a group with a log replica', () => {
     it('copies nothing elsewhere while that node may be restarting', () => {
       expect(kinds(deeds({ ...seen, n2: returnMs - 1 }, {}, spare))).toEqual([]);
       expect(kinds(deeds({ ...seen, n2: returnMs }, {}, spare))).toEqual(['build n4']);
+    });
+
+    it('copies to a node that has free space, but resumes on one that has none', () => {
+      const low = (now: typeof seen, node: string) => deeds(now, {}, spare, [], [], [], [node]);
+      expect(kinds(low({ ...seen, n2: [] }, 'n2'))).toEqual(['build n4']);
+      expect(kinds(low({ ...seen, n2: [] }, 'n4'))).toEqual(['build n2']);
+      expect(kinds(low(seen, 'n2'))).toEqual(['resume n2']);
     });
 
     it('does not resume from a replica that is damaged or in doubt', () => {

@@ -40,6 +40,12 @@ describe('the members of new groups', () => {
     expect(members!.map(canBegin)).toEqual([true, true, false]);
   });
 
+  it('avoid a node that is low on space, if its zone has another', () => {
+    const low = (id: string): NodeStatus => ({ ...up(id), terms: { isLow: true } }) as NodeStatus;
+    const groups = nodesIn(newMembers(nodes, seen.with(0, low('n1')).with(2, low('n3')), 4));
+    expect(new Set(groups.flat())).toEqual(new Set(['n2', 'n3', 'n4', 'n5']));
+  });
+
   it('do not share a zone because another one is down', () => {
     const [members] = newMembers(nodes, ['n1', 'n4', 'n2', 'n5'].map(up), 1)!;
     expect(members).toEqual(['n1-dn1', 'n2-dn2', 'n3-none']);
