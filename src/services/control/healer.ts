@@ -8,6 +8,7 @@ import type { Clock, Timer } from '../../world/clock.ts';
 import type { Address, Wire } from '../../world/wire.ts';
 import { Healing } from './healing.ts';
 import type { Deed, SeenNode } from './healing.ts';
+import { LeaderBalance } from './leaderBalance.ts';
 import { NodeAsks } from './nodeAsks.ts';
 import { suspectShare } from '../node/hosting/electionTimes.ts';
 import { misjudged } from '../region/terms.ts';
@@ -42,6 +43,8 @@ const idleMs = 5_000;
 const troubledMs = 500;
 const askMs = 1_000;
 const unwantedMs = 3_000;
+/** Between two moves of leaders: the first group has elected its new leader by then. */
+const leaderMoveMs = 1_000;
 /** Copies that are begun in one look. */
 const buildsMax = 512;
 const isBuild = ({ op }: Deed): boolean => op.kind === 'build' || op.kind === 'resume';
@@ -63,6 +66,7 @@ export class Healer {
   readonly #o: HealerOptions;
   readonly #nodes: ReadonlyMap<string, Watched>;
   readonly #asks: NodeAsks;
+  readonly #leaders = new LeaderBalance();
   readonly #timer: Timer;
   readonly #failedMs: number;
   /** Of the last look: what takes several is written to the log once. */
@@ -167,13 +171,17 @@ export class Healer {
     );
     if (this.#closed) return;
     const said = region.nodes.map(({ id }) => seen.get(id)?.status);
+    const observed = region.nodes.map((entry, i) => {
+      return { entry, status: said[i], run: this.#nodes.get(entry.id)!.run };
+    });
+    this.#leaders.observe(observed, clock.nowMs());
     // One that leaves may be gone for good.
     const isGone = region.nodes.map(({ leaving }, i) => leaving === true && said[i] === undefined);
     const placed = this.#o.placed?.() ?? this.#placed;
     const isSame = said.every((status, i) => (status ?? isGone[i]) && status === this.#whole[i]);
     if (isSame && placed === this.#placed) {
       this.#nextMs = clock.nowMs() + idleMs;
-      return;
+      return this.#balanceLeaders();
     }
     const wrong = said.flatMap((status) => {
       return (status?.terms && misjudged(region, status.terms)) ?? [];
@@ -200,6 +208,22 @@ export class Healer {
     for (const [text, deed] of told) if (!this.#told.has(text)) logger.info(deed, 'healing');
     this.#told = told;
     await Promise.all(this.#due(told).map((deed) => this.#ask(deed)));
+    if (healing.whole && deeds.length === 0) await this.#balanceLeaders();
+  }
+
+  /** Moves at most one leader. The next move waits until every group is seen with a leader again. */
+  async #balanceLeaders(): Promise<void> {
+    const { clock, logger } = this.#o;
+    const move = this.#leaders.next(clock.nowMs());
+    if (move === undefined) return;
+    const { group, op, nodes } = move;
+    for (const node of nodes) {
+      const answer = await this.#asks.ask(node, group, op, askMs);
+      if (typeof answer === 'string' || answer.status !== 'ok') return;
+    }
+    logger.info({ group, from: op.from, to: op.to }, 'moved a leader for balance');
+    this.#leaders.moved(move, clock.nowMs());
+    this.#nextMs = Math.min(this.#nextMs, clock.nowMs() + leaderMoveMs);
   }
 
   /**

@@ -42,6 +42,9 @@ import { SharedLog } from './sharedLog.ts';
 import { nextBallot, suspicionOf } from './suspicionOf.ts';
 import type { Suspicion } from './suspicion.ts';
 
+/** A leader does not hand over to a follower that lacks more committed slots than this. */
+const successorLagMax = 128;
+
 export class Replica {
   readonly group: number;
   readonly #o: ReplicaOptions;
@@ -376,6 +379,19 @@ export class Replica {
   /** Gives the leadership up, for a planned hand-off. */
   relinquish(): boolean {
     return this.#act('Relinquish', actions.Relinquish, {});
+  }
+
+  /** The leader relinquishes if `to` can take over at once. A follower prepares to let `to` stand first. */
+  handOver(from: string, to: string): boolean {
+    const { group, acked, commit, held } = this.state;
+    const nowMs = this.#o.nowMs();
+    if (this.leader !== from || this.#isOut || !group.storage.includes(to)) return false;
+    if (from === group.id) {
+      const isCurrent = (acked[to] ?? 0) >= commit - successorLagMax && (held[to] ?? 0) > nowMs;
+      return isCurrent && this.relinquish();
+    }
+    this.#suspicion.expectSuccessor(to, nowMs);
+    return true;
   }
 
   /** Its items are damaged: it only votes from now on, and keeps the log. */

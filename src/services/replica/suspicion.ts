@@ -27,6 +27,8 @@ export interface SuspicionTimes {
 const nobody = '';
 /** How often the time that an election has is doubled: a slow disk takes a second to keep a promise. */
 const doubledMax = 2;
+/** How long an announced successor is preferred, in case the leader decides not to hand over. */
+const successorMs = 2_000;
 
 export class Suspicion {
   readonly #times: SuspicionTimes;
@@ -49,6 +51,7 @@ export class Suspicion {
   #nextMs = 0;
   /** In which this replica stood since there was a leader. */
   #elections = 0;
+  #successor: { readonly replica: string; readonly untilMs: number } | undefined;
 
   constructor(o: {
     readonly self: string;
@@ -175,11 +178,20 @@ export class Suspicion {
     this.#nextMs = nowMs + waitMs + this.#patience();
   }
 
+  /** If the leader hands over soon, `replica` stands for election first. */
+  expectSuccessor(replica: string, nowMs: number): void {
+    this.#successor = { replica, untilMs: nowMs + successorMs };
+  }
+
   /**
    * The leader itself said that it leads no more: nobody needs to be asked, and the first of the
    * others stands for election now. They give it time: two that win one after the other cost a lease.
    */
   handedOver(nowMs: number): void {
+    const successor = this.#successor;
+    this.#successor = undefined;
+    if (successor !== undefined && nowMs < successor.untilMs && this.#rank >= 0)
+      this.#rank = successor.replica === this.#setup.self ? 0 : Math.max(1, this.#rank);
     this.vacant(nowMs, this.#rank > 0 ? this.#times.retryMs : 0);
     if (this.#rank < 0 || this.#patience() > 0) return;
     this.#stand(nowMs);

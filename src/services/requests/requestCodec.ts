@@ -22,6 +22,7 @@ export type Change =
   /** Without a name, and of epoch 0: what remains of a damaged one. */
   | { readonly kind: 'retire'; readonly replica: string; readonly epoch: number }
   | Resume
+  | HandOver
   /** A group is made, or goes for good: see protocol/placement.ts. */
   | { readonly kind: 'bear'; readonly members: readonly string[] }
   | { readonly kind: 'drop' }
@@ -35,6 +36,13 @@ export interface Resume {
   readonly replica: string;
   readonly epoch: number;
   readonly source: string;
+}
+
+/** Moves a group's leadership between two replicas. Only for nodes whose status says `handsOver`. */
+export interface HandOver {
+  readonly kind: 'handOver';
+  readonly from: string;
+  readonly to: string;
 }
 
 /** See node/serving/splitting.ts. */
@@ -184,6 +192,7 @@ const kinds = [
   'load',
   'without',
   'resume',
+  'handOver',
 ] as const;
 const withValidity = { put: 'validPut', cas: 'validCas' } as const;
 
@@ -205,6 +214,7 @@ export function writeRequest(to: ByteWriter, request: Request): void {
   else if (op.kind === 'build') to.text(op.source);
   else if (op.kind === 'retire') to.text(op.replica).count(op.epoch);
   else if (op.kind === 'resume') to.text(op.replica).count(op.epoch).text(op.source);
+  else if (op.kind === 'handOver') to.text(op.from).text(op.to);
   else if (op.kind === 'checksum') to.count(op.slot).count(op.waitMs);
   else if (op.kind === 'wrong') to.text(op.replica);
   else if (op.kind === 'load') to.count(op.enough);
@@ -285,6 +295,8 @@ function requestOf(
       const op = { kind, replica: from.text(), epoch: from.count(), source: from.text() };
       return { id, group, key, op };
     }
+    case 'handOver':
+      return { id, group, key, op: { kind, from: from.text(), to: from.text() } };
     case 'load':
       return { id, group, key, op: { kind, enough: from.count() } };
     case 'split':

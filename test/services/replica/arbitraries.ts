@@ -127,6 +127,7 @@ const undated: fc.Arbitrary<Request> = fc.record({
     fc.record({ kind: of('checksum'), slot: count, waitMs: count }),
     fc.record({ kind: of('build'), source: text }),
     fc.record({ kind: of('resume'), replica, epoch: count, source: text }),
+    fc.record({ kind: of('handOver'), from: replica, to: replica }),
     fc.record({ kind: of('retire'), replica, epoch: count }),
     fc.record({
       kind: of('reconfigure'),

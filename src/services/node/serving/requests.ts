@@ -98,6 +98,7 @@ const changes: readonly string[] = [
   'build',
   'retire',
   'resume',
+  'handOver',
   'reconfigure',
   'force',
   'without',
@@ -295,6 +296,8 @@ export class Requests {
         return this.#gone(group, hosting.retire(group, op.replica, op.epoch));
       case 'resume':
         return this.#gone(group, hosting.resume(group, op));
+      case 'handOver':
+        return this.#o.replicas.get(group)?.handOver(op.from, op.to) ?? false;
       case 'bear':
         return hosting.bear(group, op.members);
       case 'drop':

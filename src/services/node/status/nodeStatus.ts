@@ -66,6 +66,8 @@ export interface NodeStatus {
   readonly disk?: string;
   /** It understands `resume`; earlier versions do not. */
   readonly resumes?: boolean;
+  /** It understands `handOver`; earlier versions do not. */
+  readonly handsOver?: boolean;
 }
 
 /** What was told of a replica last, and its state then. */
@@ -104,13 +106,15 @@ function groupStatus(replica: Replica): GroupStatus {
   return status;
 }
 
+const understood = { resumes: true, handsOver: true };
+
 export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStatus {
   const { entry, region } = node;
   const doubtful = node.hosting?.doubts.waiting ?? [];
   const groups = [...node.replicas.values(), ...doubtful].map(groupStatus);
   const { mode, connectedPeers: peers, damagedGroups: damaged } = node;
   const { terms } = node.introductions;
-  const about = { node: entry.id, zone: entry.zone, region, mode, peers, resumes: true };
+  const about = { node: entry.id, zone: entry.zone, region, mode, peers, ...understood };
   const disk = node.hosting?.disk ?? '';
   const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
   const overdue = (node.hosting?.doubts.overdue ?? []).map(groupStatus);

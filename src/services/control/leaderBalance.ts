@@ -1,0 +1,159 @@
+/**
+ * Chooses leaders to move, so that every node leads a similar number of groups. Each move goes to a
+ * node that leads at least two groups fewer, so the moves come to an end. A move is the leader's
+ * ordinary hand-over: a wrong choice costs an election, never data.
+ */
+import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
+import type { NodeEntry } from '../region/regionConfig.ts';
+import type { HandOver } from '../requests/requestCodec.ts';
+
+export interface ObservedNode {
+  readonly entry: NodeEntry;
+  /** Undefined if the node does not respond. */
+  readonly status: NodeStatus | undefined;
+  /** Identifies the node's process. */
+  readonly run: unknown;
+}
+
+export interface LeaderMove {
+  readonly group: number;
+  readonly op: HandOver;
+  /** The nodes to send `op` to, in order. The leader is last, so that the others know its successor. */
+  readonly nodes: readonly string[];
+}
+
+/** A node receives leaders only after it has been healthy for this long. */
+export const settleMs = 30_000;
+/** That time doubles, up to this limit, whenever a node fails or loses a leader soon after it received one. */
+const settleMsMax = 3_600_000;
+const soonMs = 600_000;
+/** Balancing starts at this difference in groups led, or at this share of them, whichever is larger. */
+const startGap = 3;
+const startShare = 0.1;
+
+/** What is remembered of a node between observations. */
+interface History {
+  run: unknown;
+  /** The groups that it is expected to lead. */
+  led: Set<number>;
+  stableSinceMs: number;
+  waitMs: number;
+  /** When it last received a leader, if it has been stable since. */
+  receivedMs: number | undefined;
+}
+
+interface Member {
+  readonly node: NodeStatus;
+  readonly replica: GroupStatus;
+}
+
+const ledBy = (status: NodeStatus | undefined): Set<number> =>
+  new Set(status?.groups.filter(({ serving }) => serving).map(({ group }) => group));
+
+/** Its health reasons cover a slow, full or damaged disk and replicas that are catching up. */
+const isHealthy = ({ entry, status }: ObservedNode): boolean =>
+  entry.leaving !== true && status?.mode === 'up' && status.reasons?.length === 0;
+
+/** The storage replicas on responding nodes, by group. */
+function membersByGroup(nodes: readonly ObservedNode[]): ReadonlyMap<number, Member[]> {
+  const groups = new Map<number, Member[]>();
+  for (const { status: node } of nodes) {
+    for (const replica of node?.groups ?? []) {
+      if (!replica.storage.includes(replica.replica)) continue;
+      groups.set(replica.group, [...(groups.get(replica.group) ?? []), { node: node!, replica }]);
+    }
+  }
+  return groups;
+}
+
+/** Whether all members follow the leader, are connected to each other and understand the request. */
+function canHandOver(leader: GroupStatus, members: readonly Member[]): boolean {
+  if (members.length !== leader.members.length) return false;
+  return members.every(({ node, replica }) => {
+    const follows = replica.epoch === leader.epoch && replica.leader === leader.replica;
+    const isConnected = members.every((other) => {
+      return other.node === node || node.peers.includes(other.node.node);
+    });
+    return follows && isConnected && node.handsOver === true;
+  });
+}
+
+export class LeaderBalance {
+  readonly #history = new Map<string, History>();
+  #nodes: readonly ObservedNode[] = [];
+  #isBalancing = false;
+  /** Groups take turns, so that one whose follower lags does not block the others. */
+  #lastGroup = 0;
+
+  /** To be called with every poll of the nodes, also while the region is being healed. */
+  observe(nodes: readonly ObservedNode[], nowMs: number): void {
+    this.#nodes = nodes;
+    for (const node of nodes) {
+      const { entry, status, run } = node;
+      const led = ledBy(status);
+      const history = this.#history.get(entry.id);
+      if (history === undefined) {
+        const first = { run, led, stableSinceMs: nowMs, waitMs: settleMs, receivedMs: undefined };
+        this.#history.set(entry.id, first);
+        continue;
+      }
+      // The groups of a deleted table are not lost: the node no longer holds them.
+      const hasLost = status?.groups.some(({ group }) => history.led.has(group) && !led.has(group));
+      if (!isHealthy(node) || run !== history.run || hasLost === true) setBack(history, nowMs);
+      history.run = run;
+      history.led = led;
+    }
+  }
+
+  /** The next move, given the last observation. Only for a region with nothing to heal. */
+  next(nowMs: number): LeaderMove | undefined {
+    const leads = ({ node }: Member): number => this.#history.get(node.node)!.led.size;
+    const isSettled = ({ node }: Member): boolean => {
+      const { stableSinceMs, waitMs } = this.#history.get(node.node)!;
+      return nowMs - stableSinceMs >= waitMs;
+    };
+    const choices = [...membersByGroup(this.#nodes)].flatMap(([group, members]) => {
+      const from = members.find(({ replica }) => replica.serving);
+      if (from === undefined) return [];
+      const gapMin = this.#isBalancing ? 2 : Math.max(startGap, startShare * leads(from));
+      return members
+        .map((to) => ({ group, members, from, to, gap: leads(from) - leads(to) }))
+        .filter(({ to, gap }) => gap >= gapMin && isSettled(to))
+        .filter(() => canHandOver(from.replica, members));
+    });
+    const isLater = (group: number): number => Number(group > this.#lastGroup);
+    const [best] = choices.sort((a, b) => {
+      return b.gap - a.gap || isLater(b.group) - isLater(a.group) || a.group - b.group;
+    });
+    this.#isBalancing = best !== undefined;
+    if (best === undefined) return undefined;
+    const { group, members, from, to } = best;
+    this.#lastGroup = group;
+    const order = [...members.filter((member) => member !== from), from];
+    return {
+      group,
+      op: { kind: 'handOver', from: from.replica.replica, to: to.replica.replica },
+      nodes: order.map(({ node }) => node.node),
+    };
+  }
+
+  /** The leader has accepted the move. A successor that does not take over counts as having lost the group. */
+  moved({ group, op }: LeaderMove, nowMs: number): void {
+    for (const { node, replica } of membersByGroup(this.#nodes).get(group) ?? []) {
+      const history = this.#history.get(node.node)!;
+      history.led.delete(group);
+      if (replica.replica !== op.to) continue;
+      history.led.add(group);
+      history.receivedMs = nowMs;
+    }
+  }
+}
+
+function setBack(history: History, nowMs: number): void {
+  const { receivedMs, stableSinceMs, waitMs } = history;
+  if (receivedMs !== undefined && nowMs - receivedMs < soonMs)
+    history.waitMs = Math.min(2 * waitMs, settleMsMax);
+  else if (nowMs - stableSinceMs >= waitMs + soonMs) history.waitMs = settleMs;
+  history.stableSinceMs = nowMs;
+  history.receivedMs = undefined;
+}

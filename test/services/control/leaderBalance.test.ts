@@ -1,0 +1,99 @@
+/** Which leaders move, and when none does. */
+import { describe, expect, it } from 'vitest';
+import { LeaderBalance, settleMs } from '../../../src/services/control/leaderBalance.ts';
+import type { ObservedNode } from '../../../src/services/control/leaderBalance.ts';
+import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+
+const ids = ['n1', 'n2', 'n3'];
+const address = { host: '127.0.0.1', port: 1 };
+
+/** Three nodes that hold every group, under a replica name equal to the node's. */
+class Region {
+  readonly #balance = new LeaderBalance();
+  /** By group number, from 1. */
+  readonly leaders: string[];
+  change = (node: ObservedNode): ObservedNode => node;
+  #nowMs = 0;
+
+  constructor(...leads: number[]) {
+    this.leaders = ids.flatMap((id, i) => Array<string>(leads[i]!).fill(id));
+  }
+
+  get leads(): number[] {
+    return ids.map((id) => this.leaders.filter((leader) => leader === id).length);
+  }
+
+  #observed(id: string): ObservedNode {
+    const groups = this.leaders.map((leader, i) => {
+      const about = { group: i + 1, replica: id, epoch: 1, members: ids, storage: ids };
+      return { ...about, leader, serving: leader === id } as unknown as GroupStatus;
+    });
+    const peers = ids.filter((other) => other !== id);
+    const about = { node: id, zone: id, region: 'local', mode: 'up' } as const;
+    const status = { ...about, peers, groups, reasons: [], handsOver: true };
+    return { entry: { id, zone: id, role: 'storage', address, http: address }, status, run: 1 };
+  }
+
+  /** Polls every five seconds and returns the number of moves. `winner` wins each election. */
+  pass(ms: number, winner = (to: string, _from: string): string => to): number {
+    let moves = 0;
+    for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += 5_000) {
+      const nodes = ids.map((id) => this.change(this.#observed(id)));
+      this.#balance.observe(nodes, this.#nowMs);
+      const move = this.#balance.next(this.#nowMs);
+      if (move === undefined) continue;
+      expect(move.nodes.at(-1)).toBe(this.leaders[move.group - 1]);
+      this.#balance.moved(move, this.#nowMs);
+      this.leaders[move.group - 1] = winner(move.op.to, move.op.from);
+      moves += 1;
+    }
+    return moves;
+  }
+}
+
+const onN3 =
+  (change: (node: ObservedNode) => Partial<ObservedNode>) =>
+  (node: ObservedNode): ObservedNode =>
+    node.entry.id === 'n3' ? { ...node, ...change(node) } : node;
+const n3Reports = (changed: Partial<NodeStatus>): Region['change'] =>
+  onN3(({ status }) => ({ status: { ...status!, ...changed } }));
+
+describe('leader balancing', () => {
+  it('waits for the nodes to settle, makes the fewest moves, and stops', () => {
+    const region = new Region(0, 10, 0);
+    expect(region.pass(settleMs)).toBe(0);
+    expect(region.pass(600_000)).toBe(6);
+    expect(region.leads).toEqual([3, 4, 3]);
+  });
+
+  it.each([
+    [2, 0, 0],
+    [5, 3, 3],
+    [52, 50, 48],
+  ])('tolerates %i, %i and %i leaders', (...leads) => {
+    expect(new Region(...leads).pass(2 * settleMs)).toBe(0);
+  });
+
+  it.each([
+    ['has a health problem', n3Reports({ reasons: ['its disk is almost full'] })],
+    ['is read-only', n3Reports({ mode: 'readOnly' })],
+    ['cannot reach a member', n3Reports({ peers: ['n1'] })],
+    ['runs an earlier version', n3Reports({ handsOver: false })],
+    ['is leaving', onN3(({ entry }) => ({ entry: { ...entry, leaving: true } }))],
+    ['keeps restarting', onN3(() => ({ run: {} }))],
+  ])('gives no leader to a node that %s', (_, change) => {
+    const region = new Region(7, 4, 0);
+    region.change = change;
+    region.pass(10 * settleMs);
+    expect(region.leads[2]).toBe(0);
+  });
+
+  it('backs off from a node that does not keep its leaders, and uses it once it does', () => {
+    const region = new Region(5, 5, 0);
+    const hourMs = 3_600_000;
+    // After 30 s, then 1, 2, 4, 8 and 16 minutes.
+    expect(region.pass(hourMs, (_, from) => from)).toBe(6);
+    region.pass(hourMs);
+    expect(region.leads[2]).toBe(3);
+  });
+});
