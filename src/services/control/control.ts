@@ -30,6 +30,8 @@ import { BadConfig } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { zonesOf } from '../region/regionFaults.ts';
 import { nodeStatuses, withoutLeft } from '../node/status/nodeStatus.ts';
+import { spacePage } from '../node/status/nodePages.ts';
+import type { Space } from '../../world/freeSpace.ts';
 import { operatorsPage } from './page/operatorsPage.ts';
 import { overviewPage, Overviews } from './page/overview.ts';
 import { Placing } from './placing.ts';
@@ -42,6 +44,7 @@ import { connect } from '../requests/client.ts';
 import { regionTime } from '../requests/regionTime.ts';
 import { regionStatus } from './regionStatus.ts';
 import type { RegionStatus } from './regionStatus.ts';
+import { archiveStatus } from './storageStatus.ts';
 import { instanceStatuses, tableStatuses } from './tableStatus.ts';
 import { scrub } from '../scrub/scrub.ts';
 import type { SeenArchive } from '../scrub/scrub.ts';
@@ -108,6 +111,7 @@ function splittingOf(
   o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
 ): {
   readonly tables: Splitting['tables'];
+  readonly bytesOf: Splitting['bytesOf'];
   readonly consumers: Consumers;
   close(): Promise<void>;
 } {
@@ -123,6 +127,8 @@ function splittingOf(
     get tables() {
       return splitting.tables;
     },
+    // The engine in memory cannot estimate sizes.
+    bytesOf: (table, group) => (region.inMemory ? undefined : splitting.bytesOf(table, group)),
     consumers: new Consumers({ region, items, clock: realClock, fetchPage: o.fetchLast }),
     async close() {
       client.close();
@@ -202,31 +208,54 @@ interface Shown {
   readonly agents: Agents;
   /** With the groups of tables. */
   readonly whole: () => RegionConfig;
-  readonly splitting: Pick<Splitting, 'tables'>;
+  readonly splitting: Pick<Splitting, 'tables' | 'bytesOf'>;
+  readonly marker: Pick<ArchiveMarker, 'throughMs'> | undefined;
   readonly scrubbing: Scrubbing;
   readonly availability: Availability;
   readonly placing: Pick<Placing, 'splitsOf'>;
 }
 
+/** Nodes that are down, in memory or of an earlier version are left out. */
+async function disksOf(
+  { nodes }: RegionConfig,
+  ask: (http: Address, path: string) => Promise<unknown>,
+): Promise<ReadonlyMap<string, Space>> {
+  const disks = new Map<string, Space>();
+  await Promise.all(
+    nodes.map(async ({ id, http }) => {
+      const space = (await ask(http, spacePage).catch(() => undefined)) as Space | undefined;
+      if (space !== undefined && space.sizeBytes > 0) disks.set(id, space);
+    }),
+  );
+  return disks;
+}
+
 function statusOf({ region, keys, agents, ...o }: Shown): () => Promise<RegionStatus> {
   const ask = (http: Address, path: string): Promise<unknown> =>
     fetchPage(http, path, { agents, keys, timeoutMs: nodeAskMs });
+  const startedMs = wallMs();
   return async () => {
-    const [seen, metadata] = await Promise.all([
+    const [seen, metadata, disks] = await Promise.all([
       nodeStatuses(region, keys, ask),
       instanceStatuses(region, ask),
+      disksOf(region, ask),
     ]);
     const leftMs = certificateLeftMs(keys);
     const certificate = leftMs === undefined ? {} : { certificateLeftMs: leftMs };
-    const shown = regionStatus(o.whole(), seen);
+    const shown = regionStatus(o.whole(), seen, disks);
     const leaders = new Map(shown.groups.map(({ group, leader }) => [group, leader]));
     const tables = tableStatuses(
       o.splitting.tables,
       (group) => leaders.get(group) ?? '',
       (id) => o.placing.splitsOf(id),
+      (id, group) => o.splitting.bytesOf(id, group),
     );
     const availability = o.availability.status();
-    return { ...shown, tables, metadata, availability, scrub: o.scrubbing.status, ...certificate };
+    const archive = region.archive && {
+      archive: archiveStatus(o.marker?.throughMs, startedMs, wallMs()),
+    };
+    const scrub = o.scrubbing.status;
+    return { ...shown, tables, metadata, availability, scrub, ...archive, ...certificate };
   };
 }
 
@@ -269,6 +298,7 @@ export async function startControl(
   const ended = endedOf(region, logger, { keys, placing });
   const scrubbing = scrubbingOf(whole, logger, keys);
   const availability = availabilityOf(region, logger);
+  const marker = await markerOf(whole, logger, { keys, fetchLast });
   const shown = { region, keys, agents, whole, splitting, scrubbing, placing, availability };
   const pages = {
     ...access,
@@ -280,10 +310,9 @@ export async function startControl(
       return jsonPage({});
     },
     [reportsPage]: availability,
-    ...shownPages(shown, splitting.consumers),
+    ...shownPages({ ...shown, marker }, splitting.consumers),
   };
   const httpServer = await startHttpServer(region.control, pages, keys);
-  const marker = await markerOf(whole, logger, { keys, fetchLast });
   const written = new GroupWrites(splitting.consumers, realClock);
   const healer = new Healer({
     written: () => written.current,

@@ -27,6 +27,11 @@ const gauges: Readonly<Record<string, readonly [string, (status: RegionStatus) =
     'Partitions being split',
     ({ tables = [] }) => tables.reduce((sum, { splits }) => sum + splits, 0),
   ],
+  triad_archive_lag_seconds: [
+    'Seconds since the latest time through which the archive is complete, ' +
+      'or since the control plane started; 0 without an archive',
+    ({ archive }) => archive?.lagSeconds ?? 0,
+  ],
   triad_scrub_oldest_age_seconds: [
     'Seconds since the least recently scrubbed group was scrubbed, ' +
       'or since the control plane started',

@@ -11,6 +11,9 @@ import { nodeOf } from '../region/replicaNames.ts';
 import { instanceLines, tableLines } from './tableStatus.ts';
 import type { InstanceStatus, TableStatus } from './tableStatus.ts';
 import type { ScrubStatus } from '../scrub/scrubbing.ts';
+import type { Space } from '../../world/freeSpace.ts';
+import { archiveText } from './storageStatus.ts';
+import type { ArchiveStatus } from './storageStatus.ts';
 import { zoneWarnings } from './zoneWarnings.ts';
 
 export interface RegionStatus {
@@ -25,6 +28,8 @@ export interface RegionStatus {
     readonly leads: number;
     /** What is not well with it, as it says. */
     readonly reasons: readonly string[];
+    /** Absent if the node does not report it. */
+    readonly disk?: Space;
   }[];
   readonly groups: readonly {
     readonly group: number;
@@ -59,6 +64,8 @@ export interface RegionStatus {
   /** Instances of the metadata service. */
   readonly metadata?: readonly InstanceStatus[];
   readonly availability?: AvailabilityStatus;
+  /** Absent in a region without an archive. */
+  readonly archive?: ArchiveStatus;
   /** Of the scrubs that run by themselves. */
   readonly scrub?: ScrubStatus;
   /** Until the certificate of the control plane ends, where it has one. */
@@ -68,6 +75,7 @@ export interface RegionStatus {
 export function regionStatus(
   region: RegionConfig,
   seen: readonly (NodeStatus | undefined)[],
+  disks: ReadonlyMap<string, Space> = new Map(),
 ): RegionStatus {
   const at = (node: string): NodeStatus | undefined => seen.find((each) => each?.node === node);
   // One that was to leave, and has gone, is none of the region's any more.
@@ -77,7 +85,8 @@ export function regionStatus(
     const reasons = [...said, ...[terms && misjudged(region, terms)].flatMap((why) => why ?? [])];
     const leads = groups.filter(({ phase }) => phase === 'leader').length;
     const up = at(id) !== undefined;
-    return { node: id, zone, up, mode, replicas: groups.length, leads, reasons };
+    const disk = disks.has(id) && { disk: disks.get(id)! };
+    return { node: id, zone, up, mode, replicas: groups.length, leads, reasons, ...disk };
   });
   const zoneOf = zoneOfNode(region.nodes);
   const groups = region.groups.map((config) => {
@@ -198,6 +207,7 @@ export function statusText(status: RegionStatus): string {
   if (order.length > shownMax) lines.push(`  … and ${order.length - shownMax} more groups`);
   lines.push(...tableLines(status.tables ?? []), ...instanceLines(status.metadata ?? []));
   if (availability !== undefined) lines.push(...availabilityLines(availability));
+  if (status.archive !== undefined) lines.push('', `  archive: ${archiveText(status.archive)}`);
   const scrubbed = scrub === undefined ? [] : scrubLines(scrub, groups.length);
   return `${[...lines, ...scrubbed].join('\n')}\n`;
 }

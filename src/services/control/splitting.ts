@@ -40,6 +40,8 @@ export class Splitting {
   /** Since the tables were read. */
   #hasSplit = false;
   #closed = false;
+  /** The last measured size of each partition, by table ID and group. */
+  readonly #bytes = new Map<string, Map<number, number>>();
   /** As they were when they were looked at last. */
   tables: readonly PlacedRecord[] = [];
 
@@ -49,6 +51,11 @@ export class Splitting {
     this.#tables = new TableRecords(o.items);
     this.#due = new DueSplits(o.enough);
     this.#rest();
+  }
+
+  /** The approximate size of one replica on disk; undefined until it has been measured. */
+  bytesOf(table: string, group: number): number | undefined {
+    return this.#bytes.get(table)?.get(group);
   }
 
   #rest(tookMs = 0): void {
@@ -78,6 +85,7 @@ export class Splitting {
     this.#hasSplit = false;
     const ids = new Set(this.tables.map(({ id }) => id));
     this.#due.keep([...ids]);
+    for (const id of this.#bytes.keys()) if (!ids.has(id)) this.#bytes.delete(id);
     this.#o.items.forget(before.map(({ id }) => id).filter((id) => !ids.has(id)));
   }
 
@@ -108,6 +116,8 @@ export class Splitting {
     const { splitter, enough, logger, clock } = this.#o;
     await splitter.goOn(table, seen);
     const loads = await splitter.loads(table, enough, seen);
+    const measured = loads.map(({ range, bytes }) => [range.group, bytes] as const);
+    this.#bytes.set(table.id, new Map([...(this.#bytes.get(table.id) ?? []), ...measured]));
     for (const { range, at, why } of this.#due.of(table.id, loads, clock.nowMs())) {
       if (this.#closed) return;
       await splitter.splitMeasured(table, range, at).then((done) => {

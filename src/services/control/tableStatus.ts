@@ -11,6 +11,8 @@ export interface TableStatus {
   readonly status: string;
   /** So many of its groups are splitting. */
   readonly splits: number;
+  /** The approximate size of one copy on disk. Absent until every partition has been measured. */
+  readonly bytes?: number;
   /** In the order of their places: `from` on, and before the next one's. */
   readonly partitions: readonly {
     readonly group: number;
@@ -29,13 +31,17 @@ export const tableStatuses = (
   records: readonly PlacedRecord[],
   leaderOf: (group: number) => string,
   splitsOf: (id: string) => number,
+  bytesOf: (id: string, group: number) => number | undefined = () => undefined,
 ): readonly TableStatus[] =>
   records.flatMap(({ id, name, status, parts, owners }) => {
     if (parts === undefined) return [];
     const partitions = (owners ?? ownersOf(parts)).map(({ group, from }) => {
       return { group, from, leader: leaderOf(group) };
     });
-    return { table: name, status, partitions, splits: splitsOf(id) };
+    const sizes = partitions.flatMap(({ group }) => bytesOf(id, group) ?? []);
+    const bytes = sizes.reduce((sum, size) => sum + size, 0);
+    const size = sizes.length === partitions.length && { bytes };
+    return { table: name, status, partitions, splits: splitsOf(id), ...size };
   });
 
 /** Of all instances, as far as they answer. */

@@ -134,7 +134,9 @@ describe('the status of a region', () => {
       records,
       (number) => ['', 'n1', 'n2', 'n1'][number]!,
       (id) => (id === 'a' ? 1 : 0),
+      (id, group) => (id === 'a' ? 10 * group : undefined),
     );
+    expect(tables.map(({ bytes }) => bytes)).toEqual([60, undefined]);
     const known = { partitions: 4, bytes: 5_000, asked: 7, digest: 1, news: 4, nodes: ['n1'] };
     const metadata = [
       { node: 'm1', up: true, ...known },

@@ -55,7 +55,7 @@ h1 .dot{width:.8rem;height:.8rem;margin-left:.3rem;box-shadow:0 0 0 .3rem var(--
 .told li+li{border-top:1px solid var(--paper)}
 .told b{flex:none;width:4.2rem;color:var(--text);font-size:.72rem;letter-spacing:.05em;text-transform:uppercase}
 .told time{margin-left:auto;color:var(--muted);font-size:.82rem;white-space:nowrap}
-.tiles{display:grid;grid-template-columns:repeat(6,1fr);gap:1px;margin-top:1.2rem;background:var(--line);border:1px solid var(--line);border-radius:10px;overflow:hidden}
+.tiles{display:grid;grid-template-columns:repeat(4,1fr);gap:1px;margin-top:1.2rem;background:var(--line);border:1px solid var(--line);border-radius:10px;overflow:hidden}
 .tile{background:var(--card);padding:.9rem 1.1rem}
 .tile dd{font-size:1.6rem;line-height:1.35;font-weight:620;letter-spacing:-.025em;white-space:nowrap}
 .tile dt,.tile .note{color:var(--muted);font-size:.8rem;font-weight:400;letter-spacing:0;white-space:normal}
@@ -73,6 +73,7 @@ const availability = `
 .zone{padding:.85rem 1.1rem 1rem}.zone header{display:flex;justify-content:space-between;align-items:center;gap:.5rem}
 .zone li{display:grid;grid-template-columns:auto 1fr auto;align-items:center;gap:.25rem .5rem;margin-top:.65rem;overflow-wrap:anywhere}
 .zone li b{min-width:2rem}.zone li span{font-size:.82rem}.zone li span:not(.bad){color:var(--muted)}
+.zone .disk{grid-column:1/-1}
 .zone svg{grid-column:1/-1;height:5px;border-radius:3px;background:var(--faint)}
 .why{margin-top:.7rem;font-size:.82rem;color:var(--warn);overflow-wrap:anywhere}
 `;
@@ -80,7 +81,7 @@ const availability = `
 const tables = `
 input{font:inherit;font-size:.85rem;color:inherit;background:var(--card);border:1px solid var(--line);border-radius:7px;padding:.25rem .6rem;width:11rem}
 .tables{overflow:hidden}
-.line{display:grid;grid-template-columns:minmax(0,1.25fr) minmax(0,1fr) repeat(5,4.9rem) 7.5rem;gap:0 .7rem;align-items:center;padding:.5rem 1.1rem}
+.line{display:grid;grid-template-columns:minmax(0,1.25fr) minmax(0,1fr) repeat(6,4.9rem) 7.5rem;gap:0 .7rem;align-items:center;padding:.5rem 1.1rem}
 .line>:last-child{padding-left:.7rem}
 .head{color:var(--muted);font-size:.78rem}.cell{text-align:right;white-space:nowrap}
 .table,.last{border-top:1px solid var(--line)}
@@ -102,9 +103,8 @@ th,td{text-align:right;padding:.15rem 0;white-space:nowrap}tr>:nth-child(-n+2){t
 
 const narrow = `
 @media (max-width:62rem){
-.tiles{grid-template-columns:repeat(3,1fr)}
 .head,.line .bars{display:none}.head+.table{border:0}
-.line{grid-template-columns:repeat(5,1fr);gap:.4rem .3rem;padding-block:.7rem}
+.line{grid-template-columns:repeat(6,1fr);gap:.4rem .3rem;padding-block:.7rem}
 .line .name,.map{grid-column:1/-1}
 .cell{text-align:left;font-size:.85rem}.cell::after{content:attr(data-label);display:block;color:var(--muted);font-size:.7rem}}
 @media (max-width:40rem){
@@ -113,7 +113,7 @@ nav>div,main,footer{padding-inline:.9rem}h1{font-size:1.45rem}
 .told li{flex-wrap:wrap}.told span{order:1;width:100%}
 .legend{margin-left:0;width:100%}input{width:100%;font-size:1rem}
 .lane{grid-template-columns:1fr auto}.lane>:nth-child(2){order:1;grid-column:1/-1}.axis>span{display:none}
-.line,.inside{padding-inline:.8rem}}
+.line{grid-template-columns:repeat(3,1fr)}.line,.inside{padding-inline:.8rem}}
 `;
 
 export const pageStyle = [colours, frame, summary, availability, tables, narrow].join('');

@@ -1,10 +1,11 @@
-/** The top of the page: whether all is well, what is not, and the region in five numbers. */
+/** The top of the page: whether all is well, what is not, and the region in a few numbers. */
 import type { Alarm } from '../../availability/alarms.ts';
 import { span } from '../../availability/availabilityText.ts';
 import { percent } from '../../availability/counts.ts';
 import type { Kind } from '../../availability/counts.ts';
 import { certificateEnds } from '../../region/certificates.ts';
 import { sumOf } from '../consumers.ts';
+import { archiveText, isLate, lagText, sizeText, usedPercent } from '../storageStatus.ts';
 import { amount, counted, share, timeOf } from './figures.ts';
 import type { Tone } from './figures.ts';
 import { markup } from './markup.ts';
@@ -17,7 +18,7 @@ const capital = (text: string): string => text.charAt(0).toUpperCase() + text.sl
 
 /** What is not well, though no customer may have noticed. */
 function noticesOf(overview: Overview): readonly string[] {
-  const { nodes, groups, metadata = [], scrub, certificateLeftMs } = overview;
+  const { nodes, groups, metadata = [], scrub, archive, certificateLeftMs } = overview;
   const leaderless = groups.filter(({ leader }) => leader === '').length;
   const short = groups.filter(({ members }) => members.some(({ role }) => role === 'log')).length;
   const ends = certificateEnds(certificateLeftMs);
@@ -29,6 +30,7 @@ function noticesOf(overview: Overview): readonly string[] {
       `A replica of ${counted(short, 'group')} is missing: do not wipe any node until it is rebuilt`,
     ...(overview.zoneWarnings ?? []).map(capital),
     ...nodes.flatMap(({ node, reasons }) => reasons.map((why) => `${node}: ${why}`)),
+    archive !== undefined && isLate(archive) && `The archive is behind: ${archiveText(archive)}`,
     ends !== undefined && `The control plane: ${ends}`,
   ].filter((notice) => notice !== false);
 }
@@ -54,7 +56,29 @@ export function alarmItem({ rule, text, sinceMs, untilMs }: Alarm, nowMs: number
 const tile = (name: string, value: Markup | string, note: string): Markup =>
   markup`<div class="tile"><dt>${name}</dt><dd>${value}</dd><dd class="note">${note}</dd></div>`;
 
-function tiles({ availability, uses, tables = [] }: Overview): Markup {
+function diskTile({ nodes }: Overview): Markup {
+  const [fullest] = nodes
+    .flatMap(({ node, disk }) => (disk === undefined ? [] : { node, disk }))
+    .sort((a, b) => usedPercent(b.disk) - usedPercent(a.disk));
+  if (fullest === undefined) return tile('Fullest disk', '–', 'not reported');
+  const { node, disk } = fullest;
+  return tile(
+    'Fullest disk',
+    `${usedPercent(disk)} %`,
+    `${sizeText(disk.freeBytes)} free on ${node}`,
+  );
+}
+
+function archiveTile({ archive }: Overview): Markup {
+  if (archive === undefined) return tile('Archive lag', '–', 'no archive');
+  const { throughMs } = archive;
+  if (throughMs === undefined) return tile('Archive lag', '–', 'not confirmed yet');
+  const lag = markup`<span class="${isLate(archive) && 'warn'}">${lagText(archive)}</span>`;
+  return tile('Archive lag', lag, `complete through ${timeOf(throughMs)} UTC`);
+}
+
+function tiles(overview: Overview): Markup {
+  const { availability, uses, tables = [] } = overview;
   const { served } = availability.service;
   const available = (name: string, kind: Kind): Markup => {
     const note = served ? `${percent(served.mean[kind])} on average` : 'no requests yet';
@@ -71,6 +95,8 @@ ${tile('Read units', rate(read), 'per second')}
 ${tile('Write units', rate(write), 'per second')}
 ${tile('Throttled', markup`<span class="${throttled > 0 && 'warn'}">${rate(throttled)}</span>`, 'requests per second')}
 ${tile('Partitions', amount(partitions), splits > 0 ? `${amount(splits)} splitting` : 'none splitting')}
+${diskTile(overview)}
+${archiveTile(overview)}
 </dl>`;
 }
 

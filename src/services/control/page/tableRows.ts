@@ -19,6 +19,7 @@ export interface TableRow extends Used, Seen {
   readonly table: string;
   readonly status: string;
   readonly splits: number;
+  readonly bytes: number | undefined;
   readonly isAlarmed: boolean;
   readonly partitions: readonly PartitionRow[];
 }
@@ -70,7 +71,7 @@ export function tableRows({ tables = [], uses = [], availability }: Overview): r
   );
   const names = new Set([...placed.keys(), ...asked.map(({ table }) => table)]);
   const rows = [...names].sort().map((table): TableRow => {
-    const { status = 'ACTIVE', splits = 0, partitions = [] } = placed.get(table) ?? {};
+    const { status = 'ACTIVE', splits = 0, partitions = [], bytes } = placed.get(table) ?? {};
     const own = used.get(table) ?? [];
     return {
       ...seen.get(table),
@@ -78,6 +79,7 @@ export function tableRows({ tables = [], uses = [], availability }: Overview): r
       table,
       status,
       splits,
+      bytes,
       isAlarmed: alarmed.some(({ subject }) => subject === table),
       partitions: partitionRows(partitions, own),
     };

@@ -4,6 +4,7 @@ import { tableWindows } from '../../availability/availability.ts';
 import type { Figures } from '../../availability/availability.ts';
 import { together } from '../../availability/counts.ts';
 import type { Used } from '../consumers.ts';
+import { sizeText } from '../storageStatus.ts';
 import { amount, badge, bars, counted, share } from './figures.ts';
 import { markup } from './markup.ts';
 import type { Markup } from './markup.ts';
@@ -73,6 +74,9 @@ function badges({ isAlarmed, status, splits }: TableRow): Markup {
   return markup`${isAlarmed && badge('bad', 'alarm')}${splits > 0 && badge('busy', `${splits} splitting`)}${status !== 'ACTIVE' && badge('quiet', status.toLowerCase())}`;
 }
 
+const size = ({ bytes }: TableRow): Markup =>
+  bytes === undefined ? markup`<span class="quiet">–</span>` : markup`${sizeText(bytes)}`;
+
 const cell = (label: string, value: Markup): Markup =>
   markup`<span class="cell" data-label="${label}">${value}</span>`;
 
@@ -80,13 +84,13 @@ function tableItem(row: TableRow, nowMs: number): Markup {
   const { table, served } = row;
   return markup`<details class="table" data-key="table ${table}" data-name="${table}"><summary class="line">
 <span class="name"><b title="${table}">${table}</b>${badges(row)}</span>${heatMap(row)}
-${cell('read units', rate(row.read))}${cell('write units', rate(row.write))}${cell('throttled', rate(row.throttled, 'warn'))}
+${cell('on disk', size(row))}${cell('read units', rate(row.read))}${cell('write units', rate(row.write))}${cell('throttled', rate(row.throttled, 'warn'))}
 ${cell('reads OK', share(served?.lately.read))}${cell('writes OK', share(served?.lately.write))}${history(served, nowMs)}
 </summary><div class="inside">${partitionTable(row)}${clientsLine(row, nowMs)}</div></details>`;
 }
 
 const head = markup`<div class="line head" aria-hidden="true"><span>Table</span><span>Partitions by key range</span>
-<span class="cell">Read units</span><span class="cell">Write units</span><span class="cell">Throttled</span>
+<span class="cell" title="Approximate size of one copy">On disk</span><span class="cell">Read units</span><span class="cell">Write units</span><span class="cell">Throttled</span>
 <span class="cell">Reads OK</span><span class="cell">Writes OK</span><span>Last 2 hours</span></div>`;
 
 const legend = markup`<p class="legend"><span>idle ${heatSteps.map((_, i) => markup`<i class="heat${i + 1}"></i>`)}at its limit</span><span><i class="warn"></i>throttled</span><span><i class="bad"></i>no leader</span></p>`;

@@ -4,6 +4,7 @@ import type { CanaryStatus } from '../../availability/availability.ts';
 import { span } from '../../availability/availabilityText.ts';
 import { together } from '../../availability/counts.ts';
 import { stateText } from '../regionStatus.ts';
+import { diskText } from '../storageStatus.ts';
 import { amount, badge, counted, shareText, toneOf } from './figures.ts';
 import { markup } from './markup.ts';
 import type { Markup } from './markup.ts';
@@ -11,14 +12,16 @@ import type { Overview } from './overview.ts';
 
 type Node = Overview['nodes'][number];
 
-function nodeRow({ node, up, mode, replicas, leads, reasons }: Node, replicasMax: number): Markup {
+function nodeRow(status: Node, replicasMax: number): Markup {
+  const { node, up, mode, replicas, leads, reasons, disk } = status;
   const isWell = mode === 'up' && reasons.length === 0;
   const tone = !up ? 'bad' : isWell ? 'good' : 'warn';
   const load = `leads ${amount(leads)} of ${counted(replicas, 'group')}`;
   const state = mode === 'up' ? '' : `${stateText[mode]}, `;
   const text = !up ? 'down' : state + (replicas === 0 ? 'no replicas' : load);
   return markup`<li><i class="dot ${tone}"></i><b>${node}</b><span class="${!up && 'bad'}">${text}</span>
-<svg viewBox="0 0 ${replicasMax} 1" preserveAspectRatio="none" aria-hidden="true"><rect class="held" width="${replicas}" height="1"/><rect class="led" width="${leads}" height="1"/></svg></li>`;
+<svg viewBox="0 0 ${replicasMax} 1" preserveAspectRatio="none" aria-hidden="true"><rect class="held" width="${replicas}" height="1"/><rect class="led" width="${leads}" height="1"/></svg>
+${disk !== undefined && markup`<span class="disk">disk ${diskText(disk)}</span>`}</li>`;
 }
 
 function canaryBadge(canary: CanaryStatus | undefined): Markup {

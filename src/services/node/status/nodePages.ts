@@ -145,6 +145,9 @@ const gaugesOf =
     });
   };
 
+/** Apart from `/status`, which is sent only when it has changed. */
+export const spacePage = '/space';
+
 export interface Measured {
   /** Undefined where nothing is kept on a disk. */
   readonly space: (() => Promise<Space>) | undefined;
@@ -172,6 +175,7 @@ export function nodePages(
   });
   return {
     ...statePages(node, around),
+    ...(space !== undefined && { [spacePage]: async () => jsonPage(await space()) }),
     '/metrics': async () => ({
       type: 'text/plain; version=0.0.4',
       body: `${await registry.metrics()}${node.times.text}${node.admission.consumption.metrics}`,

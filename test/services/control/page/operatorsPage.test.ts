@@ -59,6 +59,21 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
     expect(await texts('.zone li b')).toEqual(['n1', 'n2', 'n3', 'l1']);
   });
 
+  it('shows disk use, table sizes and archive lag, and warns of a late archive', async () => {
+    const healthy = overviewOf({ tables: 2 });
+    await open(healthy);
+    expect((await texts('.tile dd')).slice(-4)).toEqual([
+      ...['30 %', '348 GB free on n3'],
+      ...['7 s', 'complete through 14:33 UTC'],
+    ]);
+    expect((await texts('.disk'))[0]).toBe('disk 27 % used, 362 GB free');
+    expect((await texts('[data-label="on disk"]')).sort()).toEqual(['24 GB', '99 GB']);
+    await open({ ...healthy, archive: { lagSeconds: 180 } });
+    expect(await texts('#summary .told.warn li')).toEqual([
+      'The archive is behind: not confirmed complete since the control plane started 3 min ago',
+    ]);
+  });
+
   it('puts trouble first among 100 tables, and fits every screen, light and dark', async () => {
     await open(overviewOf({ tables: 100, isBad: true }));
     expect(await page.title()).toBe('4 alarms · shop-eu · triad');

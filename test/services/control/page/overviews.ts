@@ -7,6 +7,7 @@ import { windowMs } from '../../../../src/services/availability/series.ts';
 import { sumOf } from '../../../../src/services/control/consumers.ts';
 import type { TableUse } from '../../../../src/services/control/consumers.ts';
 import type { Overview } from '../../../../src/services/control/page/overview.ts';
+import { archiveStatus } from '../../../../src/services/control/storageStatus.ts';
 import type { TableStatus } from '../../../../src/services/control/tableStatus.ts';
 import { placeLetters } from '../../../../src/storage/placement.ts';
 import type { Clock } from '../../../../src/world/clock.ts';
@@ -31,7 +32,8 @@ function tableOf(i: number, isBad: boolean): TableStatus {
     leader: isBad && i === 0 && j === 11 ? '' : `n${1 + (j % 3)}`,
   }));
   const table = names[i] ?? `tenant-${i}.${'events-of-the-day-'.repeat(i % 10 === 0 ? 12 : 0)}log`;
-  return { table, status: 'ACTIVE', splits: i === 1 ? 1 : 0, partitions };
+  const bytes = Math.round((count * 6.2e9) / (1 + i ** 3));
+  return { table, status: 'ACTIVE', splits: i === 1 ? 1 : 0, partitions, bytes };
 }
 
 function useOf({ table, partitions }: TableStatus, i: number, random: SeededRandom): TableUse {
@@ -106,6 +108,9 @@ export function overviewOf({ tables: count, isBad = false }: Day): Overview {
       mode: up ? 'up' : 'down',
       ...held,
       reasons: [],
+      ...(up && {
+        disk: { sizeBytes: 500e9, freeBytes: node === 'l1' ? 498e9 : (362 - 7 * i) * 1e9 },
+      }),
     } as const;
   });
   return {
@@ -119,6 +124,7 @@ export function overviewOf({ tables: count, isBad = false }: Day): Overview {
       copying: [],
     })),
     tables,
+    archive: archiveStatus(endMs - (isBad ? 200_000 : 7_000), 0, endMs),
     metadata: [{ node: 'm1', up: true }],
     uses: tables.map((table, i) => useOf(table, i, random)),
     availability: availabilityOf(
