@@ -96,7 +96,7 @@ async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
   };
   const request = { atMs, group, allowPartial };
   const restored = await restoreTo({ from, data, placed: besides, progress, ...request });
-  const { groups, warnings, missing } = restored;
+  const { groups, provenMs, warnings, missing } = restored;
   for (const warning of warnings) process.stderr.write(`triad restore: warning: ${warning}\n`);
   if (missing.length > 0) {
     process.stderr.write(
@@ -108,8 +108,13 @@ async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
   const what = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? all : `group ${group}`}`;
   const end = restored.atMs < atMs ? ', the last time that the archive has for all groups' : '';
   const when = restored.atMs > 0 ? ` as of ${timeText(restored.atMs)}${end}` : '';
+  const proof =
+    provenMs > 0 && provenMs < restored.atMs
+      ? ` It has every write acknowledged before ${timeText(provenMs)}; later ones were selected ` +
+        'by their timestamps.'
+      : '';
   process.stdout.write(
-    `Restored ${what} in ${data}${when}. Start ` +
+    `Restored ${what} in ${data}${when}.${proof} Start ` +
       'all nodes without --fresh. A single-machine region has been given new ports; otherwise, ' +
       'change the addresses in region.json.\n',
   );

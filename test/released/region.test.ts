@@ -3,12 +3,16 @@
  * there, its archive goes on, and it takes writes.
  */
 import { execFile } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { FilledNode } from '../../src/services/backup/filledNode.ts';
+import { restoreTo } from '../../src/services/backup/restoreTo.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
+import { groupOf } from '../../src/storage/placement.ts';
 import { processRegion } from '../process/processRegion.ts';
 import type { ProcessRegion } from '../process/processRegion.ts';
 
@@ -50,6 +54,24 @@ it('holds all that was written, and takes writes', async () => {
   expect(Object.fromEntries(await Promise.all(Object.keys(kept).map(read)))).toEqual(kept);
   await region.client.put('key-11', 'back');
   expect(await region.client.get('key-11')).toBe('back');
+});
+
+it('is restored from its archive alone, with a warning of what cannot be proved', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'triad-released-'));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const placed = async <T>(config: T): Promise<T> => config;
+  const { warnings } = await restoreTo({ from: released, data, atMs: Infinity, placed });
+  expect(warnings).toEqual(
+    ['without timestamps', 'cannot prove'].map((text) => expect.stringContaining(text)),
+  );
+  const node = await FilledNode.open(join(data, 'n1'));
+  const valueOf = (key: string): string | null => {
+    const value = node.items!.get(groupOf(key, 2), Buffer.from(key));
+    return value === undefined ? null : Buffer.from(value).toString();
+  };
+  const items = Object.fromEntries(Object.keys(kept).map((key) => [key, valueOf(key)]));
+  await node.close();
+  expect(items).toEqual(kept);
 });
 
 it('has copies and an archive that agree', async () => {

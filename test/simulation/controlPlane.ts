@@ -106,7 +106,10 @@ export class ControlPlane {
     return new ArchiveMarker({
       ...{ store, clock, wallMs, logger: this.#logger },
       nodes: new NodeAsks({ region, wire, clock }),
-      groups: () => [...region.groups, ...this.placed].map(({ number }) => number),
+      groups: () =>
+        this.#placing?.hasLooked === false
+          ? undefined
+          : [...region.groups, ...this.placed].map(({ number }) => number),
       statuses: () => nodeStatuses(region, undefined, ask),
     });
   }

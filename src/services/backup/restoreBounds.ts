@@ -39,6 +39,30 @@ export async function boundsOf(marks: CompleteMarks, atMs: number): Promise<Boun
   return { atMs: Math.min(atMs, throughMs), lower: before, upper: newest };
 }
 
+/**
+ * The marks prove that the cut has every write that was acknowledged before this time; 0: they prove
+ * nothing. Later writes are selected by their timestamps, which a restart of all their nodes delays.
+ */
+export async function provenMsOf(
+  marks: CompleteMarks,
+  { atMs, lower, upper }: Bounds,
+  cut: Slots,
+): Promise<number> {
+  const isCovered = ({ slots }: StoredMark): boolean =>
+    [...cut].every(([group, slot]) => slot >= (slots.get(group) ?? 0));
+  if (isCovered(upper)) return atMs;
+  let provenMs = 0;
+  let covered: string | undefined;
+  for await (const mark of marks.from(lower?.atMs ?? 0)) {
+    // The head says for how long an idle region stayed at the mark that it names.
+    if (covered !== undefined && mark.previous?.mark === covered)
+      provenMs = Math.max(provenMs, mark.previous.throughMs);
+    if (!isCovered(mark)) break;
+    [provenMs, covered] = [Math.max(provenMs, mark.atMs), mark.name];
+  }
+  return Math.min(atMs, provenMs);
+}
+
 /** The last time up to `atMs` whose mark the archive still holds; undefined: none was found. */
 export async function lastHeldMs(
   marks: CompleteMarks,

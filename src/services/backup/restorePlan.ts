@@ -15,7 +15,7 @@ import { BadConfig } from '../region/regionConfig.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { LogWindow } from './logWindow.ts';
 import { PlacedAt } from './placedAt.ts';
-import { boundsOf, lastHeldMs } from './restoreBounds.ts';
+import { boundsOf, lastHeldMs, provenMsOf } from './restoreBounds.ts';
 import type { Bounds } from './restoreBounds.ts';
 import { RestoreFindings, timeText } from './restoreFindings.ts';
 import { withoutLeavers } from './withoutLeavers.ts';
@@ -31,6 +31,8 @@ export interface RestoreRequest {
 
 export interface RestorePlan {
   readonly atMs: number;
+  /** Every write that was acknowledged before this time is included; 0: there is no such proof. */
+  readonly provenMs: number;
   /** Those of the config first. */
   readonly groups: readonly GroupConfig[];
   readonly slots: Slots;
@@ -93,7 +95,46 @@ class Planner {
     if (this.#bounds === undefined) await this.#warnUnmarked(wanted);
     const cut = only === undefined ? await this.#consistent(start) : { slots: start, requeued: [] };
     this.#findings.refuseIfMissing();
-    return { atMs: this.#atMs, groups, ...cut, findings: this.#findings };
+    const provenMs = await this.#prove(cut.slots);
+    if (this.#request.atMs === Infinity) await this.#warnOfNewer(wanted);
+    if ([...cut.slots.values()].every((slot) => slot === 0))
+      this.#findings.warn('the archive has no write from before this time: the region is empty.');
+    return { atMs: this.#atMs, provenMs, groups, ...cut, findings: this.#findings };
+  }
+
+  async #prove(cut: Slots): Promise<number> {
+    if (this.#bounds === undefined || this.#findings.missing.length > 0) return 0;
+    const provenMs = await provenMsOf(this.#marks, this.#bounds, cut);
+    const { lower, upper } = this.#bounds;
+    const isGap = upper.atMs - (provenMs || this.#atMs) > archivedMs;
+    if (provenMs < this.#atMs && isGap) {
+      this.#findings.warn(
+        `the archive has no completeness mark between this time and ${timeText(upper.atMs)}` +
+          (lower === undefined ? ', and none before it. ' : ', which may mean an outage. ') +
+          'Writes that were not yet archived when all their nodes restarted count as later ' +
+          'ones, and are left out.',
+      );
+    }
+    return provenMs;
+  }
+
+  /** One group without a leader, or a control plane that is down, stops the marks of all groups. */
+  async #warnOfNewer(groups: readonly number[]): Promise<void> {
+    const newestMs = await this.#newestMs(groups);
+    if (newestMs - this.#atMs <= 2 * archivedMs) return;
+    this.#findings.warn(
+      `some groups have writes up to ${timeText(newestMs)}, but the archive is not complete that ` +
+        'far. To include them, at the risk of incomplete transactions, restore to that time with ' +
+        '--allow-partial.',
+    );
+  }
+
+  /** -Infinity: no write has a timestamp. */
+  async #newestMs(groups: readonly number[]): Promise<number> {
+    let newestMs = -Infinity;
+    for (const group of groups)
+      newestMs = Math.max(newestMs, (await this.#archive.newestMs(group)) ?? -Infinity);
+    return newestMs;
   }
 
   /** Settles the time, and the marks around it. */
@@ -108,8 +149,9 @@ class Planner {
       );
     }
     // An archive that was filled afterwards has the older writes with the time at which that happened.
-    const firstMs = owner?.sinceMs && !bounds?.lower && (bounds?.upper.atMs ?? owner.sinceMs);
-    if (typeof firstMs === 'number' && this.#atMs < firstMs) {
+    const isBeforeMarks = owner?.sinceMs !== undefined && bounds?.lower === undefined;
+    const firstMs = isBeforeMarks ? (bounds?.upper.atMs ?? owner.sinceMs) : -Infinity;
+    if (this.#atMs < firstMs) {
       findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
     } else if (bounds === undefined) {
       if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
@@ -187,17 +229,29 @@ class Planner {
 
   /** The slot to restore. If that is not possible it is reported, and the result is what there is. */
   async #restorable(group: number): Promise<number> {
-    if (this.#bounds?.upper.reach.has(group) === false) {
-      this.#findings.lacks(
-        `proof that it has all of group ${group}, which was being created or deleted`,
-      );
-      this.#start.set(group, await this.#archive.slotAt(group, this.#atMs));
-    }
+    if (this.#bounds?.upper.reach.has(group) === false) await this.#unlisted(group, this.#bounds);
     const start = await this.#startOf(group);
     const slot = Math.min(start ?? 0, await this.#lastOf(group));
     if (start !== undefined && (await this.#archive.canBuild(group, slot))) return slot;
     this.#findings.lacks(await this.#whyNot(group, start));
     return 0;
+  }
+
+  /** The mark after the time does not list the group. */
+  async #unlisted(group: number, { lower, upper }: Bounds): Promise<void> {
+    // Its table was deleted under a version that published no marks.
+    const isBeforeMarks = lower === undefined && upper.previous === undefined;
+    if (isBeforeMarks && (await this.#lastOf(group)) > 0) {
+      this.#findings.warn(
+        'the archive cannot prove that it has all of the tables that were deleted before its ' +
+          'first completeness mark.',
+      );
+    } else {
+      this.#findings.lacks(
+        `proof that it has all of group ${group}, which was being created or deleted`,
+      );
+    }
+    this.#start.set(group, await this.#archive.slotAt(group, this.#atMs));
   }
 
   async #whyNot(group: number, slot: number | undefined): Promise<string> {
@@ -213,9 +267,7 @@ class Planner {
   }
 
   async #warnUnmarked(groups: readonly number[]): Promise<void> {
-    const times: number[] = [];
-    for (const group of groups) times.push((await this.#archive.newestMs(group)) ?? -Infinity);
-    const newestMs = times.reduce((a, b) => Math.max(a, b), -Infinity);
+    const newestMs = await this.#newestMs(groups);
     if (this.#atMs === Infinity) this.#atMs = Math.max(0, newestMs);
     const newest = newestMs > -Infinity ? ` Its newest write is from ${timeText(newestMs)}.` : '';
     this.#findings.warn(
@@ -293,18 +345,16 @@ class Planner {
     const { lower, upper } = this.#bounds;
     const isNear = (atMs: number): boolean => Math.abs(atMs - this.#atMs) <= markWindowMs;
     // An idle region confirms its last mark, and writes no new one.
-    const confirmedMs = Math.max(lower?.atMs ?? 0, upper.afterMs);
+    const confirmedMs = Math.max(lower?.atMs ?? 0, upper.previous?.throughMs ?? 0);
     const isIdle = confirmedMs >= this.#atMs;
     const below = lower && (isIdle || isNear(confirmedMs)) ? lower : await byClock(-clockWindowMs);
     const above = isIdle || isNear(upper.atMs) ? upper : await byClock(clockWindowMs);
     const isAtOrigin = [...below.slots.values()].every((slot) => slot === 0);
     const isBounded = above === upper && (below === lower || isAtOrigin);
-    const isGap = !isIdle && upper.atMs - this.#atMs > 2 * archivedMs;
-    if (isBounded && !isGap) return { lower: below, upper: above };
+    if (isBounded) return { lower: below, upper: above };
     const doubt =
-      'the control plane published no completeness mark near this time. Writes that were not yet ' +
-      'archived when all their nodes restarted count as later ones' +
-      (isBounded ? '.' : ", and transactions and indexes are aligned by the nodes' clocks alone.");
+      'the control plane published no completeness mark near this time, so transactions and ' +
+      "indexes are aligned by the nodes' clocks alone.";
     return { lower: below, upper: above, doubt };
   }
 }

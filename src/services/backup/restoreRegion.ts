@@ -40,6 +40,8 @@ export interface RestoredGroup {
 export interface Restored {
   /** The time that the new region is at. */
   readonly atMs: number;
+  /** It has every write that was acknowledged before this time; 0: there is no such proof. */
+  readonly provenMs: number;
   /** The config of the new region, except for its addresses and its archive. */
   readonly region: RegionConfig;
   readonly groups: readonly RestoredGroup[];
@@ -91,5 +93,7 @@ export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): P
     bears: plan.groups.length > region.groups.length,
   };
   for (const [node, { disk }] of nodes) await writeIdentity(disk, { ...identity, node });
-  return { atMs, region, groups, warnings: findings.warnings, missing: findings.missing };
+  const { warnings, missing } = findings;
+  const provenMs = missing.length === 0 ? plan.provenMs : 0;
+  return { atMs, provenMs, region, groups, warnings, missing };
 }

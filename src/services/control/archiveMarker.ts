@@ -9,7 +9,7 @@ import type { Slots, State } from '../../protocol/regionRestore.ts';
 import { Archive } from '../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
 import { CompleteMarks, fullMarkMs, sameSlots } from '../../storage/archive/completeMarks.ts';
-import type { StoredMark, TimedMark } from '../../storage/archive/completeMarks.ts';
+import type { Head, StoredMark, TimedMark } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -21,8 +21,11 @@ export interface ArchiveMarkerOptions {
   /** It is closed with the marker, as `nodes` is. */
   readonly store: ObjectStore;
   readonly nodes: Pick<NodeAsks, 'ask' | 'close'>;
-  /** The groups that hold data. No mark is published while one of them has no leader. */
-  readonly groups: () => readonly number[];
+  /**
+   * The groups that hold data; undefined: they are not known yet. No mark is published until then, or
+   * while one of them has no leader.
+   */
+  readonly groups: () => readonly number[] | undefined;
   /** Must ask the nodes after it is called. */
   readonly statuses: () => Promise<readonly (NodeStatus | undefined)[]>;
   readonly clock: Clock;
@@ -114,9 +117,13 @@ export class ArchiveMarker {
 
   async #observe(): Promise<void> {
     const { statuses, wallMs, clock } = this.#o;
-    const beganMs = (this.#beganMs ??= wallMs());
+    const askedMs = wallMs();
     const serving = this.#serving(await statuses());
     const groups = this.#o.groups();
+    if (groups === undefined) return;
+    // A pass that waited for a leader must not date the slots of now to its beginning.
+    if (groups.every((group) => serving.has(group))) this.#beganMs = askedMs;
+    const beganMs = (this.#beganMs ??= askedMs);
     const { previous } = this.#state;
     const { state, mark } = observe(this.#state, { serving, groups });
     this.#state = state;
@@ -166,8 +173,9 @@ export class ArchiveMarker {
   async #publish(waitMs: number): Promise<string | undefined> {
     const observed = this.#observed;
     if (observed.length === 0) {
-      const leaderless = this.#o.groups().filter((group) => !this.#state.pass.has(group));
-      return `no leader serves group ${leaderless[0]}`;
+      const groups = this.#o.groups();
+      if (groups === undefined) return 'the table records cannot be read';
+      return `no leader serves group ${groups.find((group) => !this.#state.pass.has(group))}`;
     }
     const owner = await this.#archive.owner();
     if (owner !== undefined && !this.#isOurs(owner)) return 'the archive belongs to another region';
@@ -191,7 +199,7 @@ export class ArchiveMarker {
       if (overdue !== undefined) await this.#request([...mark.reach.keys()].slice(0, 1));
       return 'no node has claimed the archive';
     }
-    await this.#write(await this.#withEnded(mark), head?.throughMs);
+    await this.#write(await this.#withEnded(mark), head);
     if (owner.marked !== true) await this.#archive.own({ ...owner, marked: true });
     this.#observed = this.#observed.filter(({ endedMs }) => endedMs > mark.endedMs);
     for (const [group, { goneMs }] of this.#ended) {
@@ -240,7 +248,7 @@ export class ArchiveMarker {
     return { ...mark, slots, reach: new Map([...mark.reach, ...finals]) };
   }
 
-  async #write(mark: TimedMark, afterMs: number | undefined): Promise<void> {
+  async #write(mark: TimedMark, head: Head | undefined): Promise<void> {
     const last = this.#last;
     const isIdle =
       last !== undefined &&
@@ -248,7 +256,7 @@ export class ArchiveMarker {
       sameSlots(last.slots, mark.reach) &&
       sameSlots(last.reach, mark.slots);
     if (isIdle) await this.#marks.setHead({ mark: last.name, throughMs: mark.atMs });
-    else this.#last = await this.#marks.add(mark, afterMs);
+    else this.#last = await this.#marks.add(mark, head);
     this.#throughMs = mark.atMs;
   }
 

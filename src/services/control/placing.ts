@@ -74,6 +74,8 @@ export class Placing {
   #all: readonly Kept[] = [];
   /** The groups that hold items of tables now; the same list as long as they are the same. */
   groups: readonly GroupConfig[] = [];
+  /** Whether the records have been read. Until then `groups` is empty, whatever tables there are. */
+  hasLooked = false;
   /** The numbers of all that are there, or are ending; undefined: they are not known yet. */
   there: ReadonlySet<number> | undefined;
   /** The greatest number that a record or a node has told of. */
@@ -146,6 +148,7 @@ export class Placing {
     const isWhole = await this.#metadata.find();
     if (isWhole) for (const record of await placements.all()) all.push({ record, in: placements });
     this.#know(all);
+    this.hasLooked = true;
     const held = seen.flatMap(numbersOn);
     const numbers = [
       ...all.flatMap(({ record }) => record.groups.map(({ number }) => number)),

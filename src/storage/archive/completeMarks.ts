@@ -32,8 +32,8 @@ export interface TimedMark extends Mark {
 
 export interface StoredMark extends TimedMark {
   readonly name: string;
-  /** The time through which the archive was complete before this mark; 0: unknown. */
-  readonly afterMs: number;
+  /** The head that this mark replaced. Undefined: it is the first mark, or the head was lost. */
+  readonly previous: Head | undefined;
 }
 
 export interface Head {
@@ -45,7 +45,7 @@ export interface Head {
 
 type Row = readonly [group: number, slot: number, reach: number];
 
-interface Encoded extends Pick<StoredMark, 'atMs' | 'reachMs' | 'afterMs'> {
+interface Encoded extends Pick<StoredMark, 'atMs' | 'reachMs' | 'previous'> {
   readonly rows: readonly Row[];
   /** The full mark that supplies all other rows, except those of the `ended` groups. */
   readonly base?: string;
@@ -92,12 +92,12 @@ export class CompleteMarks {
   }
 
   /** Publishes a mark. The caller has checked that the archive holds its `reach`. */
-  async add(mark: TimedMark, afterMs = 0): Promise<StoredMark> {
+  async add(mark: TimedMark, previous?: Head): Promise<StoredMark> {
     const { atMs, reachMs } = mark;
     const difference = await this.#difference(mark);
-    const encoded: Encoded = { atMs, reachMs, afterMs, ...(difference ?? { rows: rowsOf(mark) }) };
+    const encoded: Encoded = { atMs, reachMs, previous, ...(difference ?? { rows: rowsOf(mark) }) };
     // Two control planes may publish in the same millisecond.
-    const stored = { ...mark, afterMs, name: `${nameFrom(atMs)}-${randomName()}` };
+    const stored = { ...mark, previous, name: `${nameFrom(atMs)}-${randomName()}` };
     await this.#store.put(stored.name, sealJson(completeKind, encoded));
     if (difference === undefined) this.#base = stored;
     await this.setHead({ mark: stored.name, throughMs: atMs });
@@ -125,10 +125,10 @@ export class CompleteMarks {
     if (own === undefined || base === undefined) return undefined;
     const ended = new Set(own.ended);
     const rows = [...base.rows, ...own.rows].filter(([group]) => !ended.has(group));
-    const { atMs, reachMs, afterMs } = own;
+    const { atMs, reachMs, previous } = own;
     const slots = new Map(rows.map(([group, slot]) => [group, slot]));
     const reach = new Map(rows.map(([group, , last]) => [group, last]));
-    return { name, atMs, reachMs, afterMs, slots, reach };
+    return { name, atMs, reachMs, previous, slots, reach };
   }
 
   async *#names(fromMs: number): AsyncGenerator<string> {

@@ -64,6 +64,7 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
     await exercise.seconds(0, 6);
     if (disasters[kind].destroysNodes) await repair((each) => disasters[each].destroysNodes);
     const { site } = exercise;
+    exercise.beginTrouble();
     const rest = await disasters[kind].strike(exercise);
     if (exercise.site !== site) repairs.clear();
     if (rest !== undefined) repairs.set(kind, rest);

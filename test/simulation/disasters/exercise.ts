@@ -7,6 +7,12 @@ import type { Site } from './site.ts';
 
 const pollUs = 500_000;
 
+/** From the last time that was archived before a disaster, until the archive has caught up again. */
+interface Trouble {
+  readonly fromMs: number;
+  untilMs: number;
+}
+
 export class Exercise {
   readonly random: SeededRandom;
   readonly customers: Customers;
@@ -19,6 +25,7 @@ export class Exercise {
   /** Disasters that have struck and are not yet repaired. */
   unrepaired = 0;
   readonly #events: Events;
+  readonly #troubles: Trouble[] = [];
 
   constructor(site: Site, random: SeededRandom) {
     this.sites = [site];
@@ -38,6 +45,17 @@ export class Exercise {
 
   get log(): readonly Said[] {
     return this.sites.flatMap(({ region }) => region.said).sort((a, b) => a.atUs - b.atUs);
+  }
+
+  /** Call it before a disaster strikes, which may destroy the timestamps of unarchived writes. */
+  beginTrouble(): void {
+    this.#troubles.push({ fromMs: this.site.archivedThroughMs, untilMs: Infinity });
+  }
+
+  /** The time itself, or the beginning of the trouble that includes it. */
+  lastCalmMs(atMs: number): number {
+    const around = this.#troubles.filter(({ untilMs }) => atMs <= untilMs);
+    return Math.min(atMs, ...around.map(({ fromMs }) => fromMs));
   }
 
   /** Waits for a random time in this range. */
@@ -65,5 +83,6 @@ export class Exercise {
       site.archivedThroughMs >= nowMs ? undefined : 'the archive does not become complete',
     );
     this.isArchiveLost = false;
+    for (const trouble of this.#troubles) trouble.untilMs = Math.min(trouble.untilMs, nowMs);
   }
 }

@@ -40,13 +40,13 @@ export class Ledger {
   }
 
   /**
-   * After a restore to this time. Transfers acknowledged before it must be present. A restore
-   * completes transactions that were in flight, which may bring along `slackMs` of later ones.
+   * After a restore. Transfers that were acknowledged before `keptMs` must be present, and those that
+   * were sent after `goneMs` must be absent.
    */
-  rollBack(cutMs: number, slackMs: number): void {
+  rollBack(keptMs: number, goneMs: number): void {
     for (const transfer of this.#transfers.values()) {
-      if (transfer.status === 'fail' || transfer.answeredMs < cutMs) continue;
-      transfer.status = transfer.sentMs > cutMs + slackMs ? 'fail' : 'info';
+      if (transfer.status === 'fail' || transfer.answeredMs < keptMs) continue;
+      transfer.status = transfer.sentMs > goneMs ? 'fail' : 'info';
       transfer.answeredMs = Infinity;
     }
   }

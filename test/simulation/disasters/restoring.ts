@@ -11,7 +11,17 @@ import type { SeededRandom } from '../seededRandom.ts';
 import type { Exercise } from './exercise.ts';
 import { Site } from './site.ts';
 
-async function restore(from: Site, to: Site, atMs: number, random: SeededRandom): Promise<Restored> {
+/** Leaders keep one timestamp for each half second. */
+const stampMs = 500;
+/** A mark's slots are read a little after its time. */
+const passMs = 1_000;
+
+async function restore(
+  from: Site,
+  to: Site,
+  atMs: number,
+  random: SeededRandom,
+): Promise<Restored> {
   const { config, objects } = from.region;
   const process = to.region.lifeOn('control');
   const archive = objects.storeOf(process);
@@ -63,7 +73,11 @@ export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
   if (behindMs < 0) throw new Error(`the restore is ${-behindMs} ms later than requested`);
   if (behindMs > archivedMs && exercise.unrepaired === 0)
     throw new Error(`the restore is too old: ${behindMs} ms before the requested time`);
-  customers.ledger.rollBack(restored.atMs, archivedMs);
+  const { atMs, provenMs } = restored;
+  const calmMs = exercise.lastCalmMs(atMs);
+  if (calmMs === atMs && atMs - provenMs > archivedMs && restored.warnings.length === 0)
+    throw new Error(`the restore proves too little: ${atMs - provenMs} ms before its time`);
+  customers.ledger.rollBack(Math.max(provenMs, calmMs - (calmMs % stampMs)), atMs + passMs);
   exercise.isArchiveLost = false;
   // What the restore wrote must be durable.
   site.stopNodes(site.region.hosts);

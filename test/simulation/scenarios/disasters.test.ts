@@ -71,7 +71,7 @@ describe('the audit', () => {
     { cutMs: 800, mayHave: false, mayLack: true },
   ])('judges a restore to $cutMs ms by its time', ({ cutMs, mayHave, mayLack }) => {
     const ledger = ledgerWith('ok');
-    ledger.rollBack(cutMs, 100);
+    ledger.rollBack(cutMs, cutMs + 100);
     expect(ledger.audit(applied) === undefined).toBe(mayHave);
     expect(ledger.audit(absent) === undefined).toBe(mayLack);
   });

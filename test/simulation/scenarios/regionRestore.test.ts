@@ -1,13 +1,16 @@
 /** A region is restored from its archive: to a consistent cut, or not at all. */
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FilledNode } from '../../../src/services/backup/filledNode.ts';
 import { planRestore } from '../../../src/services/backup/restorePlan.ts';
 import type { RestoreRequest } from '../../../src/services/backup/restorePlan.ts';
 import { restoreRegion } from '../../../src/services/backup/restoreRegion.ts';
 import type { Restored } from '../../../src/services/backup/restoreRegion.ts';
+import { Metadata } from '../../../src/services/metadata/metadata.ts';
 import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { Unavailable } from '../../../src/services/requests/client.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { groupName } from '../../../src/storage/archive/archiveManifest.ts';
+import { CompleteMarks, marksPrefix } from '../../../src/storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import { newHistory } from '../../../src/storage/identity.ts';
 import { storeOf } from '../archiveWatch.ts';
@@ -120,6 +123,12 @@ function expectWhole({ restored, table, index }: Audit): void {
 const without = (objects: Objects, isLost: (name: string) => boolean): Objects =>
   new Map([...objects].filter(([name]) => !isLost(name)));
 
+const writable = (objects: Map<string, Buffer>): ObjectStore => ({
+  ...storeOf(objects),
+  get: async (name) => objects.get(name),
+  put: async (name, bytes) => void objects.set(name, Buffer.from(bytes)),
+});
+
 const plan = (objects: Objects, request: RestoreRequest): ReturnType<typeof planRestore> =>
   planRestore(storeOf(objects), config, request);
 
@@ -160,6 +169,21 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     expect(audit.table.some((item) => item.money && moneyOf(item) !== 0)).toBe(true);
     expect(audit.restored.atMs).toBe((await plan(objects, latest)).atMs);
     expect(audit.restored.atMs).toBeLessThan(lostMs);
+    expect(audit.restored.provenMs).toBe(audit.restored.atMs);
+  });
+
+  it('proves less than it restores, and less still if a mark is lost', async () => {
+    const atMs = tradeMs + 4_000;
+    const { provenMs } = await plan(objects, { atMs });
+    expect(atMs - provenMs).toSatisfy((ms: number) => ms > 0 && ms < 10_000);
+    const left = without(objects, (name) => name.includes(`${provenMs}-`));
+    expect(left.size).toBe(objects.size - 1);
+    expect((await plan(left, { atMs })).provenMs).toBeLessThan(provenMs);
+  });
+
+  it('warns of a time before its first write', async () => {
+    const { findings } = await plan(objects, { atMs: tradeMs - 86_400_000 });
+    expect(findings.warnings).toContainEqual(expect.stringContaining('the region is empty'));
   });
 
   it('refuses a time long after its archive ends, and names the last one', async () => {
@@ -180,11 +204,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
 
   it("refuses an older copy of one group's archive, and names a time that it has", async () => {
     const older = new Map(without(objects, (name) => name.startsWith(groupName(ofTable))));
-    const store: ObjectStore = {
-      ...storeOf(older),
-      get: async (name) => older.get(name),
-      put: async (name, bytes) => void older.set(name, Buffer.from(bytes)),
-    };
+    const store = writable(older);
     const whole = new Archive(storeOf(objects));
     for await (const { entries, marks } of whole.parts(
       ofTable,
@@ -238,6 +258,47 @@ it('rewrites one object while it is idle, and can be restored to any time of tha
     expect(await plan(archive(), { atMs })).toMatchObject({ atMs, findings: { warnings: [] } });
   }));
 
+it('warns that an outage may have delayed the timestamps of acknowledged writes', () =>
+  inCalmRegion(async (calm) => {
+    const { region, endpoints, seconds } = calm;
+    const { nowMs, archive } = await openBank(calm);
+    await seconds(12);
+    const sentMs = nowMs();
+    await endpoints.insist('UpdateItem', itemAt('last'));
+    for (const id of region.hosts) region.kill(id);
+    await seconds(10);
+    region.startAll();
+    await seconds(15);
+    const { provenMs, findings } = await plan(archive(), { atMs: sentMs + 2_000 });
+    expect(provenMs).toSatisfy((ms: number) => ms > sentMs - 10_000 && ms <= sentMs);
+    expect(findings.warnings).toEqual([expect.stringContaining('may mean an outage')]);
+  }));
+
+it('has no new marks from a control plane that does not know the tables, and says what is newer', () =>
+  inCalmRegion(async (calm) => {
+    const { region, endpoints, seconds } = calm;
+    const { nowMs, archive } = await openBank(calm);
+    await seconds(12);
+    const endedMs = nowMs();
+    region.controls[0]!.life.end(true);
+    const find = vi.spyOn(Metadata.prototype, 'find');
+    find.mockRejectedValue(new Unavailable('no quorum'));
+    onTestFinished(() => find.mockRestore());
+    region.startHealers();
+    const control = region.controls.at(-1)!;
+    control.place();
+    const marker = control.beginMarking(region.objects.storeOf(control.life));
+    await seconds(30);
+    find.mockRestore();
+    await endpoints.insist('UpdateItem', itemAt('last'));
+    expect(marker.throughMs).toBeUndefined();
+    control.life.end(true);
+    await seconds(6);
+    const { atMs, findings } = await plan(archive(), latest);
+    expect(atMs).toBeLessThan(endedMs);
+    expect(findings.warnings).toEqual([expect.stringContaining('some groups have writes up to')]);
+  }));
+
 it('brings back a table with the writes just before its deletion', async () => {
   const { objects, atMs } = await inCalmRegion(async (calm) => {
     const { nowMs, archive } = await openBank(calm);
@@ -253,6 +314,14 @@ it('brings back a table with the writes just before its deletion', async () => {
   const audit = await restore(objects, { atMs });
   expectWhole(audit);
   expect(audit.table).toContainEqual({ k: { S: 'last' } });
+
+  // As if the region had been upgraded after the deletion: its first mark does not list the table.
+  const { value: newest } = await new CompleteMarks(storeOf(objects)).upTo(Infinity).next();
+  const upgraded = new Map(without(objects, (name) => name.startsWith(marksPrefix)));
+  await new CompleteMarks(writable(upgraded)).add(newest);
+  const { slots, findings } = await plan(upgraded, { atMs });
+  expect([...slots.keys()]).toEqual(audit.restored.groups.map(({ group }) => group));
+  expect(findings.warnings).toContainEqual(expect.stringContaining('before its first'));
 });
 
 it.each(['empty', 'older'])(
