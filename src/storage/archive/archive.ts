@@ -14,6 +14,7 @@ import {
   lostKind,
   lostName,
   lostPrefix,
+  manifestName,
   archivedName,
   groupName,
   groupsPrefix,
@@ -168,6 +169,7 @@ export class Archive {
     const { bytes, digest } = await inTurns(encoding(group, entries), turn);
     const first = entries[0]?.slot ?? 0;
     const last = first + entries.length - 1;
+    const owner = await this.#store.get(ownerName);
     // Before the manifest is read that is written again: a snapshot takes long, and another one may lead by then.
     const keptSlot = await this.#keptSlot(group, keepFrom);
     const list = this.#list(group);
@@ -188,7 +190,26 @@ export class Archive {
     }
     const kept = segments.filter((each) => each.last >= keptSlot);
     await list.write([...kept, withMarks({ first, last, digest }, marks)]);
-    return lastOf(contiguous((await list.read()) ?? []));
+    const [manifest, ownerNow] = await Promise.all([list.read(), this.#store.get(ownerName)]);
+    if (owner !== undefined && ownerNow?.equals(owner) !== true)
+      await this.#undoIfEmptied(group, { first, last });
+    return lastOf(contiguous(manifest ?? []));
+  }
+
+  /**
+   * If the archive was emptied while a segment was added, the new manifest lists segments that are gone.
+   * That would hide the loss, and the group would never be seeded again.
+   */
+  async #undoIfEmptied(
+    group: number,
+    { first, last }: Pick<ListedRange, 'first' | 'last'>,
+  ): Promise<void> {
+    const needed = first === 1 ? 1 : 2;
+    if ((await this.#store.list(segmentsPrefix(group), needed)).length === needed) return;
+    if ((await this.snapshots(group).slots()).length > 0) return;
+    await this.#store.delete(manifestName(group));
+    await this.#store.delete(archivedName(group, first, last));
+    throw new ArchiveDamaged(`the archive was emptied while group ${group} was being archived`);
   }
 
   /** All that is there, with what `marks` tell of the times of the segments after the slot `listed`. */

@@ -51,6 +51,31 @@ describe('the archive', () => {
     expect(await archive.verify(group)).toEqual([]);
   });
 
+  it.each([1, 5])(
+    'lists nothing that is gone if it is emptied at any point of adding slot %i',
+    async (first) => {
+      for (let at = 0, wasEmptied = true; wasEmptied; at += 1) {
+        const store = diskStore(new SimulatedDisk());
+        const archive = new Archive(store);
+        await archive.own({ region: 'local', history: 'h' });
+        if (first > 1) await archive.add(group, entriesOf(1, first - 1));
+        let calls = 0;
+        const emptying = async <T>(call: () => Promise<T>): Promise<T> => {
+          if (calls++ === at) for (const name of await store.list('')) await store.delete(name);
+          return call();
+        };
+        const racing = new Archive({
+          ...store,
+          get: (name) => emptying(() => store.get(name)),
+          put: (name, bytes) => emptying(() => store.put(name, bytes)),
+        });
+        await racing.add(group, entriesOf(first, 8)).catch(() => undefined);
+        wasEmptied = calls > at;
+        expect(await archive.verify(group), `call ${at}`).toEqual([]);
+      }
+    },
+  );
+
   it('takes no entries that leave a hole, none twice, and none that were damaged in memory', async () => {
     const { archive, disk } = await filled();
     const before = await disk.list();
