@@ -157,7 +157,7 @@ function endedOf(
 }
 
 async function markerOf(
-  whole: () => RegionConfig,
+  { whole, placing }: { readonly whole: () => RegionConfig; readonly placing: Placing },
   logger: Logger,
   o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
 ): Promise<ArchiveMarker | undefined> {
@@ -166,7 +166,7 @@ async function markerOf(
   return new ArchiveMarker({
     store: await archiveStore(region.archive),
     nodes: new NodeAsks({ region, wire: securedWire(o.keys), clock: realClock }),
-    groups: () => whole().groups.map(({ number }) => number),
+    groups: () => (placing.hasLooked ? whole().groups.map(({ number }) => number) : undefined),
     statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
     clock: realClock,
     wallMs,
@@ -298,7 +298,7 @@ export async function startControl(
   const ended = endedOf(region, logger, { keys, placing });
   const scrubbing = scrubbingOf(whole, logger, keys);
   const availability = availabilityOf(region, logger);
-  const marker = await markerOf(whole, logger, { keys, fetchLast });
+  const marker = await markerOf({ whole, placing }, logger, { keys, fetchLast });
   const shown = { region, keys, agents, whole, splitting, scrubbing, placing, availability };
   const pages = {
     ...access,
