@@ -66,6 +66,7 @@ const tables = {
   past: 'test/simulation/pastBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
+  disasters: 'test/simulation/disasterBugs.json',
   replication: 'specs/replication/mutants.json',
   membership: 'specs/membership/mutants.json',
   wal: 'specs/wal/mutants.json',

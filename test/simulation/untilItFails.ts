@@ -12,6 +12,7 @@ const workloads: Readonly<Record<string, Partial<StormOptions>>> = {
   never: { aimed: true },
   tables: { clients: 2, tables: true, aimed: true },
   bank: { clients: 1, transactions: true, splits: true },
+  disasters: { disasters: true },
 };
 const options = workloads[process.argv[4] ?? ''];
 const used = (): number => {

@@ -18,6 +18,9 @@ interface Disaster {
 export const serviceSeconds = 40;
 export const readySeconds = 90;
 const reseedSeconds = 180;
+/** The operator must not take a node for lost that has yet to reconnect. */
+const reconnectSeconds = 15;
+const logHost = 'l1';
 
 async function recoverAndReplace(
   exercise: Exercise,
@@ -45,12 +48,21 @@ export const disasters = {
       const { site, random } = exercise;
       const first = random.pick(storageNodes);
       const second = random.pick(storageNodes.filter((node) => node !== first));
-      const replacements = [site.destroy([first])];
+      // The log host takes the place of a node, and is lost instead of it. That node returns with old data.
+      const replaced = random.chance(0.4) ? [second] : [];
+      site.stopNodes(replaced);
+      if (replaced.length > 0) await exercise.seconds(5, 8);
+      const lost = [first, replaced.length > 0 ? logHost : second] as const;
+      const replacements = [site.destroy([lost[0]])];
       // Too short for healing. Every quorum in this gap includes the survivor, so nothing may be lost.
       await exercise.seconds(0.3, 1);
-      replacements.push(site.destroy([second]));
+      replacements.push(site.destroy([lost[1]]));
+      site.startNodes(replaced);
       const replace = (): void => replacements.forEach((each) => each());
-      return () => recoverAndReplace(exercise, [first, second], replace);
+      return async () => {
+        await exercise.seconds(replaced.length * reconnectSeconds);
+        await recoverAndReplace(exercise, lost, replace);
+      };
     },
   },
 
@@ -86,8 +98,7 @@ export const disasters = {
       const replace = site.destroy(lost);
       for (const end of outages) end?.();
       return async () => {
-        // The operator must not take a node for lost that has yet to reconnect.
-        await exercise.seconds(outages.length > 0 ? 15 : 1);
+        await exercise.seconds(outages.length > 0 ? reconnectSeconds : 1);
         await recoverAndReplace(exercise, lost, replace);
       };
     },

@@ -99,7 +99,7 @@ describe('a bank in a simulated region', () => {
 });
 
 describe('the bugs that tables in simulated regions are held to', () => {
-  const bugs = ['tableBugs.json', 'bankBugs.json'].flatMap((name) => {
+  const bugs = ['tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap((name) => {
     const text = readFileSync(join(import.meta.dirname, '..', name), 'utf8');
     return JSON.parse(text) as { title: string; file: string; find: string }[];
   });
