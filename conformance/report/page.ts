@@ -170,8 +170,10 @@ function skippedList({ skipped }: VerifyReport, limit: number): string {
     byReason.set(reason, [...(byReason.get(reason) ?? []), what]);
   }
   const lines = [...byReason].map(([reason, list]) => {
-    const more = list.length > limit ? ` and ${list.length - limit} more` : '';
-    return `  ${list.slice(0, limit).join(', ')}${more}: ${reason}`;
+    // Even with --verbose, users need no list of everything that they did not select.
+    const shown = reason.startsWith('not chosen') ? Math.min(limit, shownMax) : limit;
+    const more = list.length > shown ? ` and ${list.length - shown} more` : '';
+    return `  ${list.slice(0, shown).join(', ')}${more}: ${reason}`;
   });
   return ['Skipped', ...lines].join('\n');
 }

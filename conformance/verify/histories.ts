@@ -11,7 +11,7 @@ import { checkLinearizable } from '../history/linearizability.ts';
 import { timelineHtml } from '../history/why/timeline.ts';
 import type { Operation } from '../history/operation.ts';
 import { historyOf } from '../history/operation.ts';
-import { BehaviourRunner, lineOf, traceOf } from '../replay/pure/behaviours.ts';
+import { BehaviourRunner, lineOf } from '../replay/pure/behaviours.ts';
 import type { BehaviourOptions } from '../replay/pure/behaviours.ts';
 import { closing } from '../replay/running/closing.ts';
 import { type PathResult, runPath } from '../replay/running/pathRun.ts';
@@ -76,7 +76,7 @@ export async function historiesOf(
     await closing(binding, () => checking.takeAll(tours, (path) => runPath(world, path)));
   } else {
     const runner = new BehaviourRunner(graph, binding, given);
-    await checking.takeAll(tours, (path) => runner.run(traceOf(graph, path)));
+    await checking.takeAll(tours, (path) => runner.runTour(graph, path));
   }
   return checking.result((performance.now() - begun) / 1_000);
 }

@@ -7,7 +7,7 @@
  */
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
-import type { Path } from '../../graph/tour.ts';
+import { type Path, pathTree } from '../../graph/tour.ts';
 import type { HistoryEvent } from '../../history/operation.ts';
 import type { ValueTable } from '../../value/table.ts';
 import {
@@ -87,6 +87,14 @@ interface Step<S> {
   readonly choice: unknown;
 }
 
+/** The code's state at a node that was reached by its shortest path, and the history up to there. */
+interface Checkpoint<S> {
+  readonly state: S;
+  readonly events: readonly HistoryEvent[];
+}
+
+const checkpointsMax = 50_000;
+
 interface Report extends FailureReport {
   /** What the code led to. */
   readonly rows?: readonly Int32Array[];
@@ -114,6 +122,7 @@ export class BehaviourRunner<S> {
   private readonly variables: readonly string[];
   private readonly reader: RowReader;
   private readonly row: Int32Array;
+  private readonly checkpoints = new Map<number, Checkpoint<S>>();
   private view: CodeView = {};
 
   /** Every trace must have the same variables and value table as `like`. */
@@ -135,16 +144,42 @@ export class BehaviourRunner<S> {
 
   /** Replays `trace`, then checks the action in `probe`, if given, in the final state. */
   run(trace: Trace, probe?: Probe): BehaviourResult {
+    return this.follow(trace, [], probe);
+  }
+
+  /**
+   * Replays a path of the runner's own graph. Tours begin with shortest paths, which are most of
+   * their steps, so a tour resumes from the last state that an earlier one has already checked.
+   */
+  runTour(graph: StateGraph, path: Path): BehaviourResult {
+    const tree = pathTree(graph);
+    const shared = [path.start];
+    for (const edge of path.edges) {
+      const target = graph.edgeTarget[edge]!;
+      if (tree.edge[target] !== edge) break;
+      shared.push(target);
+    }
+    return this.follow(traceOf(graph, path), shared);
+  }
+
+  /** `shared`: the nodes of the trace's first states, as far as it is a shortest path. */
+  private follow(trace: Trace, shared: readonly number[], probe?: Probe): BehaviourResult {
     if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
       throw new TypeError('the trace and the runner have different variables or value tables');
-    const events: HistoryEvent[] = [];
-    let at = -1;
+    const { checkpoints } = this;
+    let at = shared.findLastIndex((node) => checkpoints.has(node));
+    const known = at < 0 ? undefined : checkpoints.get(shared[at]!);
+    const events = [...(known?.events ?? [])];
     try {
-      let state = this.start(trace);
-      for (at = 0; at < trace.length - 1; at += 1) {
+      let state = known === undefined ? this.start(trace) : known.state;
+      for (at = Math.max(at, 0); at < trace.length - 1; at += 1) {
         const step = this.step(trace, at, state);
         this.record(step, state, events);
         state = step.state;
+        const node = shared[at + 1];
+        // A state that cannot be frozen might be changed by a later step.
+        if (node !== undefined && checkpoints.size < checkpointsMax && seal(state))
+          checkpoints.set(node, { state, events: [...events] });
       }
       if (probe !== undefined) this.probe(state, probe);
       return { verdict: 'ok', steps: at, events };

@@ -72,6 +72,27 @@ describe('a behaviour on right code', () => {
   });
 });
 
+describe('tours that resume from a shared prefix', () => {
+  const paths = [...edgeTours(graph, { maxLength: 12, seed: 1 })];
+  const forgetsTooLittle = (s: World, { a }: { a: string }) =>
+    withAcceptor(s, a, { votes: s.acceptors[a]!.votes.slice(1) });
+
+  it.each([
+    ['right', {}],
+    ['wrong', { Forget: forgetsTooLittle }],
+  ])('give the same results on %s code in fewer steps', (kind, actions) => {
+    let views = 0;
+    const view = (s: World) => ((views += 1), voting.view(s));
+    const binding = { ...voting, view, actions: { ...voting.actions, ...actions } };
+    const runner = new BehaviourRunner(graph, binding as Binding<World>, options);
+    const whole = tours.map((trace) => runner.run(trace));
+    const viewsOfWhole = views;
+    expect(paths.map((path) => runner.runTour(graph, path))).toEqual(whole);
+    expect(whole.some(({ verdict }) => verdict === 'violation')).toBe(kind === 'wrong');
+    expect(views - viewsOfWhole).toBeLessThan(viewsOfWhole);
+  });
+});
+
 describe('a behaviour on wrong code', () => {
   it('fails at the step where the code leads elsewhere, with the path and the difference', () => {
     const found = failing(
