@@ -162,7 +162,7 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
       },
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse the cached result while the spec, model and options are unchanged',
         default: true,
       },
       watch: {

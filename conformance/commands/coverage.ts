@@ -66,7 +66,7 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
       ...jarFlags,
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse cached results while the spec, code and options are unchanged',
         default: true,
       },
     },

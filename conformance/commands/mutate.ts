@@ -79,7 +79,7 @@ export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
       },
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse cached results while the spec, code and options are unchanged',
         default: true,
       },
       ...jarFlags,

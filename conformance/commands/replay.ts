@@ -142,7 +142,7 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       ...jarFlags,
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse cached results while the spec, code and options are unchanged',
         default: true,
       },
     },

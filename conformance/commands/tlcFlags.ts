@@ -120,7 +120,7 @@ export const secondOpinionFlags = {
     kind: 'parsed',
     parse: seconds,
     brief:
-      'Time limit of the second opinion in seconds, per model (default: a fifth of TLC’s time)',
+      'Time limit of the second opinion in seconds, per model; when it expires, TLC’s verdict stands (default: a fifth of the time TLC took)',
     optional: true,
   },
 } as const;

@@ -75,7 +75,7 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
       jarSha256,
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse cached verdicts while the spec, recordings and options are unchanged',
         default: true,
       },
     },

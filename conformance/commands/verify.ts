@@ -31,7 +31,7 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
       ...verbFlags,
       cache: {
         kind: 'boolean',
-        brief: 'Reuse cached results when the inputs are unchanged',
+        brief: 'Reuse cached results while the spec, code and options are unchanged',
         default: true,
       },
       record: {
