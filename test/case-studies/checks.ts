@@ -1,0 +1,93 @@
+/** Turns the table of studies into commands, each with the outcome that it must have. */
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { replayReportSchema } from '../../conformance/report/schemas/replayReport.ts';
+import { hasToolchain } from '../toolkit/toolchains.ts';
+import { bugs, conforming, filesOf, fixedStudy, npmFolder, packageOf } from './studies.ts';
+import { type Bug, type Study, symptomOf } from './studies.ts';
+
+export interface Check {
+  /** What filters are matched against. */
+  readonly name: string;
+  readonly expectation: string;
+  readonly isSeeded: boolean;
+  /** Why it cannot run on this machine, if it cannot. */
+  skipped?(): string | undefined;
+  /** Resolves to what happened instead, or to undefined if the expectation holds. */
+  run(seed: number): Promise<string | undefined>;
+}
+
+const cli = join(import.meta.dirname, '../../dist/conformance/cli.js');
+
+/** Without a symptom, the code must conform. */
+async function replay(
+  cwd: string,
+  args: readonly string[],
+  symptom?: RegExp,
+): Promise<string | undefined> {
+  const command = [cli, 'replay', ...args, '--no-cache', '--json'];
+  const { exitCode, stdout, stderr } = await execa(process.execPath, command, {
+    cwd,
+    reject: false,
+  });
+  const where = `in ${cwd}: bisim replay ${args.join(' ')}`;
+  if (exitCode !== 0 && exitCode !== 1) return `exit code ${exitCode} ${where}\n${stdout}${stderr}`;
+  const { verdict, failures } = replayReportSchema.parse(JSON.parse(stdout));
+  const symptoms = failures.map(symptomOf);
+  const holds = symptom ? symptoms.some((each) => symptom.test(each)) : verdict === 'ok';
+  return holds ? undefined : [`${verdict} ${where}`, ...symptoms].join('\n');
+}
+
+function replayCheck(study: Study, symptom?: RegExp): Check {
+  const [binding, model] = filesOf(study);
+  return {
+    name: `${study.library}@${study.version} ${study.model}.cfg`,
+    expectation: symptom ? 'finds the bug' : 'conforms',
+    isSeeded: true,
+    run: (seed) => replay(npmFolder, [binding, '--config', model, '--seed', `${seed}`], symptom),
+  };
+}
+
+function scriptCheck(study: Study, script: string, isBuggy: boolean): Check {
+  return {
+    name: `${study.library}@${study.version} ${script}`,
+    expectation: isBuggy ? 'shows the bug' : 'passes',
+    isSeeded: false,
+    async run() {
+      const args = [`${study.library}/${script}`, packageOf(study)];
+      const options = { cwd: npmFolder, reject: false, timeout: 60_000 };
+      const { exitCode, stderr } = await execa(process.execPath, args, options);
+      // A script that crashes also exits with 1, and shows nothing.
+      const holds = isBuggy ? stderr.includes('ERR_ASSERTION') : exitCode === 0;
+      return holds ? undefined : `exit code ${exitCode}: node ${args.join(' ')}\n${stderr}`;
+    },
+  };
+}
+
+function bugChecks(bug: Bug): Check[] {
+  const fixed = fixedStudy(bug);
+  return [
+    replayCheck(bug, bug.symptom),
+    scriptCheck(bug, bug.script, true),
+    ...(fixed ? [replayCheck(fixed), scriptCheck(fixed, bug.script, false)] : []),
+  ];
+}
+
+const etcd: Check = {
+  name: 'etcd-raft@3.7.0 Election.cfg',
+  expectation: 'conforms',
+  isSeeded: true,
+  skipped: () => (hasToolchain('go') ? undefined : 'Go is not installed'),
+  async run(seed) {
+    const cwd = join(import.meta.dirname, 'etcd-raft');
+    const adapter = '.bisim/cluster';
+    await execa('go', ['build', '-o', adapter, '.'], { cwd });
+    return replay(cwd, ['Election.tla', '--exec', adapter, '--seed', `${seed}`]);
+  },
+};
+
+export const checks: readonly Check[] = [
+  ...bugs.flatMap(bugChecks),
+  ...conforming.map((study) => replayCheck(study)),
+  etcd,
+];

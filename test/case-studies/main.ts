@@ -1,0 +1,80 @@
+/** `npm run case-studies`: installs the libraries, then runs each replay and each plain script. */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { execa } from 'execa';
+import { type Check, checks } from './checks.ts';
+import { npmFolder } from './studies.ts';
+
+const usage = `Usage: npm run case-studies -- [--seeds N] [NAME...]
+
+Replays third-party libraries against their specs with seeds 1 to N (default: 1), and runs the
+scripts that show their bugs without Bisim. A NAME, such as opossum or p-queue@9.3.5, selects the
+checks whose names contain it. Exits with 1 if an outcome is not the expected one.`;
+
+function refuse(reason: string): never {
+  console.error(`${reason}\n\n${usage}`);
+  process.exit(2);
+}
+
+function parse(): { seeds: number; selected: readonly Check[] } {
+  const options = { seeds: { type: 'string' }, help: { type: 'boolean', short: 'h' } } as const;
+  const { values, positionals: names } = parseArgs({ options, allowPositionals: true });
+  if (values.help === true) {
+    console.log(usage);
+    process.exit(0);
+  }
+  const { seeds = '1' } = values;
+  if (!/^[1-9]\d*$/.test(seeds)) throw new Error(`--seeds must be a positive integer: ${seeds}`);
+  const unknown = names.find((name) => !checks.some((check) => check.name.includes(name)));
+  if (unknown !== undefined) {
+    const libraries = [...new Set(checks.map(({ name }) => name.split('@')[0]))].sort();
+    throw new Error(`No check matches "${unknown}". The libraries are ${libraries.join(', ')}.`);
+  }
+  const isSelected = (check: Check): boolean => names.some((name) => check.name.includes(name));
+  return { seeds: Number(seeds), selected: names.length > 0 ? checks.filter(isSelected) : checks };
+}
+
+/** The root build cannot type-check the bindings, because it does not have their libraries. */
+async function prepare(): Promise<void> {
+  const modified = (file: string): number =>
+    statSync(join(npmFolder, file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const run = execa({ cwd: npmFolder, stdio: 'inherit' });
+  if (modified('node_modules/.package-lock.json') < modified('package-lock.json'))
+    await run('npm', ['ci', '--no-audit', '--no-fund']);
+  await run(process.execPath, ['../../../node_modules/typescript7/bin/tsc']);
+}
+
+async function report(check: Check, seeds: number): Promise<'passed' | 'failed' | 'skipped'> {
+  const skipped = check.skipped?.();
+  if (skipped !== undefined) {
+    console.log(`skip  ${check.name}: ${skipped}`);
+    return 'skipped';
+  }
+  const runs = check.isSeeded ? seeds : 1;
+  const surprises: string[] = [];
+  for (let seed = 1; seed <= runs; seed += 1) {
+    const surprise = await check.run(seed).catch((error: Error) => error.message);
+    if (surprise !== undefined) surprises.push(surprise);
+  }
+  const tally = check.isSeeded ? ` (${runs - surprises.length} of ${runs} seeds)` : '';
+  const label = surprises.length === 0 ? 'ok  ' : 'FAIL';
+  console.log(`${label}  ${check.name} ${check.expectation}${tally}`);
+  for (const surprise of surprises) console.log(surprise.replace(/^/gm, '        '));
+  return surprises.length === 0 ? 'passed' : 'failed';
+}
+
+let request: ReturnType<typeof parse>;
+try {
+  request = parse();
+} catch (error) {
+  refuse((error as Error).message);
+}
+await prepare().catch((error: Error) => {
+  console.error(error.message);
+  process.exit(1);
+});
+const totals = { passed: 0, failed: 0, skipped: 0 };
+for (const check of request.selected) totals[await report(check, request.seeds)] += 1;
+console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
+process.exitCode = totals.failed === 0 ? 0 : 1;
