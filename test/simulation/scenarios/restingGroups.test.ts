@@ -12,7 +12,8 @@ it.each(['n1', 'n2', 'n1 n2 n3'])(
       await seconds(10);
       for (const host of hosts.split(' ')) region.powerOff(host);
       region.startAll();
-      await seconds(60);
+      // Leaders may move after 30 s, and an election's barrier is archived 30 s later.
+      await seconds(90);
       const replicas = [...region.machines.values()].flatMap(({ node }) => [
         ...node!.replicas.values(),
       ]);
