@@ -40,6 +40,8 @@ export interface FailureStep {
   readonly choice?: string;
   /** What the step changed: `code` is the value after it, `model` the value before it. */
   readonly changes: readonly PartDifference[];
+  /** The same for hidden variables, which only the model has. */
+  readonly hiddenChanges?: readonly PartDifference[];
   /** After the step. */
   readonly state?: Readonly<Record<string, string>>;
 }

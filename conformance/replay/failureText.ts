@@ -25,10 +25,12 @@ function change({ at, code, model }: PartDifference): string {
 
 function stepLines(step: FailureStep, number: number): string[] {
   const choice = step.choice === undefined ? '' : `  with ${short(step.choice)}`;
-  const changes = step.changes.slice(0, partsMax).map((each) => `       ${change(each)}`);
-  const more = step.changes.length - changes.length;
+  const hidden = (step.hiddenChanges ?? []).map((each) => `${change(each)}  (model only)`);
+  const all = [...step.changes.map(change), ...hidden];
+  const changes = all.slice(0, partsMax).map((each) => `       ${each}`);
+  const more = all.length - changes.length;
   if (more > 0) changes.push(`       and ${more} more`);
-  if (step.changes.length === 0) changes.push('       (nothing changes)');
+  if (all.length === 0) changes.push('       (nothing changes)');
   return [`  ${String(number).padStart(2)}. ${short(step.label)}${choice}`, ...changes];
 }
 

@@ -93,7 +93,8 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
   const shown = uncovered.slice(0, uncoveredShown).join(', ');
   const more = uncovered.length > uncoveredShown ? ', …' : '';
   const part = ignored > 0 ? `, ${grouped(ignored)} of them for ignored actions` : '';
-  return [`${grouped(left)} edges were not taken${part}: ${shown}${more}`, ''];
+  const subject = left === 1 ? '1 edge was' : `${grouped(left)} edges were`;
+  return [`${subject} not taken${part}: ${shown}${more}`, ''];
 }
 
 function knownBadLines({ knownBad, verdict }: ReplayReport): string[] {
@@ -110,7 +111,7 @@ function closing(report: ReplayReport): string {
   const ran =
     mode === 'edges'
       ? `${grouped(replayed)} of ${grouped(edges)} edges`
-      : `${pathsText(report)}, ${grouped(steps)} steps` +
+      : `${pathsText(report)}, ${grouped(steps)} ${steps === 1 ? 'step' : 'steps'}` +
         (edges > 0 ? `, ${grouped(replayed)} of ${grouped(edges)} edges` : '');
   const parts = [
     report.shard === null ? '' : `shard ${report.shard}`,

@@ -127,12 +127,20 @@ export class Whereabouts {
     const label = this.graph.edgeLabel[edge] as number;
     const source = edgeSource(this.graph, edge);
     const target = this.graph.edgeTarget[edge] as number;
+    const hiddenChanges = this.hiddenChanges(this.row(source), this.row(target));
     return {
       label: labelText(this.graph, label),
       ...this.label(label),
       ...(choice !== undefined && { choice: this.choice(choice) }),
       changes: this.changes(this.row(source), this.row(target)),
+      ...(hiddenChanges.length > 0 && { hiddenChanges }),
       state: this.state(target),
     };
+  }
+
+  private hiddenChanges(before: Int32Array, after: Int32Array): readonly PartDifference[] {
+    const all = Int32Array.from(this.graph.variables.keys());
+    const columns = all.filter((column) => !this.columns.includes(column));
+    return rowDifferences({ ...this.graph, columns }, after, before).flatMap(({ parts }) => parts);
   }
 }

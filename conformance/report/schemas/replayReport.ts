@@ -32,6 +32,8 @@ const failure = z.object({
         args: z.array(argument),
         choice: z.string().optional(),
         changes: z.array(part),
+        /** Changes to hidden variables, which only the model has. */
+        hiddenChanges: z.array(part).optional(),
         /** After the step. */
         state: state.optional(),
       }),

@@ -178,6 +178,10 @@ describe('a failing case of running code with hidden variables', () => {
     expect(probeOf(coin, failing, showing(1))!.allowed).toHaveLength(2);
   });
 
+  it('shows changes to hidden variables as the model’s', async () => {
+    expect((await run(3))!.text).toContain('1. Toss\n       side = 1  (model only)\n');
+  });
+
   it('fails if none does', async () => {
     expect(await run(3)).toMatchObject({ kind: 'forbidden', differences: [{ variable: 'shown' }] });
   });
