@@ -83,11 +83,14 @@ export class AdapterProcess {
   async ask(text: string, count: number, limitMs: number): Promise<string[]> {
     if (this.failure !== undefined) throw await this.failure;
     if (this.hasExited) throw await this.fail(() => this.exitText());
-    return new Promise((resolve, reject) => {
+    const replies = await new Promise<string[]>((resolve, reject) => {
       const timer = setInterval(() => this.tick(limitMs), limitMs / ticksPerLimit);
       this.request = { count, replies: [], resolve, reject, timer, silentTicks: 0 };
       this.child.stdin.write(text);
     });
+    // After a surplus reply, these may belong to other steps.
+    if (this.failure !== undefined) throw await this.failure;
+    return replies;
   }
 
   closeInput(): void {

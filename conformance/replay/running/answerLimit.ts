@@ -55,12 +55,13 @@ export class AnswerLimit {
       const entry: Waiting = { since: this.tick, during, reject };
       this.waiting.add(entry);
       this.timer ??= setInterval(() => this.ticked(), Math.max(1, this.ms / ticksALimit));
+      this.timer.ref();
       answer.then(
         (value) => {
-          if (this.waiting.delete(entry)) resolve(value);
+          if (this.answered(entry)) resolve(value);
         },
         (error: unknown) => {
-          if (this.waiting.delete(entry)) reject(error);
+          if (this.answered(entry)) reject(error);
         },
       );
     });
@@ -75,6 +76,14 @@ export class AnswerLimit {
       entry.reject(new RunEnded('the run has ended'));
     }
     if (this.waiting.size === 0) this.rest();
+  }
+
+  /** False if the answer came too late. */
+  private answered(entry: Waiting): boolean {
+    const wasWaiting = this.waiting.delete(entry);
+    // The next tick may be days away, and must not keep the process alive.
+    if (this.waiting.size === 0) this.timer?.unref();
+    return wasWaiting;
   }
 
   private ticked(): void {

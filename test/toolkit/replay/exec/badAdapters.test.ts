@@ -1,7 +1,7 @@
 /** Adapters that crash, hang or break the protocol: the error says where and why, and no process is left. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasJava, presentJar } from '../../tlcPresent.ts';
 import { ended, refuseOldBuild } from '../../toyProject.ts';
 import { adapter, MailProject } from './mailProject.ts';
@@ -21,6 +21,14 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect(failure!.path!.at(-1)).toMatchObject({ action: 'Receive' });
     expect(failure!.summary).toBe('the adapter exited with code 3');
     expect(failure!.text).toContain('| the inbox is on fire');
+  });
+
+  it('does not keep the command from exiting after its report', async () => {
+    refuseOldBuild();
+    const args = ['replay', 'mail/Mail.tla', '--exec', adapter('crashes')];
+    const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await presentJar()).path });
+    onTestFinished(() => void bisim.kill('SIGKILL'));
+    expect((await ended(bisim)).exitCode).toBe(1);
   });
 
   it('fails even if the crash does not recur', async () => {
@@ -45,6 +53,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     ['wrong-field', '"status" is not one of the fields'],
     ['no-state', 'has no "state"'],
     ['lacks-variable', 'lacks the variable sent'],
+    ['twice', 'more replies than were requested'],
     ['fraction', 'sent is 0.5, which is not an integer'],
   ])('is reported with the step of a wrong reply (%s)', async (fault, message) => {
     const { failure } = await mail.replay(adapter(fault));

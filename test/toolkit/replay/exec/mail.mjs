@@ -60,6 +60,7 @@ const wrongReplies = {
   'no-state': () => '{}',
   'lacks-variable': () => JSON.stringify({ state: { ...state, sent: undefined } }),
   fraction: () => JSON.stringify({ state: { ...state, sent: 0.5 } }),
+  twice: () => [state, state].map((state) => JSON.stringify({ state })).join('\n@bisim '),
   fails: () => '{"error":"no such inbox"}',
 };
 
