@@ -98,7 +98,9 @@ export class ExecSubject {
     const result = this.take(index);
     this.performed = index;
     if (result.refused === true) return false;
-    return result.outcome === undefined ? true : outcome(result.outcome);
+    // The adapter was sent the first outcome, and cannot know which one replay expects.
+    const { outcomes } = this.calls[index - 1]!.step;
+    return outcomes.length === 1 ? true : outcome(result.outcome ?? outcomes[0]!);
   }
 
   private take(index: number): Result {

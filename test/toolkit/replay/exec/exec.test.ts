@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
+import { shellWord } from '../../../../conformance/sources/shellWord.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { adapter, MailProject } from './mailProject.ts';
 
@@ -76,6 +77,35 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
   it.each(['tours', 'walk'])('finds a refusal that changes the state (%s)', async (mode) => {
     const { failure } = await mail.replay(adapter('mutates'), '--mode', mode);
     expect(failure).toMatchObject({ kind: 'mutated', args: [{ name: 'u', value: 'ann' }] });
+  });
+
+  it('takes a reply without an outcome for the action that was sent', async () => {
+    mail.toy.write({
+      'try/Try.tla': String.raw`---- MODULE Try ----
+VARIABLE held
+Init == held = FALSE
+Win == ~held /\ held' = TRUE
+Lose == held /\ UNCHANGED held
+Next == Win \/ Lose
+====`,
+      'try/Try.cfg': 'INIT Init\nNEXT Next\n',
+      'try.mjs': `import { createInterface } from 'node:readline';
+        const reply = (message) => console.log('@bisim', JSON.stringify(message));
+        let held;
+        for await (const line of createInterface({ input: process.stdin })) {
+          const { bisim, start, steps = [] } = JSON.parse(line);
+          if (bisim) reply({ version: 1, actions: [['Win', 'Lose']] });
+          if (start) reply({ state: { held: (held = false) } });
+          for (const _ of steps)
+            reply({ outcome: held ? process.argv[2] : null, state: { held: (held = true) } });
+        }`,
+    });
+    const run = (...words: string[]) => {
+      const command = [process.execPath, 'try.mjs', ...words].map(shellWord).join(' ');
+      return mail.run(['replay', 'try/Try.tla', '--exec', command, ...tours]);
+    };
+    expect((await run('Lose')).exitCode).toBe(0);
+    expect((await run()).stdout).toContain('the code can do Win here, the model cannot');
   });
 
   it('says when a failure does not recur in a new process', async () => {
