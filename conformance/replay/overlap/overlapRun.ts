@@ -143,7 +143,7 @@ export class OverlapRunner<S> {
     }
     if (match.orders.length === 0) return groupFailure(group, { row: match.row, explaining });
     if (calls.length < 2) return 'skipped';
-    return (await this.followUp(group, match, given)) ?? 'matched';
+    return (await this.followUp(group, { ...match, explaining }, given)) ?? 'matched';
   }
 
   private planned(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
@@ -212,7 +212,7 @@ export class OverlapRunner<S> {
 
   private async followUp(
     group: Group<S>,
-    { orders, row }: Match,
+    { orders, row, explaining }: Match & { readonly explaining: readonly Order[] },
     { seed, followUp }: OverlapCase,
   ): Promise<Failure | undefined> {
     const { session, calls } = group;
@@ -230,7 +230,12 @@ export class OverlapRunner<S> {
       return undefined;
     } catch (error) {
       if (error instanceof RunEnded) return undefined;
-      return followUpFailure(group, orders, rejectionOf(error, session.asked));
+      const rejection = rejectionOf(error, session.asked);
+      // The late effect of one call may turn the result of one legal order into that of another.
+      const [shown] = rejection.kind === 'mutated' ? (rejection.rows ?? []) : [];
+      const isLegal = shown && explaining.some(({ end }) => this.world.shows(shown, end));
+      if (isLegal && session.steps.length === 0) return undefined;
+      return followUpFailure(group, orders, rejection);
     }
   }
 }

@@ -4,7 +4,7 @@ import { callText } from '../coverage.ts';
 import type { Random } from '../random.ts';
 import type { Call } from '../running/calls.ts';
 import { edgesOf } from '../running/possible.ts';
-import { Rejected } from '../running/rejected.ts';
+import { changedByRefusing, Rejected } from '../running/rejected.ts';
 import type { Session } from '../running/session.ts';
 import { stays } from '../running/stays.ts';
 import type { World } from '../running/world.ts';
@@ -69,7 +69,8 @@ export class Stepper<S> {
   async wander(session: Session<S>, random: Random, count: number): Promise<void> {
     const { world } = this;
     for (let i = 0; i < count && !session.nodes.some((node) => world.isLeaf(node)); i += 1) {
-      if (world.offers && !(await session.offer(false))) return;
+      if (world.offers && !(await session.offer(false)))
+        throw changedByRefusing(await session.look());
       const { nodes } = session;
       const edges = edgesOf(world, nodes.slice(0, 1), undefined).filter((edge) => {
         const label = world.graph.edgeLabel[edge]!;

@@ -14,7 +14,7 @@ import { RunEnded } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { asOrigin } from './origins.ts';
 import { allLead } from './possible.ts';
-import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
+import { changedByRefusing, Rejected, rejectionOf, type Rejection } from './rejected.ts';
 import { remoteOf } from './remote.ts';
 import { runningFailure } from './runningFailure.ts';
 import { stays } from './stays.ts';
@@ -141,7 +141,7 @@ class PathRun<S> {
     for (const node of nodes) world.offered[node] = 1;
     // Observing a remote subject costs nothing, because its state comes with each reply.
     if (await session.offer(careful === at || this.announcer !== undefined)) return true;
-    if (careful === at) throw changedByRefusing(session);
+    if (careful === at) throw changedByRefusing(await session.look());
     this.careful = at;
     return false;
   }
@@ -276,12 +276,4 @@ class PathRun<S> {
       return `#${place}`;
     }
   }
-}
-
-function changedByRefusing<S>(session: Session<S>): Rejected {
-  return new Rejected({
-    kind: 'mutated',
-    summary: 'the code refused every disabled action here, but its state changed',
-    rows: [session.row.slice()],
-  });
 }

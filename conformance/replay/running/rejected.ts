@@ -30,6 +30,14 @@ export class Rejected extends Error {
   }
 }
 
+export function changedByRefusing(shown: Int32Array): Rejected {
+  return new Rejected({
+    kind: 'mutated',
+    summary: 'the code refused every disabled action here, but its state changed',
+    rows: [shown.slice()],
+  });
+}
+
 /** What a subject threw, or did not answer, as a rejection; anything else is thrown on. */
 export function rejectionOf(
   error: unknown,

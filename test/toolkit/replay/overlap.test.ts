@@ -311,6 +311,30 @@ describe('a counter', () => {
   });
 });
 
+it('accepts a late write that turns one legal result into another', async () => {
+  const model: Model = {
+    parameterNames: { Write: ['c'], Never: [] },
+    graph: graphOf({
+      initial: [{ value: '' }],
+      labels: [...each('Write').slice(0, 2), { action: 'Never', args: [] }],
+      next: (_state, { action, args: [c] }) => (action === 'Write' ? [{ value: c! }] : []),
+    }),
+  };
+  const register: RunningBinding<{ value: string; pending: string[] }> = {
+    name: 'register',
+    spec: 'Register.tla',
+    start: () => ({ value: '', pending: [] }),
+    actions: { Write: (s, { c }: { c: string }) => s.pending.push(c), Never: () => false },
+    // Waits only for the latest write.
+    observe: (s) => ({ value: (s.value = s.pending.splice(-1)[0] ?? s.value) }),
+  };
+  const context = contextOf(model, register, 1);
+  // The first rounds have only pairs.
+  const result = await runOverlaps({ ...context, settings: { ...context.settings, steps: 40 } });
+  expect(result).toMatchObject({ verdict: 'ok', failed: [] });
+  expect(result.paths).toBeGreaterThan(1);
+});
+
 describe('a ticket', () => {
   const modelFor = (clients: number): Model => ({
     parameterNames: { Redeem: ['c'], Cancel: [] },
@@ -338,6 +362,19 @@ describe('a ticket', () => {
     const { overlap, differences } = await failureOf(modelFor(2), ticket({}));
     expect(overlap?.calls.map(({ label }) => label.slice(0, 6))).toEqual(['Redeem', 'Redeem']);
     expect(differences).toEqual([]);
+  });
+
+  it('fails if, after an overlap, a refusal changes the state', async () => {
+    const redeem = async (s: { used: boolean; calls: number }) => {
+      s.calls += 1;
+      await turn();
+      if (s.calls <= 2) return !s.used && (s.used = true);
+      return (s.used = false);
+    };
+    const start = () => ({ used: false, calls: 0 });
+    const binding = { ...ticket({}), start, actions: { Redeem: redeem } };
+    const { kind, summary } = await failureOf(modelFor(2), { ...binding, ignored: ['Cancel'] });
+    expect([kind, summary]).toEqual(['mutated', expect.stringMatching(/^after Redeem/)]);
   });
 
   it('may be cancelled to no effect by a binding whose guard is out of date', async () => {
