@@ -3,12 +3,13 @@
  * the coverage, and known-bad cases beside them. What must hold: no suite is empty; where nothing could
  * be explored, one test says why, as skipped without Java and a recorded graph, as failed otherwise.
  */
-import { relative } from 'node:path';
+import { dirname, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { StateGraph } from '../graph/graph.ts';
 import { edgeSource } from '../graph/graph.ts';
 import { shortestPath, type Path } from '../graph/tour.ts';
 import type { Model as HistoryModel } from '../history/model.ts';
+import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
 import { unknownFields } from '../binding/fields.ts';
@@ -37,8 +38,8 @@ export interface SuiteOptions {
   readonly model?: string;
   /**
    * `edges` checks every transition, with one test per action (pure bindings only, and their
-   * default). A running binding defaults to tours followed by walks, and `walk` runs only the
-   * walks. `tours` runs paths that together cover every edge, with one test per path. `guided`
+   * default). A running binding defaults to tours, walks and overlapping calls, and `walk` runs only
+   * the walks. `tours` runs paths that together cover every edge, with one test per path. `guided`
    * samples a model that is too large to enumerate.
    */
   readonly mode?: 'edges' | 'tours' | 'walk' | 'guided';
@@ -88,9 +89,15 @@ export function conformanceSuite<S>(
   describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
     for (const warning of unknownFields(binding)) process.stderr.write(`warning: ${warning}\n`);
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
-    if (options.mode === 'guided')
+    const { model: cfg, traces = [], seed = 1 } = options;
+    const check = { binding, from, seed, timeoutMs: timeout };
+    reportUncheckedHistories(binding, options);
+    if (options.mode === 'guided') {
+      const where = { path: from, from: dirname(from), ...(cfg !== undefined && { cfg }) };
+      if (traces.length > 0)
+        traceTests(traces, { ...check, files: (await boundModel(binding, where)).files });
       return guidedTests(binding, { ...options, from, timeoutMs: timeout });
-    const { model: cfg } = options;
+    }
     let model: ModelGraph;
     try {
       model = await modelGraph({ binding, from, ...(cfg !== undefined && { model: cfg }) });
@@ -102,7 +109,7 @@ export function conformanceSuite<S>(
     if (facts === undefined) return void it.skip(`${model.name} (${missing ?? 'not explored'})`);
     it(modelTitle(model), () => checkFacts(facts));
     if (graph === undefined) return void it.skip('replay: skipped unless TLC accepts the model');
-    traceTests(options.traces ?? [], { binding, files: model.files, from, timeoutMs: timeout });
+    traceTests(traces, { ...check, files: model.files });
     const suite = { model, graph, replay: replayFacts(graph, facts), options, timeout };
     if (isRunning(binding)) runningTests(suite, binding);
     else if (options.mode === 'walk') failing('random walks conform', pureWalks);
@@ -110,6 +117,21 @@ export function conformanceSuite<S>(
       tourTests(suite, binding, (on) => pureRunner(on, binding, suite.replay));
     else edgeTests(suite, binding);
   });
+}
+
+/** Only planned tours have their histories checked. */
+function reportUncheckedHistories(
+  binding: AnyBinding | AnyRunningBinding,
+  { histories, mode = 'edges' }: SuiteOptions,
+): void {
+  if (histories === undefined) return;
+  const next = "Use mode 'tours' and a binding without `refines`, or remove the option.";
+  const error = new UsageError('histories', '`histories` needs planned tours', next);
+  if (mode === 'walk' || mode === 'guided' || (isRunning(binding) && binding.refines === true))
+    failing('client histories are linearizable', error);
+  // Released versions accepted this combination.
+  else if (mode === 'edges' && !isRunning(binding))
+    process.stderr.write("warning: `histories` is ignored without mode 'tours'\n");
 }
 
 function failing(title: string, error: unknown): void {

@@ -147,7 +147,9 @@ async function checkPhase(
   }
   if (result.verdict === 'unknown') throw new ConformanceError(result.reason ?? 'undecided');
   checkControls(result.knownBad ?? []);
-  return result.skipped;
+  for (const warning of [result.warning ?? []].flat())
+    process.stderr.write(`warning: ${warning}\n`);
+  return result.skipped ?? (result.paths === 0 ? `there is no ${phase.name} to run` : undefined);
 }
 
 async function shortest(failure: Failure, context: PhaseContext): Promise<Failure> {

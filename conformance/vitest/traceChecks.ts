@@ -15,6 +15,8 @@ export interface TraceCheck {
   readonly files: SpecFiles;
   /** The test file. */
   readonly from: string;
+  /** Seeds the runtime of a deterministic binding. Default: 1. */
+  readonly seed?: number;
   readonly timeoutMs: number;
 }
 
@@ -43,15 +45,15 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
 }
 
 export async function checkTraceFile(path: string, o: TraceCheck): Promise<void> {
-  const { binding, files, from, timeoutMs } = o;
+  const { binding, files, from, seed = settings.seed, timeoutMs } = o;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
-  const given = { from: dirname(from), timeoutMs, memoryMb, seed: settings.seed, cache, signal };
+  const given = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
   const { traces, facts, probes } = await fileTraces(files, [path], given);
   const job = {
     path: from,
     transpiled: '',
-    settings,
+    settings: { ...settings, seed },
     shard: { index: 0, count: 1 },
     facts,
     traces,

@@ -135,13 +135,16 @@ import { lock } from './lockBinding.ts';
 const options = { mode: 'guided', guided: { steps: 100 } } as const;
 conformanceSuite(lock, options);
 conformanceSuite({ ...lock, name: 'stuck', actions: { ...lock.actions, Grant: () => undefined } }, options);
+conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', traces: ['absent.itf.json'] });
 `;
     write('test/guided.test.ts', test);
     try {
       const { stdout, stderr } = await ended(start(['run', 'guided']));
       expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
       expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*path \(1 step\)/);
-      expect(stdout).toMatch(/Tests +1 failed \| 3 passed \| 2 skipped/);
+      expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*needs planned tours/);
+      expect(stdout).toMatch(/× .* more .* trace absent.itf.json/);
+      expect(stdout).toMatch(/Tests +3 failed \| 6 passed \| 2 skipped/);
     } finally {
       rmSync(path('test/guided.test.ts'));
     }
