@@ -65,9 +65,10 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
         values: ['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
         brief:
           'What to run: edges (each transition; default for a pure binding), tours (covering ' +
-          'paths; default for a running binding), simulation (random behaviours from TLC), walk' +
-          ' (random walks of the graph), overlap (enabled actions of a running binding, begun together), trace (the --trace files) or guided (walks of a model too ' +
-          'large to enumerate, steered towards what they have not seen)',
+          'paths), simulation (random behaviours from TLC), walk (random walks of the graph), ' +
+          'overlap (enabled actions of a running binding, begun together), trace (the --trace ' +
+          'files) or guided (walks of a model too large to enumerate, steered towards what they ' +
+          'have not seen). By default a running binding gets tours, walks and overlaps',
         optional: true,
       },
       coverage: {

@@ -23,6 +23,7 @@ import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';
 import { keepFailures } from './keepFailures.ts';
+import { refuseSimulationIfRefining } from './running/refining.ts';
 import { remoteOf, type Replayable } from './running/remote.ts';
 import { runShares, SharesEnded, unfinished } from './shares/sharePool.ts';
 import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
@@ -30,7 +31,7 @@ import { runningDefaults } from './shares/share.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
-  /** Default: `edges` for a pure binding; tours and then walks for a running one. */
+  /** Default: `edges` for a pure binding; tours, walks and overlaps for a running one. */
   readonly mode?: ReplayMode;
   readonly coverage?: ShareSettings['coverage'];
   readonly inRow?: number;
@@ -304,6 +305,7 @@ function modeOf(
       '--mode overlap needs a running binding without `overlap: false`, and does not work with --exec.',
     );
   }
+  if (mode === 'simulation') refuseSimulationIfRefining(binding);
   if (mode === 'trace' && (traces ?? []).length === 0) {
     throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
   }

@@ -15,6 +15,7 @@ import { BehaviourRunner, lineOf } from '../replay/pure/behaviours.ts';
 import type { BehaviourOptions } from '../replay/pure/behaviours.ts';
 import { closing } from '../replay/running/closing.ts';
 import { type PathResult, runPath } from '../replay/running/pathRun.ts';
+import { refuseSimulationIfRefining } from '../replay/running/refining.ts';
 import { World } from '../replay/running/world.ts';
 import type { ShownHistory } from '../report/reportPage.ts';
 import { judgedSimulation } from '../model/simulation.ts';
@@ -97,6 +98,8 @@ export async function simulatedHistories(o: {
     const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
     throw new UsageError('no-simulation', `${model.name} does not say what to simulate`, next);
   }
+  const binding = await loadAnyBinding(model.binding.path, context.transpiled);
+  refuseSimulationIfRefining(binding);
   const given = tlcOptions(o);
   const { tlc, traces, constants, parameterNames } = await judgedSimulation(
     (cfg) => simulate({ ...given, ...walks, cfg }),
@@ -108,7 +111,6 @@ export async function simulatedHistories(o: {
     const what = tlc.message ?? `TLC made ${traces.length} behaviours`;
     throw new UsageError('simulation-failed', `${model.name}: ${what}`, next);
   }
-  const binding = await loadAnyBinding(model.binding.path, context.transpiled);
   const runner = runnerOf(first, binding, { constants, parameterNames: parameterNames ?? {} });
   const checking = new Checking(model.name, { seed: context.seed, tools });
   await closing(binding, () => checking.takeAll(traces, runner));

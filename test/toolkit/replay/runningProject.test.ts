@@ -124,6 +124,10 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(await kindOf(() => false)).toBe('empty');
   });
 
+  it('that refines is not held to simulated behaviours, which it need not follow', async () => {
+    await expect(replay({}, { mode: 'simulation' })).rejects.toThrow('refines its spec');
+  });
+
   it('is walked after its tours, which miss a bug in a later round', async () => {
     const late = await bindingFiles({ path: 'test/late.ts', from: toy.root });
     const tours = await replayBinding(late, { here: true, mode: 'tours' });
@@ -161,7 +165,9 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
         import { seats } from './late.ts';
         conformanceSuite(seats);
         const actions = { ...seats.actions, Clear: () => false };
-        conformanceSuite({ ...seats, name: 'stuck', actions }, { steps: 20 });`,
+        conformanceSuite({ ...seats, name: 'stuck', actions }, { steps: 20 });
+        const overlap = { except: ['Seat', 'Clear'] };
+        conformanceSuite({ ...seats, name: 'alone', overlap }, { steps: 20 });`,
     });
     const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
     const env = { ...process.env, NO_COLOR: '1' };
@@ -170,6 +176,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(stdout).toMatch(/× .*seats conforms .* random walks conform/);
     expect(stdout).toMatch(/× .*stuck conforms .* takes every action.*\n.*Clear: never taken/);
     expect(stdout).toMatch(/✓ .*stuck conforms .* rejects corrupted models/);
+    expect(stdout).toMatch(/↓ .*alone conforms .* overlapping calls/);
   });
 });
 
