@@ -24,6 +24,8 @@ const anyRow = z.strictObject({
   replay: z.boolean().default(false),
   /** Are histories of tours over the graph checked for linearizability? */
   tours: z.boolean().default(false),
+  /** For a running binding: the steps of its walks and of its overlapping calls, instead of a time budget. */
+  steps: z.number().int().positive().optional(),
   tier: z.enum(['fast', 'long']).default('fast'),
   expect: expectation.default({ verdict: 'ok' }),
   about: z.string().default(''),

@@ -115,7 +115,7 @@ async function judgeCode(
   if (binding.closure.opaque !== undefined) await assertCopyPasses(work, mutant, await setting());
   if (!cachable) return { ...(await run()), cached: false };
   const isSame = (): boolean => isUnchanged(context.root, binding);
-  const asked = JSON.stringify([context.seed, work.namesGuards, row]);
+  const asked = JSON.stringify([context.seed, work.namesGuards, model.row.steps, row]);
   return remembered(cache, [...parts, asked], { run, isSame });
 }
 
@@ -176,7 +176,7 @@ async function firstFailure(
   }
   if (isRunning(binding)) {
     const setting = { graph, facts, binding, path, transpiled };
-    const answer = await runningAnswer(setting, { context, tools, maxFailures: 1 });
+    const answer = await runningAnswer(setting, { model, context, tools, maxFailures: 1 });
     if (answer.verdict === 'unknown') throw new Error(`replay is inconclusive: ${answer.reason}`);
     return answer.failures[0]?.failure;
   }

@@ -4,6 +4,7 @@
  */
 import type { AnyRunningBinding } from '../binding/loadBinding.ts';
 import { encodeGraph } from '../graph/saved/savedGraph.ts';
+import type { Model } from '../model/project.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { EdgeCoverage } from '../replay/coverage.ts';
 import { failuresOf, type Replayed, type Setting } from '../replay/replayModel.ts';
@@ -20,6 +21,7 @@ export interface RunningSetting extends Omit<Setting, 'binding'> {
 }
 
 interface Work {
+  readonly model: Model;
   readonly context: RunContext;
   readonly tools: TaskTools;
   readonly maxFailures?: number;
@@ -27,13 +29,16 @@ interface Work {
 
 export async function runningAnswer(
   { graph, facts, binding, path, transpiled }: RunningSetting,
-  { context, tools, maxFailures = runningDefaults.maxFailures }: Work,
+  { model, context, tools, maxFailures = runningDefaults.maxFailures }: Work,
 ): Promise<ShareAnswer> {
   const { constants, parameterNames, boundedLeaves } = facts;
+  const { budgetMs, ...defaults } = runningDefaults;
+  const { steps } = model.row;
+  const length = steps === undefined ? { budgetMs } : { steps };
   const job: ShareJob = {
     path,
     transpiled,
-    settings: { ...runningDefaults, seed: context.seed, maxFailures },
+    settings: { ...defaults, ...length, seed: context.seed, maxFailures },
     shard: { index: 0, count: 1 },
     facts: { constants, parameterNames, boundedLeaves },
     graph: encodeGraph(graph, { effort: 'fast' }),

@@ -56,7 +56,7 @@ async function search<S>(
     if (world.ended || runner.stepper.steps >= stepsMax) break;
     if (performance.now() >= until) {
       warnings.add(
-        `the overlapping calls stopped at their time budget of ${budgetMs / 1000} s; use --steps to run a fixed number of steps`,
+        `the overlapping calls stopped at their time budget of ${budgetMs / 1000} s; use --steps, or steps in models.json, to run a fixed number`,
       );
       break;
     }

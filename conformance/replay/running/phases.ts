@@ -71,7 +71,7 @@ const walkPhase: Phase = {
     const run = await walkRunning(graph, binding, walks);
     const isCut = run.steps < steps && run.seconds * 1000 >= (budgetMs ?? Infinity);
     if (run.verdict !== 'ok' || !isCut) return run;
-    const warning = `the walks stopped at their time budget of ${budgetMs! / 1000} s; use --steps to run a fixed number of steps`;
+    const warning = `the walks stopped at their time budget of ${budgetMs! / 1000} s; use --steps, or steps in models.json, to run a fixed number`;
     return { ...run, warning };
   },
 };

@@ -142,6 +142,18 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(exitCode).toBe(0);
   });
 
+  it('is walked by verify for the steps that models.json gives', async () => {
+    const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
+    const exitCodes = [];
+    toy.write({ 'test/seats.ts': source(lateBug) });
+    for (const steps of [5, 1_000]) {
+      toy.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
+      exitCodes.push((await toy.verify()).exitCode);
+    }
+    toy.write({ 'test/seats.ts': source() });
+    expect(exitCodes).toEqual([0, 1]);
+  });
+
   it('prints to stderr, and has a late background error traced to its steps', async () => {
     const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
     const { failures, stderr } = await command(`console.log('seated'); ${fault}`);
