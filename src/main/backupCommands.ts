@@ -75,9 +75,11 @@ interface RestoreFlags {
 function time(input: string): number {
   if (input === 'latest') return Infinity;
   const atMs = /(Z|[+-]\d\d:?\d\d)$/.test(input) ? Date.parse(input) : NaN;
-  if (Number.isNaN(atMs)) {
+  // Date.parse takes February 30 for a day in March.
+  const day = /^\d{4}-\d\d-\d\d/.exec(input)?.[0];
+  if (Number.isNaN(atMs) || (day !== undefined && !timeText(Date.parse(day)).startsWith(day))) {
     throw new SyntaxError(
-      `${input} is not a timestamp with a time zone, such as 2026-03-01T09:30:00Z, or "latest"`,
+      `${input} is not a valid timestamp with a time zone, such as 2026-03-01T09:30:00Z, or "latest"`,
     );
   }
   return atMs;
@@ -106,7 +108,8 @@ async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
   }
   const all = groups.length === 1 ? '1 group' : `${groups.length} groups`;
   const what = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? all : `group ${group}`}`;
-  const end = restored.atMs < atMs ? ', the last time that the archive has for all groups' : '';
+  const isEnd = provenMs > 0 && restored.atMs < atMs;
+  const end = isEnd ? ', the last time that the archive has for all groups' : '';
   const when = restored.atMs > 0 ? ` as of ${timeText(restored.atMs)}${end}` : '';
   const proof =
     provenMs > 0 && provenMs < restored.atMs

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { FilledNode } from '../../src/services/backup/filledNode.ts';
-import { restoreTo } from '../../src/services/backup/restoreTo.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { groupOf } from '../../src/storage/placement.ts';
@@ -59,11 +58,21 @@ it('holds all that was written, and takes writes', async () => {
 it('is restored from its archive alone, with a warning of what cannot be proved', async () => {
   const data = mkdtempSync(join(tmpdir(), 'triad-released-'));
   onTestFinished(() => rmSync(data, { recursive: true }));
-  const placed = async <T>(config: T): Promise<T> => config;
-  const { warnings } = await restoreTo({ from: released, data, atMs: Infinity, placed });
-  expect(warnings).toEqual(
-    ['without timestamps', 'cannot prove'].map((text) => expect.stringContaining(text)),
-  );
+  const restoreTo = (time: string) =>
+    promisify(execFile)(process.execPath, [
+      main,
+      'restore',
+      '--from',
+      released,
+      '--data',
+      data,
+      '--to',
+      time,
+    ]);
+  await expect(restoreTo('2026-02-30T00:00:00Z')).rejects.toThrow('not a valid timestamp');
+  const { stdout, stderr } = await restoreTo('latest');
+  expect(stderr).toMatch(/warning: .*without timestamps.*warning: .*cannot prove/s);
+  expect(stdout).toContain(`Restored 2 groups in ${data}. Start`);
   const node = await FilledNode.open(join(data, 'n1'));
   const valueOf = (key: string): string | null => {
     const value = node.items!.get(groupOf(key, 2), Buffer.from(key));
