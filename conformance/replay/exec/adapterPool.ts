@@ -30,6 +30,7 @@ export class AdapterPool {
    * a silent process is closed. If it then replies, a second one has to reply with its input open.
    */
   async open(signal: AbortSignal): Promise<Greeting> {
+    if (signal.aborted) throw new ModelUndecided('interrupted');
     const interrupt = (): void => void this.close().catch(() => undefined);
     signal.addEventListener('abort', interrupt);
     const begun = performance.now();
@@ -40,6 +41,7 @@ export class AdapterPool {
       this.stepMs = greeting.stepMs ?? stepMsDefault;
       if (!process.isIdle) {
         await process.end(this.stepMs);
+        signal.throwIfAborted();
         process = this.spawn();
         await this.greet(process, this.stepMs + 2 * (performance.now() - begun));
       }

@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { AdapterPool } from '../../../../conformance/replay/exec/adapterPool.ts';
+import { AdapterProcess } from '../../../../conformance/replay/exec/adapterProcess.ts';
 import { hasJava, presentJar } from '../../tlcPresent.ts';
 import { ended, refuseOldBuild } from '../../toyProject.ts';
 import { adapter, MailProject } from './mailProject.ts';
@@ -97,6 +99,14 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
 });
 
 describe('an adapter that does not greet', () => {
+  it('is not waited for after an interruption', async () => {
+    const pool = new AdapterPool({ words: ['./nothing'], cwd: mail.toy.root }, 'Mail');
+    const asked = vi.spyOn(AdapterProcess.prototype, 'ask');
+    onTestFinished(() => asked.mockRestore());
+    await expect(pool.open(AbortSignal.abort())).rejects.toThrow('interrupted');
+    expect(asked).not.toHaveBeenCalled();
+  });
+
   it.each([
     ['does not exist', './nothing', 'could not be started (spawn ./nothing ENOENT)'],
     ['needs a shell', 'make && ./adapter', "uses the shell's &"],
