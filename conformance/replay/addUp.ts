@@ -28,6 +28,8 @@ interface Setting {
   readonly model?: ModelGraph;
   /** The traces are kept failures. */
   readonly kept: boolean;
+  /** The flags that select the traces or the simulated behaviours. */
+  readonly traceFlags?: readonly string[];
   readonly cached: boolean;
   readonly seconds: number;
 }
@@ -185,14 +187,10 @@ function upTo(failure: SharedFailure, answers: readonly ShareAnswer[], o: Settin
 }
 
 /** The run again, as the user would type it. */
-function repeatOf({
-  bound,
-  settings,
-  shard,
-}: Pick<Setting, 'bound' | 'settings' | 'shard'>): string {
+function repeatOf({ bound, settings, shard, traceFlags = [] }: Setting): string {
   const words = replayWords(bound);
   if (settings.allPhases !== true) words.push('--mode', settings.mode);
-  words.push('--seed', String(settings.seed));
+  words.push(...traceFlags, '--seed', String(settings.seed));
   const { steps, depth, coverage, inRow } = settings;
   const isGuided = settings.mode === 'guided';
   const walks =

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { isRunning } from '../binding/loadBinding.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
@@ -29,6 +30,8 @@ export function keepFailures(
   if (save === undefined || !shared.some(({ trace }) => trace !== undefined)) return report;
   const folder = resolve(from, save);
   makeFolder(folder);
+  const isSeeded = isRunning(bound.binding) && Boolean(bound.binding.deterministic);
+  const seed = isSeeded ? ['--seed', String(report.seed)] : [];
   const failures = report.failures.map((failure, i) => {
     const trace = shared[i]?.trace;
     if (trace === undefined) return failure;
@@ -36,7 +39,7 @@ export function keepFailures(
     const name = bound.binding.name.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
     const path = join(folder, `${name}-${hash}.itf.json`);
     keep(path, trace);
-    const words = [...replayWords(bound), '--trace', relativeTo(path)];
+    const words = [...replayWords(bound), '--trace', relativeTo(path), ...seed];
     return { ...failure, saved: path, repeat: words.map(shellWord).join(' ') };
   });
   return { ...report, failures };

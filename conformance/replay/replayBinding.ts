@@ -5,7 +5,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { encodeGraph } from '../graph/saved/savedGraph.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
@@ -16,7 +16,7 @@ import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { addUp } from './addUp.ts';
+import { addUp, relativeTo } from './addUp.ts';
 import { withFalseGuards } from './falseGuards.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
@@ -153,6 +153,7 @@ class Replay {
       facts: given.facts,
       ...(given.model && { model: given.model }),
       kept: given.traces?.probes !== undefined,
+      traceFlags: traceFlags(this.mode, this.options),
       cached: known !== undefined,
       seconds: (performance.now() - this.begun) / 1000,
     });
@@ -318,6 +319,17 @@ function modeOf(
     );
   }
   return mode ?? (isRunning(binding) ? 'tours' : 'edges');
+}
+
+function traceFlags(
+  mode: ReplayMode,
+  { traces = [], num, depth, from = process.cwd() }: ReplayBindingOptions,
+): string[] {
+  if (mode !== 'simulation')
+    return traces.flatMap((file) => ['--trace', relativeTo(resolve(from, file))]);
+  return Object.entries({ num, depth }).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, String(value)],
+  );
 }
 
 /** Answers that passed, with their coverage as base64. */

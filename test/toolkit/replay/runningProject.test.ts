@@ -128,6 +128,14 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     await expect(replay({}, { mode: 'simulation' })).rejects.toThrow('refines its spec');
   });
 
+  it('repeats a failure with the seed of its runtime, and with its trace', async () => {
+    const seeded = { ...withSeat(({ taken }) => void taken.add(9)), deterministic: true };
+    const [found] = (await replay(seeded, { seed: 7, save: 'saved', from: toy.root })).failures;
+    const [again] = (await replay(seeded, { seed: 7, traces: [found!.saved!] })).failures;
+    for (const { repeat } of [found!, again!])
+      expect(repeat).toMatch(/--trace \S+\.itf\.json --seed 7$/);
+  });
+
   it('is walked after its tours, which miss a bug in a later round', async () => {
     const late = await bindingFiles({ path: 'test/late.ts', from: toy.root });
     const tours = await replayBinding(late, { here: true, mode: 'tours' });
