@@ -153,8 +153,9 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it('is walked by verify for the steps that models.json gives', async () => {
     const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
     const exitCodes = [];
-    toy.write({ 'test/seats.ts': source(lateBug) });
-    for (const steps of [5, 1_000]) {
+    const tires = 'if ((seated += 1) > 300) s.taken.add(9);';
+    toy.write({ 'test/seats.ts': `let seated = 0;\n${source(tires)}` });
+    for (const steps of [5, 2_000]) {
       toy.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
       exitCodes.push((await toy.verify()).exitCode);
     }
