@@ -70,7 +70,7 @@ export const bugs: readonly Bug[] = [
     model: 'Fixed-one',
     script: 'late-start.js',
     symptom: /^(Add|Tick): .*pending is 0, not 1/,
-    fixed: '10.0.0',
+    fixed: '9.3.5',
   },
   {
     ...mutex,
