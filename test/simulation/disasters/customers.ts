@@ -84,8 +84,11 @@ export class Customers {
   /** Returns why some account cannot be read. */
   async unreadable(): Promise<string | undefined> {
     for (const account of this.accounts) {
-      const { error } = await this.#o.endpoints().ask('GetItem', itemAt(account));
-      if (error !== undefined) return `a read fails: ${account}: ${error}`;
+      for (const ConsistentRead of [true, false]) {
+        const request = { ...itemAt(account), ConsistentRead };
+        const { error } = await this.#o.endpoints().ask('GetItem', request);
+        if (error !== undefined) return `a read fails: ${JSON.stringify(request)}: ${error}`;
+      }
     }
     return undefined;
   }

@@ -30,6 +30,8 @@ async function recoverAndReplace(
   const { site, customers } = exercise;
   await exercise.within(serviceSeconds, async () => {
     const failed = (await forceRecovery(site.region, lost)).find(({ why }) => why !== undefined);
+    // The command's own advice, when the only other node has a torn log.
+    if (failed?.why?.includes('with an empty folder') === true) replace();
     return failed ? `recovery fails: group ${failed.group}: ${failed.why}` : customers.transfer();
   });
   replace();

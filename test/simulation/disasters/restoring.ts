@@ -75,8 +75,10 @@ export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
     throw new Error(`the restore is too old: ${behindMs} ms before the requested time`);
   const { atMs, provenMs } = restored;
   const calmMs = exercise.lastCalmMs(atMs);
-  if (calmMs === atMs && atMs - provenMs > archivedMs && restored.warnings.length === 0)
-    throw new Error(`the restore proves too little: ${atMs - provenMs} ms before its time`);
+  // Nothing is proved of a time before the first mark.
+  const unprovedMs = atMs - (provenMs || restorableFromMs);
+  if (calmMs === atMs && unprovedMs > archivedMs && restored.warnings.length === 0)
+    throw new Error(`the restore proves too little: ${unprovedMs} ms before its time`);
   customers.ledger.rollBack(Math.max(provenMs, calmMs - (calmMs % stampMs)), atMs + passMs);
   exercise.isArchiveLost = false;
   // What the restore wrote must be durable.
