@@ -1,5 +1,5 @@
 /**
- * Guided against uniform walks on our code mutants: steps and CPU time until a walk finds the bug.
+ * Guided against uniform walks on the mutants of our pure code: steps and CPU time until a kill.
  * Both get the same CPU budget, the same checks and the same seeds, and run in turns.
  *
  * npm run bench -- guided [--only TEXT] [--on MODEL] [--seeds 5] [--seconds 1] [--verbose]
@@ -86,6 +86,7 @@ const mutants = project.mutants
   .filter(
     ({ kind, model }) => kind === 'code' && `${model.room}/${model.name}`.includes(flags.only),
   )
+  .filter(({ model }) => model.binding?.isRunning === false)
   .filter(({ model }) => chosen === undefined || model.binding?.path === chosen.binding?.path);
 const temporary = mkdtempSync(join(tmpdir(), 'bisim-bench-'));
 const races = new Map<Model, Race>();
