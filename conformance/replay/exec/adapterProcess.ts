@@ -81,7 +81,7 @@ export class AdapterProcess {
 
   /** Sends `text` and waits for `count` replies, each at most `limitMs` after the previous one. */
   async ask(text: string, count: number, limitMs: number): Promise<string[]> {
-    if (this.failure !== undefined) throw await this.failure;
+    if (this.hasFailed()) throw await this.failure!;
     if (this.hasExited) throw await this.fail(() => this.exitText());
     const replies = await new Promise<string[]>((resolve, reject) => {
       const timer = setInterval(() => this.tick(limitMs), limitMs / ticksPerLimit);
@@ -89,7 +89,7 @@ export class AdapterProcess {
       this.child.stdin.write(text);
     });
     // After a surplus reply, these may belong to other steps.
-    if (this.failure !== undefined) throw await this.failure;
+    if (this.hasFailed()) throw await this.failure!;
     return replies;
   }
 
@@ -116,6 +116,11 @@ export class AdapterProcess {
     );
     if (request !== undefined) void this.failure.then(request.reject);
     return this.failure;
+  }
+
+  /** A method, so that the compiler does not carry an earlier answer across an `await`. */
+  private hasFailed(): boolean {
+    return this.failure !== undefined;
   }
 
   private get hasExited(): boolean {

@@ -84,7 +84,7 @@ describe('tours that resume from a shared prefix', () => {
     let views = 0;
     const view = (s: World) => ((views += 1), voting.view(s));
     const binding = { ...voting, view, actions: { ...voting.actions, ...actions } };
-    const runner = new BehaviourRunner(graph, binding as Binding<World>, options);
+    const runner = new BehaviourRunner(graph, binding, options);
     const whole = tours.map((trace) => runner.run(trace));
     const viewsOfWhole = views;
     expect(paths.map((path) => runner.runTour(graph, path))).toEqual(whole);
