@@ -16,6 +16,8 @@ import { nodeStatuses, withPlaced } from '../../src/services/node/status/nodeSta
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { scrub } from '../../src/services/scrub/scrub.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
+import { CompleteMarks } from '../../src/storage/archive/completeMarks.ts';
+import { directoryStore } from '../../src/storage/archive/directoryStore.ts';
 import { wallMs } from '../../src/world/clock.ts';
 import { SplitRegion } from './splitRegion.ts';
 
@@ -109,7 +111,11 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
     const groups = [1, ...(await region.placed())];
     await Promise.all(groups.map(untilEqual));
     const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
-    const { groups: points } = await restoreTo({ from, data, atMs: wallMs(), placed: besides });
+    // A restore ends at the last completeness mark, which may be older than these tables.
+    const [atMs, marks] = [wallMs(), new CompleteMarks(directoryStore(join(from, 'archive')))];
+    const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;
+    await expect.poll(throughMs, { timeout: 2 * waitMs }).toBeGreaterThanOrEqual(atMs);
+    const { groups: points } = await restoreTo({ from, data, atMs, placed: besides });
     expect(new Set(points.map(({ group }) => group))).toEqual(new Set(groups));
   });
 });
