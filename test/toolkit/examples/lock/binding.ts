@@ -8,7 +8,6 @@ export const lock = defineRunningBinding<Locks>({
   name: 'lock',
   spec: 'Lock.tla',
   model: 'Lock.cfg',
-  overlap: true,
   start: ({ Clients }) => startLocks(Clients as Set<string>),
   observe: async ({ server, clients }) => {
     for (const client of clients.values()) await client.settle();

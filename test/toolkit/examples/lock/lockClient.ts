@@ -42,10 +42,10 @@ export class LockClient {
   async close(): Promise<void> {
     const { socket } = this;
     this.socket = undefined;
-    this.phase = 'away';
     if (socket === undefined) return;
     socket.end();
     await once(socket, 'close');
+    this.phase = 'away'; // Only now, because a grant may arrive until the connection has closed.
   }
 
   /** When it returns, everything that the server said before has been heard. */
@@ -62,10 +62,7 @@ export class LockClient {
   private async connected(): Promise<Socket> {
     const socket = connect({ port: this.port, host: '127.0.0.1', noDelay: true });
     this.socket = socket;
-    // A grant may still arrive on a connection that the client has left.
-    createInterface({ input: socket }).on('line', (text) => {
-      if (this.socket === socket) this.hear(text);
-    });
+    createInterface({ input: socket }).on('line', (text) => this.hear(text));
     await once(socket, 'connect');
     return socket;
   }
