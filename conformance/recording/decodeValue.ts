@@ -4,6 +4,7 @@
  * beyond 32 bits, is refused here.
  */
 import { modelValue, type TlaValue } from '../value/value.ts';
+import { entriesOf, hasPattern } from './pattern.ts';
 
 /** A value of a recording that TLA+, or TLC, does not have. */
 export class BadValueError extends Error {
@@ -84,14 +85,29 @@ function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaVa
     case '#tup':
       return list(inner, at).map((each, i) => decodeValue(each, `${at}[${i}]`, o, depth));
     case '#set':
-      return new Set(
-        list(inner, at).map((each) => decodeValue(each, `an element of ${at}`, o, depth)),
-      );
+      return new Set(list(inner, at).map((each) => exact(each, `an element of ${at}`, o, depth)));
     case '#map':
       return new Map(list(inner, at).map((pair) => decodePair(pair, at, o, depth)));
     default:
-      return refuse(at, `${shown(json)}, which is not an ITF value`);
+      return decodePattern(json, at, o, depth);
   }
+}
+
+function decodePattern(json: Json, at: string, o: Decoding, depth: number): TlaValue {
+  const [marker, inner] = Object.entries(json)[0]!;
+  if (!['#partial', '#size', '#has'].includes(marker))
+    return refuse(at, `${shown(json)}, which is not an ITF value`);
+  const value = decodeValue(marker === '#has' ? list(inner, at) : inner, at, o, depth);
+  if (marker === '#size' && !(typeof value === 'number' && value >= 0))
+    refuse(at, `${shown(json)}, but #size takes a count`);
+  if (marker === '#partial' && entriesOf(value) === undefined)
+    refuse(at, `${shown(json)}, but #partial takes a record, a list or a #map`);
+  return { [marker]: value };
+}
+
+function exact(json: unknown, at: string, o: Decoding, depth: number): TlaValue {
+  const value = decodeValue(json, at, o, depth);
+  return hasPattern(value) ? refuse(at, 'a pattern; use #has to match elements or keys') : value;
 }
 
 function bigInteger(json: unknown, at: string): number {
@@ -110,7 +126,7 @@ function decodePair(
   const pair = list(json, at);
   if (pair.length !== 2) refuse(at, `a function with ${shown(json)} instead of a pair`);
   return [
-    decodeValue(pair[0], `a key of ${at}`, o, depth),
+    exact(pair[0], `a key of ${at}`, o, depth),
     decodeValue(pair[1], `a value of ${at}`, o, depth),
   ];
 }

@@ -153,7 +153,7 @@ export class EventReader {
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
     if (this.#header === undefined) {
       this.#header = { process, run };
-      if (state !== undefined) this.#takeStart(state);
+      if (state !== undefined) this.#takeStart(state, json['snapshot'] === true);
       if (constants !== undefined) this.#constants = this.#values(constants, 'constants');
       return;
     }
@@ -179,9 +179,14 @@ export class EventReader {
     this.#constants = new Map([...again, ...this.#constants]);
   }
 
-  #takeStart(state: unknown): void {
+  #takeStart(state: unknown, isSnapshot: boolean): void {
     const values = this.#values(state, 'state');
-    this.#start = { file: this.#o.name, line: this.#line, values };
+    this.#start = {
+      file: this.#o.name,
+      line: this.#line,
+      values,
+      ...(isSnapshot && { isSnapshot }),
+    };
   }
 
   #checkSpelling(json: Json): void {

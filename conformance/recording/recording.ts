@@ -30,6 +30,8 @@ export interface RecordedEvent {
   readonly actions: readonly string[];
   /** One set of arguments shared by all actions, or one set per action. */
   readonly args: readonly Values[];
+  /** Arguments that the action does not take are ignored: Quint reports every pick of a step. */
+  readonly hasSpareArgs?: boolean;
   /** Undefined if the event does not constrain the variables. */
   readonly changed: ReadonlyMap<string, RecordedChange> | undefined;
   readonly partial: boolean;
@@ -40,6 +42,8 @@ export interface RecordedStart {
   readonly file: string;
   readonly line: number;
   readonly values: Values;
+  /** The values are trusted instead of being checked against the spec's initial predicate. */
+  readonly isSnapshot?: boolean;
 }
 
 export interface Recording {

@@ -32,6 +32,7 @@ export function stateRecording(trace: NamedTrace, file: string): Recording {
       process: file,
       actions: step === undefined ? [] : [step.action],
       args: step === undefined ? [] : [step.args],
+      hasSpareArgs: true,
       changed: new Map(changed),
       partial: true,
     };
