@@ -62,6 +62,7 @@ export type { MutateReport } from './report/schemas/mutateReport.ts';
 export { z } from 'zod';
 export { readRecording } from './recording/readRecording.ts';
 export type { RecordedEvent } from './recording/recording.ts';
+export type { LogMapping, MappedEvent, MappedHeader, MappedLine } from './recording/logMapping.ts';
 export type { PartChange } from './recording/change.ts';
 export { defineRecordedSpec } from './binding/recordedSpec.ts';
 export type { RecordedSpec } from './binding/recordedSpec.ts';

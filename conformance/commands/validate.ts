@@ -62,6 +62,12 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
         variadic: true,
         optional: true,
       },
+      map: {
+        kind: 'parsed',
+        parse: plainText,
+        brief: 'TypeScript or JavaScript file whose default export maps a log line to events',
+        optional: true,
+      },
       merge: {
         kind: 'boolean',
         brief: 'Treat all files as one run, regardless of their run fields',

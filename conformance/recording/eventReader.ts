@@ -16,15 +16,33 @@ import type {
   RecordedStart,
   Values,
 } from './recording.ts';
+import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
 
 const kinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
 const versionRead = 1;
 const next =
-  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action. See docs/bisim/recordings.md.';
-const fields = ['action', 'args', 'changed', 'partial', 'process', 'clock', 'heard', 'heardFrom'];
-const spanFields = ['begin', 'end'];
+  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action; for other formats use --map. See docs/bisim/recordings.md.';
+export const eventFields: readonly string[] = [
+  'action',
+  'args',
+  'changed',
+  'partial',
+  'process',
+  'clock',
+  'heard',
+  'heardFrom',
+  'begin',
+  'end',
+];
+export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants'];
+const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
+const partFields = ['at', ...kinds];
+/** The most events that are held in memory at once. */
+export const eventsMax = 200_000;
+/** A followed log can restart any number of times. */
+const notesMax = 1000;
 /** What a recorder says at `maxBytes`: the one end that was asked for. */
 const atItsLimit = /^the recording reached its limit of \d+ bytes$/;
 
@@ -32,7 +50,7 @@ function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function isWhole(text: string): boolean {
+export function isWhole(text: string): boolean {
   try {
     return isObject(JSON.parse(text));
   } catch {
@@ -40,9 +58,17 @@ function isWhole(text: string): boolean {
   }
 }
 
+export interface ReaderOptions extends Decoding {
+  /** The file's name in errors and reports. */
+  readonly name: string;
+}
+
 export class EventReader {
-  readonly #o: Decoding & { readonly name: string };
-  readonly #events: RecordedEvent[] = [];
+  readonly #o: ReaderOptions;
+  #events: RecordedEvent[] = [];
+  #previous: RecordedEvent | undefined;
+  #count = 0;
+  readonly #unread = new UnreadFields();
   readonly #notes: string[] = [];
   readonly #doubts: string[] = [];
   #line = 0;
@@ -54,23 +80,28 @@ export class EventReader {
   /** A line that is no JSON: forgiven only where the next one is the header of a restart. */
   #broken: { line: number; why: string } | undefined;
 
-  constructor(o: Decoding & { readonly name: string }) {
+  constructor(o: ReaderOptions) {
     this.#o = o;
   }
 
   get count(): number {
-    return this.#events.length;
+    return this.#count;
   }
 
   line(text: string): void {
     this.#line += 1;
     if (text.trim() === '') return;
     const json = this.#parse(text);
-    if (json === undefined) return;
+    if (json !== undefined) this.object(json, this.#line);
+  }
+
+  /** Adds a parsed header or event. */
+  protected object(json: Json, line: number): void {
+    this.#line = line;
     // Languages without absent values write null.
     for (const [name, value] of Object.entries(json)) if (value === null) delete json[name];
     if (this.#broken && !('bisim' in json)) this.#failBroken();
-    if (this.#broken) this.#tornAt(this.#broken.line);
+    if (this.#broken) this.noteTruncated(this.#broken.line);
     this.#broken = undefined;
     if ('bisim' in json) this.#takeHeader(json);
     else this.#takeEvent(json);
@@ -78,11 +109,29 @@ export class EventReader {
 
   /** The last line where no newline ends it: no beginning of an object is JSON, so one that is, is whole. */
   last(text: string): void {
-    if (isWhole(text)) return this.line(text);
+    if (isWhole(text) || text.trim() === '') return this.line(text);
     this.#line += 1;
     if (this.#header === undefined) this.#noHeader();
     if (this.#broken) this.#failBroken();
-    this.#tornAt(this.#line);
+    this.noteTruncated(this.#line);
+  }
+
+  /** Removes and returns the events read so far, so that a followed log needs bounded memory. */
+  drain(): RecordedEvent[] {
+    const events = this.#events;
+    this.#events = [];
+    return events;
+  }
+
+  /** The log continues in a new file, whose lines are numbered from 1. */
+  nextFile(): void {
+    this.#line = 0;
+  }
+
+  /** Call once, after the last line. */
+  end(): void {
+    if (this.#header === undefined) this.#noHeader();
+    if (this.#broken) this.#failBroken();
   }
 
   recording(): Recording {
@@ -96,7 +145,7 @@ export class EventReader {
       constants: this.#constants,
       start: this.#start,
       events: withLanes(this.#events),
-      notes: this.#notes,
+      notes: [...this.#notes, ...this.#unread.notes(this.#o.name)],
       doubts: this.#doubts,
     };
   }
@@ -110,8 +159,12 @@ export class EventReader {
     this.fail(`${what}: not a recording`, 1);
   }
 
-  #tornAt(line: number): void {
-    this.#notes.push(`${this.#o.name}:${line}: skipped a truncated line, probably left by a crash`);
+  note(text: string): void {
+    if (this.#notes.length < notesMax) this.#notes.push(text);
+  }
+
+  protected noteTruncated(line: number): void {
+    this.note(`${this.#o.name}:${line}: skipped a truncated line, probably left by a crash`);
   }
 
   #failBroken(): never {
@@ -136,8 +189,8 @@ export class EventReader {
   #takeHeader(json: Json): void {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
-      this.#notes.push(`${this.#o.name}:${this.#line}: the recorder stopped here: ${reason}`);
-      if (!atItsLimit.test(reason))
+      this.note(`${this.#o.name}:${this.#line}: the recorder stopped here: ${reason}`);
+      if (!atItsLimit.test(reason) && this.#doubts.length < notesMax)
         this.#doubts.push(`${this.#o.name}:${this.#line}: later events were not recorded`);
       return;
     }
@@ -148,6 +201,7 @@ export class EventReader {
       );
     }
     const { process, run, state, constants, clock } = json;
+    this.#unread.add(json, headerLineFields, ' (header)');
     if (typeof clock === 'number') this.#began = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
@@ -162,9 +216,7 @@ export class EventReader {
     if (constants !== undefined) this.#takeConstantsAgain(constants);
     // A crash changes variables, and the step that says so may be the next line: no state is known here.
     const unread = state === undefined ? '' : '; the state in this header is not checked';
-    this.#notes.push(
-      `${this.#o.name}:${this.#line}: the process restarted its recording here${unread}`,
-    );
+    this.note(`${this.#o.name}:${this.#line}: the process restarted its recording here${unread}`);
   }
 
   #takeConstantsAgain(constants: unknown): void {
@@ -172,7 +224,7 @@ export class EventReader {
     const again = this.#values(constants, 'constants');
     for (const [name, value] of again) {
       if (table.intern(this.#constants.get(name) ?? value) !== table.intern(value))
-        this.#notes.push(
+        this.note(
           `${this.#o.name}:${this.#line}: the constant ${name} differs; using the value from the first header`,
         );
     }
@@ -190,18 +242,20 @@ export class EventReader {
   }
 
   #checkSpelling(json: Json): void {
+    if (Object.keys(json).every((name) => eventFields.includes(name))) return;
     const { name, meant } = misspeltIn(json) ?? {};
+    this.#unread.add(json, name === undefined ? eventFields : [...eventFields, name]);
     if (name === undefined) return;
     if (!mayBeOwn.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${meant}\`?`);
     const note = `${this.#o.name}: \`${name}\` is ignored; did you mean \`${meant}\`?`;
-    if (!this.#notes.includes(note)) this.#notes.push(note);
+    if (!this.#notes.includes(note)) this.note(note);
   }
 
   #takeEvent(json: Json): void {
     if (this.#header === undefined) this.#noHeader();
-    const { clock = this.#events.length + 1, process = this.#header.process } = json;
-    const last = this.#events.at(-1)?.clock;
+    const { clock = this.#count + 1, process = this.#header.process } = json;
+    const last = this.#previous?.clock;
     const before = last ?? -1;
     if (typeof clock !== 'number' || !Number.isSafeInteger(clock) || clock < 0) {
       this.fail(`the clock is ${JSON.stringify(clock)}, not an integer`);
@@ -214,7 +268,7 @@ export class EventReader {
     const heard = this.#heard(json, clock);
     // Our recorders count by one from the clock in their header; what jumps in other programs' files tells nothing.
     const stood = this.#began === undefined ? Infinity : Math.max(last ?? 0, this.#began);
-    this.#events.push({
+    this.#previous = {
       file: this.#o.name,
       line: this.#line,
       clock,
@@ -226,7 +280,9 @@ export class EventReader {
       args: this.#args(json['args'], actions),
       changed: this.#changed(json['changed']),
       partial: json['partial'] === true,
-    });
+    };
+    this.#events.push(this.#previous);
+    this.#count += 1;
   }
 
   /** What messages brought: clocks that stand before the event's. */
@@ -252,8 +308,8 @@ export class EventReader {
   #span(json: Json): RecordedEvent['span'] {
     const { begin, end } = json;
     const isTimed = begin !== undefined || end !== undefined;
-    const others = this.#events[0]?.span !== undefined;
-    if (this.#events.length > 0 && others !== isTimed) {
+    const others = this.#previous?.span !== undefined;
+    if (this.#count > 0 && others !== isTimed) {
       const is = isTimed
         ? 'has times and those before it have'
         : 'has no times and those before it have';
@@ -273,7 +329,7 @@ export class EventReader {
   #actions(json: Json): string[] {
     const { action } = json;
     if (action === undefined) {
-      const strange = Object.keys(json).find((name) => ![...fields, ...spanFields].includes(name));
+      const strange = Object.keys(json).find((name) => !eventFields.includes(name));
       // An event without a name may be any step: nothing would be checked of a line of another kind.
       if (strange !== undefined)
         this.fail(`the event name belongs in \`action\`, not in \`${strange}\``);
@@ -317,6 +373,7 @@ export class EventReader {
     if (!isObject(json) || kind.length !== 1 || !Array.isArray(path)) {
       this.fail(`${name}: a partial change needs a path \`at\` and one of ${kinds.join(', ')}`);
     }
+    this.#unread.add(json, partFields, ' (#change)');
     const [one] = kind as [ChangeKind];
     const value = this.#value(json[one], name);
     if ((one === 'add' || one === 'remove') && !(value instanceof Set)) {

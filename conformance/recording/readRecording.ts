@@ -8,51 +8,42 @@ import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { unpacked } from '../history/file/unpacked.ts';
 import { HistoryError } from '../history/operation.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { EventReader } from './eventReader.ts';
-import type { Decoding } from './decodeValue.ts';
+import { EventReader, eventsMax, type ReaderOptions } from './eventReader.ts';
+import { LineSplitter } from './lineSplitter.ts';
+import { loadMapping } from './logMapping.ts';
+import { MappedReader } from './mappedReader.ts';
 import type { Recording } from './recording.ts';
 
-/** A longer line is no event one could check. */
-const lineBytesMax = 16 << 20;
-/** TLC holds a trace in memory as a value. */
-const eventsMax = 200_000;
-
-interface ReadRecording extends Decoding {
-  /** The file's name in errors and reports. */
-  readonly name: string;
+interface ReadRecording extends ReaderOptions {
+  /** The absolute path of a module that maps the file's lines to events. */
+  readonly map?: string | undefined;
   /** Takes every byte that was read: what a cached verdict is known by. */
   readonly hash?: Hash;
 }
 
 /** Reads and parses a recording for trace validation. */
 export async function readRecording(path: string, o: ReadRecording): Promise<Recording> {
-  const reader = new EventReader(o);
-  let rest: Buffer[] = [];
-  let restBytes = 0;
+  const reader = await createReader(o);
+  const splitter = new LineSplitter(o.name);
   for await (const bytes of textOf(path, o)) {
     o.hash?.update(bytes);
-    let from = 0;
-    for (let end = bytes.indexOf(10); end >= 0; end = bytes.indexOf(10, from)) {
-      const piece = bytes.subarray(from, end);
-      reader.line(decoded(rest.length === 0 ? piece : Buffer.concat([...rest, piece])));
-      [rest, restBytes] = [[], 0];
-      from = end + 1;
-    }
-    if (from < bytes.length) {
-      rest.push(Buffer.from(bytes.subarray(from)));
-      restBytes += bytes.length - from;
-      if (restBytes > lineBytesMax) reader.fail(`the line is longer than ${lineBytesMax} bytes`);
-    }
+    for (const line of splitter.lines(bytes)) reader.line(line);
     if (reader.count > eventsMax) {
       throw new UsageError(
         'too-long',
         `${o.name} contains more than ${eventsMax} events`,
-        'Record shorter runs, each from a known state (the recorder’s `state`).',
+        'Use --follow, or record shorter runs, each from a known state (the recorder’s `state`).',
       );
     }
   }
-  if (restBytes > 0) reader.last(decoded(Buffer.concat(rest)));
+  const { rest } = splitter;
+  if (rest !== undefined) reader.last(rest);
+  reader.end();
   return reader.recording();
+}
+
+export async function createReader(o: ReadRecording): Promise<EventReader> {
+  return o.map === undefined ? new EventReader(o) : new MappedReader(await loadMapping(o.map), o);
 }
 
 /** As UTF-8, also where it was packed by gzip, or saved as UTF-16. */
@@ -77,11 +68,4 @@ export function headOf(path: string): Buffer {
   } finally {
     closeSync(fd);
   }
-}
-
-const decoder = new TextDecoder('utf-8');
-
-function decoded(bytes: Uint8Array): string {
-  const text = decoder.decode(bytes);
-  return text.endsWith('\r') ? text.slice(0, -1) : text;
 }

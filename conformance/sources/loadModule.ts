@@ -10,6 +10,8 @@ import { UsageError } from './usageError.ts';
 export interface LoadOptions {
   /** Where transpiled sources are kept; none when absent. */
   readonly cacheFolder?: string;
+  /** Also transpiles a JavaScript entry file, which Node would otherwise evaluate once per process. */
+  readonly alwaysTranspile?: boolean;
 }
 
 /** All exports of a module. Syntax errors and failing top-level code end in a UsageError. */
@@ -28,6 +30,10 @@ export async function loadModule(
     nativeModules: ['bisim'],
   });
   try {
+    if (options.alwaysTranspile === true) {
+      const how = { filename: path, async: true, forceTranspile: true };
+      return (await jiti.evalModule(readFileSync(path, 'utf8'), how)) as Record<string, unknown>;
+    }
     return await jiti.import<Record<string, unknown>>(path);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);

@@ -25,6 +25,7 @@ interface ReadTracesOptions {
   readonly modelValues: ReadonlySet<string>;
   readonly from?: string;
   readonly merge?: boolean;
+  readonly map?: string;
 }
 
 const stateFileBytesMax = 256 << 20;
@@ -38,17 +39,24 @@ export async function readTraces(
   }
   const { from = process.cwd(), merge = false } = o;
   const hash = createHash('sha256').update(`${merge}\n`);
+  const map = mappingPath(o.map, from);
   const recordings: Recording[] = [];
   for (const path of [...new Set(paths.map((each) => resolve(from, each)))]) {
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(from, path) || path;
     hash.update(`\n${name}\n`);
-    recordings.push(...(await readOne(path, { name, hash, modelValues: o.modelValues })));
+    recordings.push(...(await readOne(path, { name, hash, map, modelValues: o.modelValues })));
   }
   return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
 }
 
+export function mappingPath(map: string | undefined, from: string): string | undefined {
+  if (map === undefined) return undefined;
+  return requireFile(resolve(from, map), 'mapping', 'Give --map a TypeScript or JavaScript file.');
+}
+
 interface One {
+  readonly map: string | undefined;
   readonly name: string;
   readonly hash: Hash;
   readonly modelValues: ReadonlySet<string>;
@@ -58,7 +66,7 @@ async function readOne(path: string, o: One): Promise<Recording[]> {
   const head = headOf(path).toString('utf8');
   const isItf = /\.json$/.test(path) && !/^\s*\{\s*"bisim"/.test(head);
   const isStates = /^\s*\{"format":"bisim\.trace\./.test(head);
-  if (!isItf && !isStates) return [await readRecording(path, o)];
+  if (o.map !== undefined || (!isItf && !isStates)) return [await readRecording(path, o)];
   if (statSync(path).size > stateFileBytesMax) {
     const message = `${o.name} is larger than ${stateFileBytesMax} bytes`;
     throw new UsageError('too-long', message, 'Record shorter runs.');

@@ -44,6 +44,8 @@ export interface ValidateOptions {
   readonly cache?: Cache;
   /** Treats all files as one run. Default: false. */
   readonly merge?: boolean;
+  /** The path of a module whose default export is a `LogMapping`, for logs in other formats. */
+  readonly map?: string;
   /** Step limit for each search for a valid interleaving of one run's recordings. */
   readonly orderStepsMax?: number;
   /** Set to false to skip the extra run that diagnoses a rejected trace. */

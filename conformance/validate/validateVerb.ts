@@ -27,6 +27,7 @@ export interface ValidateFlags {
   readonly skipProperty?: readonly string[];
   readonly properties?: boolean;
   readonly merge: boolean;
+  readonly map?: string;
   readonly cache: boolean;
   readonly timeout?: number;
   readonly memory?: number;
@@ -57,6 +58,7 @@ export async function validateVerb(
   const outcome = await validateTraces(bound, files, {
     merge,
     from: cwd,
+    ...(flags.map !== undefined && { map: flags.map }),
     ...(flags.skipProperty && { skipProperties: flags.skipProperty }),
     ...(flags.properties === false && { skipProperties: true }),
     signal,

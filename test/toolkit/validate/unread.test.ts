@@ -52,7 +52,10 @@ describe('a recording', () => {
 
   it('may have fields of its own', async () => {
     const own = { ...take, state: 'leader', tags: { a: 1 }, params: { c: 1 } };
-    expect((await read(written(own))).events).toHaveLength(1);
+    expect(await read(written(own, own))).toMatchObject({
+      events: { length: 2 },
+      notes: ['run: fields that were not read: `state`, `tags`, `params`'],
+    });
     const { notes } = await read(written({ ...take, State: { role: 'leader' } }));
     expect(notes).toEqual(['run: `State` is ignored; did you mean `changed`?']);
   });

@@ -1,0 +1,66 @@
+/** The contract between `bisim validate --map FILE` and the user's mapping module. */
+import { loadModule } from '../sources/loadModule.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { TlaValue } from '../value/value.ts';
+import type { Change } from './change.ts';
+
+type NamedValues = Readonly<Record<string, TlaValue>>;
+
+/** An event with the fields of the recording format. Values may also use `Set` and `Map`. */
+export interface MappedEvent {
+  readonly action?: string | readonly string[];
+  readonly args?: NamedValues | readonly NamedValues[];
+  readonly changed?: Readonly<Record<string, TlaValue | Change>>;
+  readonly partial?: boolean;
+  readonly process?: string;
+  readonly begin?: number;
+  readonly end?: number;
+  readonly clock?: number;
+  readonly heardFrom?: Readonly<Record<string, number>>;
+  /** The log line to cite in reports, for an event that was held back. Default: the current line. */
+  readonly line?: number;
+}
+
+/** The header fields of the recording format. `process` defaults to the log's file name. */
+export interface MappedHeader {
+  readonly process?: string;
+  readonly run?: string;
+  readonly state?: NamedValues;
+  readonly snapshot?: boolean;
+  readonly constants?: NamedValues;
+}
+
+type MappedItem = MappedEvent | { readonly header: MappedHeader } | undefined | null;
+
+/** Nothing (the line is skipped), an event, header fields, or an iterable of these. */
+export type MappedLine = MappedItem | Iterable<MappedItem>;
+
+/**
+ * The default export of a `--map` file, called with each non-blank line of a log. The file is
+ * evaluated once per log, so its variables can hold state. It may also export a constant `header`,
+ * and a function `end` that returns the events still held back when the log ends.
+ */
+export type LogMapping = (
+  text: string,
+  position: { readonly file: string; readonly line: number },
+) => MappedLine;
+
+export interface MappingModule {
+  readonly path: string;
+  readonly map: LogMapping;
+  readonly header?: unknown;
+  readonly end?: (() => MappedLine) | undefined;
+}
+
+/** Loads a new instance of the mapping, which shares no variables with earlier ones. */
+export async function loadMapping(path: string): Promise<MappingModule> {
+  const exported: unknown = await loadModule(path, { alwaysTranspile: true });
+  // CommonJS modules export the function itself.
+  const { default: map = exported, header, end } = (exported ?? {}) as Record<string, unknown>;
+  const next = 'Write `export default (text) => ({ action: … })`. See docs/bisim/logs.md.';
+  if (typeof map !== 'function')
+    throw new UsageError('mapping', `the default export of ${path} is not a function`, next);
+  if (end !== undefined && typeof end !== 'function')
+    throw new UsageError('mapping', `the export \`end\` of ${path} is not a function`, next);
+  return { path, map: map as LogMapping, header, end: end as MappingModule['end'] };
+}

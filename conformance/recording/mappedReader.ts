@@ -1,0 +1,219 @@
+/**
+ * Reads a log in any line format through the user's mapping. The mapping's results are checked more
+ * strictly than a recording: an unknown or undefined field is a bug there, and ignoring it would
+ * leave part of the step unchecked.
+ */
+import type { Hash } from 'node:crypto';
+import { basename } from 'node:path';
+import { UsageError } from '../sources/usageError.ts';
+import { isModelValue } from '../value/value.ts';
+import { BadValueError } from './decodeValue.ts';
+import {
+  eventFields,
+  EventReader,
+  eventsMax,
+  headerFields,
+  isWhole,
+  type ReaderOptions,
+} from './eventReader.ts';
+import type { MappedLine, MappingModule } from './logMapping.ts';
+import type { Change } from './change.ts';
+import type { Recording } from './recording.ts';
+
+type Json = Record<string, unknown>;
+
+const next = 'Correct the mapping, or return nothing to skip such lines. See docs/bisim/logs.md.';
+const mappedEventFields = [...eventFields, 'line'];
+const depthMax = 200;
+
+export class MappedReader extends EventReader {
+  readonly #mapping: MappingModule;
+  readonly #file: string;
+  readonly #hash: Hash | undefined;
+  /** Header fields are collected until the first event. */
+  #header: { fields: Json; line: number } | undefined;
+  #line = 0;
+  #read = 0;
+  #skipped = 0;
+
+  constructor(mapping: MappingModule, o: ReaderOptions & { readonly hash?: Hash }) {
+    super(o);
+    this.#mapping = mapping;
+    this.#file = o.name;
+    this.#hash = o.hash;
+    this.#header = { fields: { bisim: 'trace', version: 1, process: o.name }, line: 1 };
+    if (mapping.header !== undefined) this.#addHeader(mapping.header);
+  }
+
+  override line(text: string): void {
+    this.#line += 1;
+    if (text.trim() === '') return;
+    const position = { file: this.#file, line: this.#line };
+    const items = this.#call(() => this.#mapping.map(text, position), text);
+    this.#read += 1;
+    if (items.length === 0) this.#skipped += 1;
+    for (const item of items) this.#addItem(item);
+  }
+
+  /** Only a failure to parse is evidence that a last line without a newline was truncated. */
+  override last(text: string): void {
+    try {
+      this.line(text);
+    } catch (error) {
+      const isUnparsed = error instanceof UsageError && error.cause instanceof SyntaxError;
+      if (!isUnparsed || this.#read === 0 || isWhole(text)) throw error;
+      this.noteTruncated(this.#line);
+    }
+  }
+
+  override nextFile(): void {
+    this.#line = 0;
+  }
+
+  override end(): void {
+    const { end } = this.#mapping;
+    if (end !== undefined) for (const item of this.#call(end)) this.#addItem(item);
+    this.#emitHeader();
+  }
+
+  override recording(): Recording {
+    const recording = super.recording();
+    if (this.#skipped === 0) return recording;
+    const note = `${this.#file}: the mapping returned nothing for ${this.#skipped} of ${this.#read} lines`;
+    return { ...recording, notes: [...recording.notes, note] };
+  }
+
+  override fail(message: string): never {
+    throw new UsageError('mapping', `${this.#place()}: in the mapping's result, ${message}`, next);
+  }
+
+  #place(): string {
+    return `${this.#file}:${Math.max(1, this.#line)}`;
+  }
+
+  /** A generator's body runs during iteration, so that is guarded too. */
+  #call(mapping: () => MappedLine, text?: string): unknown[] {
+    const items: unknown[] = [];
+    let count = 0;
+    try {
+      const result = mapping();
+      for (const item of isIterable(result) ? result : [result]) {
+        if (item !== undefined && item !== null) items.push(item);
+        if (++count > eventsMax) break;
+      }
+    } catch (cause) {
+      const input =
+        text === undefined ? 'at the end of the log' : `on ${JSON.stringify(text.slice(0, 200))}`;
+      const thrown = `${String(cause)}${frameIn(this.#mapping.path, cause)}`;
+      const message = `${this.#place()}: the mapping threw ${thrown}\n  ${input}`;
+      throw new UsageError('mapping', message, next, cause);
+    }
+    if (count > eventsMax) this.fail(`one line has more than ${eventsMax} events`);
+    return items;
+  }
+
+  #addItem(item: unknown): void {
+    if (item instanceof Promise) {
+      item.catch(() => {});
+      this.fail('found a promise: a mapping must be synchronous');
+    }
+    if (isPlain(item) && 'header' in item) {
+      if (Object.keys(item).length > 1) this.fail('`header` and an event must be separate objects');
+      return this.#addHeader(item['header']);
+    }
+    const { line = this.#line, ...event } = this.#fields(item, 'an event', mappedEventFields);
+    if (typeof line !== 'number' || !Number.isSafeInteger(line) || line < 0)
+      this.fail('`line` is not a line number');
+    this.#emitHeader();
+    this.#emit(event, line);
+  }
+
+  #addHeader(given: unknown): void {
+    if (this.#header === undefined) this.fail('a header must come before the first event');
+    const { fields } = this.#header;
+    for (const [name, value] of Object.entries(this.#fields(given, 'a header', headerFields))) {
+      const earlier = fields[name];
+      fields[name] = isPlain(earlier) && isPlain(value) ? { ...earlier, ...value } : value;
+    }
+    this.#header.line = Math.max(1, this.#line);
+  }
+
+  #emitHeader(): void {
+    if (this.#header !== undefined) this.#emit(this.#header.fields, this.#header.line);
+    this.#header = undefined;
+  }
+
+  #emit(json: Json, line: number): void {
+    // The cache key covers results, not source: a mapping can import code and read its environment.
+    this.#hash?.update(`${line} ${JSON.stringify(json)}\n`);
+    this.object(json, line);
+  }
+
+  #fields(item: unknown, what: string, known: readonly string[]): Json {
+    if (!isPlain(item)) this.fail(`expected ${what} object, found ${kindOf(item)}`);
+    const json: Json = {};
+    for (const [name, value] of Object.entries(item)) {
+      if (!known.includes(name)) this.fail(`${what} has the unknown field ${JSON.stringify(name)}`);
+      try {
+        json[name] = toJson(value, name, 0);
+      } catch (error) {
+        if (error instanceof BadValueError) this.fail(error.message);
+        throw error;
+      }
+    }
+    return json;
+  }
+}
+
+function isPlain(value: unknown): value is Json {
+  if (typeof value !== 'object' || value === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || prototype === Object.prototype;
+}
+
+const isIterable = (value: unknown): value is Iterable<unknown> =>
+  typeof value === 'object' && value !== null && Symbol.iterator in value;
+
+/** Not `instanceof`: the mapping may have imported another copy of the recorder. */
+const isChange = (value: object): value is Change => 'parts' in value && 'put' in value;
+
+function kindOf(value: unknown): string {
+  if (value === undefined || value === null || typeof value === 'number') return String(value);
+  return typeof value === 'object'
+    ? `an instance of ${value.constructor?.name}`
+    : `a ${typeof value}`;
+}
+
+/** Unlike `encodeValue`, passes forms such as `{"#set": …}` through, so that both styles work. */
+function toJson(value: unknown, at: string, depth: number): unknown {
+  if (depth > depthMax)
+    throw new BadValueError(`${at.slice(0, 80)} is cyclic or nested too deeply`);
+  if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value))
+    return value;
+  if (typeof value === 'bigint') return { '#bigint': String(value) };
+  if (typeof value !== 'object' || value === null)
+    throw new BadValueError(`${at} is ${kindOf(value)}`);
+  const list = (all: Iterable<unknown>): unknown[] =>
+    [...all].map((each, i) => toJson(each, `${at}[${i}]`, depth + 1));
+  if (isModelValue(value)) return value.name;
+  if (Array.isArray(value)) return list(value);
+  if (value instanceof Set) return { '#set': list(value) };
+  if (value instanceof Map) return { '#map': list(value) };
+  if (isPlain(value)) {
+    return Object.fromEntries(
+      Object.entries(value).map(([name, each]) => [name, toJson(each, `${at}.${name}`, depth + 1)]),
+    );
+  }
+  if (isChange(value))
+    return {
+      '#change': list(value.parts.map((part) => ({ at: part.path, [part.kind]: part.value }))),
+    };
+  throw new BadValueError(`${at} is ${kindOf(value)}, which is not a TLA+ value`);
+}
+
+/** The innermost line of the mapping in the error's stack, as ` (map.ts:7)`. */
+function frameIn(path: string, error: unknown): string {
+  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  const line = /^\d+/.exec(stack.split(`${path}:`)[1] ?? '');
+  return line === null ? '' : ` (${basename(path)}:${line[0]})`;
+}

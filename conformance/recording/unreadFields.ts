@@ -1,0 +1,25 @@
+/** Collects the names of ignored fields: a misplaced or misspelt field silently weakens the check. */
+const namesMax = 50;
+const nameLengthMax = 60;
+
+export class UnreadFields {
+  readonly #names = new Set<string>();
+  #hasMore = false;
+
+  /** `where` is shown after the name, for fields that are not an event's own. */
+  add(json: object, known: readonly string[], where = ''): void {
+    for (const name of Object.keys(json)) {
+      if (known.includes(name)) continue;
+      const escaped = JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1);
+      const shown = `\`${escaped}\`${where}`;
+      if (this.#names.size < namesMax) this.#names.add(shown);
+      else this.#hasMore ||= !this.#names.has(shown);
+    }
+  }
+
+  notes(file: string): string[] {
+    if (this.#names.size === 0) return [];
+    const more = this.#hasMore ? ' and others' : '';
+    return [`${file}: fields that were not read: ${[...this.#names].join(', ')}${more}`];
+  }
+}
