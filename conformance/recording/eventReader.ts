@@ -88,6 +88,12 @@ export class EventReader {
     return this.#count;
   }
 
+  get notes(): string[] {
+    const { name } = this.#o;
+    const broken = this.#broken ? [`${name}:${this.#broken.line}: ${this.#broken.why}`] : [];
+    return [...this.#notes, ...broken, ...this.#unread.notes(name)];
+  }
+
   line(text: string): void {
     this.#line += 1;
     if (text.trim() === '') return;
@@ -123,9 +129,9 @@ export class EventReader {
     return events;
   }
 
-  /** The log continues in a new file, whose lines are numbered from 1. */
-  nextFile(): void {
-    this.#line = 0;
+  /** Gives the next line the number `first`. */
+  restartLineNumbers(first: number): void {
+    this.#line = first - 1;
   }
 
   /** Call once, after the last line. */
@@ -136,7 +142,6 @@ export class EventReader {
 
   recording(): Recording {
     if (this.#header === undefined) this.#noHeader();
-    if (this.#broken) this.#failBroken();
     const { process, run } = this.#header;
     return {
       file: this.#o.name,
@@ -145,7 +150,7 @@ export class EventReader {
       constants: this.#constants,
       start: this.#start,
       events: withLanes(this.#events),
-      notes: [...this.#notes, ...this.#unread.notes(this.#o.name)],
+      notes: this.notes,
       doubts: this.#doubts,
     };
   }

@@ -38,7 +38,14 @@ export class LineSplitter {
 
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
-    return this.#pendingBytes === 0 ? undefined : decoded(Buffer.concat(this.#pending));
+    if (this.#pendingBytes === 0) return undefined;
+    const text = decoded(Buffer.concat(this.#pending));
+    // A mapping would receive the whole log as one line, and might check only its first event.
+    if (this.#line === 1 && text.includes('\r')) {
+      const message = `${this.#name}: lines end with a carriage return alone`;
+      throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
+    }
+    return text;
   }
 }
 

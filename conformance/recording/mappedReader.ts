@@ -32,7 +32,8 @@ export class MappedReader extends EventReader {
   readonly #hash: Hash | undefined;
   /** Header fields are collected until the first event. */
   #header: { fields: Json; line: number } | undefined;
-  #line = 0;
+  /** Starts at 1 so that the exported header is attributed to the first line. */
+  #line = 1;
   #read = 0;
   #skipped = 0;
 
@@ -43,6 +44,7 @@ export class MappedReader extends EventReader {
     this.#hash = o.hash;
     this.#header = { fields: { bisim: 'trace', version: 1, process: o.name }, line: 1 };
     if (mapping.header !== undefined) this.#addHeader(mapping.header);
+    this.#line = 0;
   }
 
   override line(text: string): void {
@@ -66,8 +68,8 @@ export class MappedReader extends EventReader {
     }
   }
 
-  override nextFile(): void {
-    this.#line = 0;
+  override restartLineNumbers(first: number): void {
+    this.#line = first - 1;
   }
 
   override end(): void {
@@ -88,7 +90,7 @@ export class MappedReader extends EventReader {
   }
 
   #place(): string {
-    return `${this.#file}:${Math.max(1, this.#line)}`;
+    return `${this.#file}:${this.#line}`;
   }
 
   /** A generator's body runs during iteration, so that is guarded too. */
@@ -135,7 +137,7 @@ export class MappedReader extends EventReader {
       const earlier = fields[name];
       fields[name] = isPlain(earlier) && isPlain(value) ? { ...earlier, ...value } : value;
     }
-    this.#header.line = Math.max(1, this.#line);
+    this.#header.line = this.#line;
   }
 
   #emitHeader(): void {

@@ -55,16 +55,20 @@ function merged(recordings: readonly Recording[]): MergedTrace {
 }
 
 /** An event without an action and without changes is a step of every spec. */
-function nothingSaid(events: readonly RecordedEvent[]): string[] {
-  const says = ({ actions, changed, partial }: RecordedEvent): boolean =>
-    actions.length > 0 || (changed !== undefined && (changed.size > 0 || !partial));
+export const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =>
+  actions.length > 0 || (changed !== undefined && (changed.size > 0 || !partial));
+
+export const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
+  actions.length === 0 && (args[0]?.size ?? 0) > 0;
+
+export function nothingSaid(events: readonly RecordedEvent[]): string[] {
   const [first] = events;
-  if (first === undefined || events.some(says)) return [];
+  if (first === undefined || events.some(constrainsStep)) return [];
   return [`${first.file}: no event names an action or a change: nothing was checked`];
 }
 
-function unreadArguments(events: readonly RecordedEvent[]): string[] {
-  const first = events.find(({ actions, args }) => actions.length === 0 && args[0]?.size);
+export function unreadArguments(events: readonly RecordedEvent[]): string[] {
+  const first = events.find(hasUnreadArguments);
   if (first === undefined) return [];
   return [`${first.file}:${first.line}: arguments without an action are not compared`];
 }

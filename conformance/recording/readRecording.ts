@@ -48,19 +48,28 @@ export async function createReader(o: ReadRecording): Promise<EventReader> {
 
 /** As UTF-8, also where it was packed by gzip, or saved as UTF-16. */
 async function* textOf(path: string, { name }: ReadRecording): AsyncIterable<Buffer> {
-  const source = createReadStream(path, { highWaterMark: 1 << 18 }) as AsyncIterable<Buffer>;
+  const source = createReadStream(path, { highWaterMark: 1 << 18 });
   try {
-    yield* unpacked(source, headOf(path), name) ?? source;
+    yield* unpacked(source, headOf(path), name) ?? (source as AsyncIterable<Buffer>);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const [message = '', next = 'save it as plain text'] =
       error.message.split(/(?:; |: (?=unpack))/);
     throw new UsageError('packed', message, `To read it, ${next}.`, error);
+  } finally {
+    source.destroy();
   }
 }
 
+/** The start of a file's text, decompressed and decoded. */
+export async function openingText(path: string, o: ReadRecording): Promise<string> {
+  for await (const bytes of textOf(path, o))
+    return new TextDecoder().decode(bytes.subarray(0, 4096));
+  return '';
+}
+
 /** Its first bytes: they tell how it was saved. */
-export function headOf(path: string): Buffer {
+function headOf(path: string): Buffer {
   const fd = openSync(path, 'r');
   try {
     const bytes = Buffer.alloc(256);

@@ -7,18 +7,23 @@ import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { isModelValue } from '../value/value.ts';
 import { integerMax } from './decodeValue.ts';
+import { encodeValue, type JsonValue } from './encodeValue.ts';
+import type { EventReader } from './eventReader.ts';
 import type { RecordedChange, Recording, Values } from './recording.ts';
+import { UnreadFields } from './unreadFields.ts';
 
-export function stateRecording(trace: NamedTrace, file: string): Recording {
-  const { variables, states, values, length } = trace;
-  const stateAt = (k: number): Values =>
-    new Map(
-      variables.map((name, i) => {
-        const value = values.value(states[k * variables.length + i]!);
-        assertFits(value, `${file}: state ${k}: ${name}`);
-        return [name, value];
-      }),
-    );
+/** `declared` names the spec's constants, which the trace's `params` may override. */
+export function stateRecording(
+  trace: NamedTrace,
+  file: string,
+  declared: readonly string[] = [],
+): Recording {
+  const { length } = trace;
+  const stateAt = (k: number): Values => {
+    const state = stateOf(trace, k);
+    for (const [name, value] of state) assertFits(value, `${file}: state ${k}: ${name}`);
+    return state;
+  };
   const events = Array.from({ length: length - 1 }, (_, i) => {
     const step = trace.named[i];
     const changed = [...stateAt(i + 1)].map(([name, value]): [string, RecordedChange] => [
@@ -38,30 +43,78 @@ export function stateRecording(trace: NamedTrace, file: string): Recording {
     };
   });
   const start = { file, line: 0, values: stateAt(0) };
-  const notes =
-    trace.loop === undefined ? [] : [`${file}: only its steps are checked, not its loop`];
-  return { file, process: file, run: undefined, constants: new Map(), start, events, notes };
+  const constants = constantsOf(trace, declared);
+  const notes = notesOf(trace, file, constants);
+  return { file, process: file, run: undefined, constants, start, events, notes };
 }
 
-/** TLC's own integers have 32 bits. */
+/** Gives a mapping each state as JSON in the form of its own results, so `JSON.parse` is the identity. */
+export function mappedStateRecording(
+  trace: NamedTrace,
+  reader: EventReader,
+  declared: readonly string[] = [],
+): Recording {
+  const json = (values: Values): JsonValue => encodeValue(Object.fromEntries(values), 'a state');
+  const constants = constantsOf(trace, declared);
+  reader.restartLineNumbers(0);
+  reader.line(
+    JSON.stringify({ header: { state: json(stateOf(trace, 0)), constants: json(constants) } }),
+  );
+  for (let k = 1; k < trace.length; k++) {
+    const step = trace.named[k - 1];
+    const call = step && { action: step.action, args: json(step.args) };
+    reader.line(JSON.stringify({ ...call, changed: json(stateOf(trace, k)), partial: true }));
+  }
+  reader.end();
+  const recording = reader.recording();
+  return {
+    ...recording,
+    events: recording.events.map((event) => ({ ...event, hasSpareArgs: true })),
+    notes: [...recording.notes, ...notesOf(trace, recording.file, constants)],
+  };
+}
+
+function stateOf({ variables, states, values }: NamedTrace, k: number): Values {
+  return new Map(
+    variables.map((name, i) => [name, values.value(states[k * variables.length + i]!)]),
+  );
+}
+
+function constantsOf({ params }: NamedTrace, declared: readonly string[]): Values {
+  const constants = new Map<string, TlaValue>();
+  for (const name of declared) {
+    const value = params?.get(name);
+    if (value !== undefined && oversized(value) === undefined) constants.set(name, value);
+  }
+  return constants;
+}
+
+function notesOf({ loop, params }: NamedTrace, file: string, constants: Values): string[] {
+  const unread = new UnreadFields();
+  unread.add(Object.fromEntries(params ?? []), [...constants.keys()], ' (params)');
+  const notes = loop === undefined ? [] : [`${file}: only its steps are checked, not its loop`];
+  return [...notes, ...unread.notes(file)];
+}
+
 function assertFits(value: TlaValue, at: string): void {
-  if (typeof value === 'bigint' || typeof value === 'number') {
-    if (value >= -integerMax && value <= integerMax) return;
-    throw new UsageError(
-      'too-large',
-      `${at} is ${value}: TLC's integers are limited to ±${integerMax}`,
-      'Record relative values, such as milliseconds since the start.',
-    );
+  const found = oversized(value);
+  if (found === undefined) return;
+  throw new UsageError(
+    'too-large',
+    `${at} is ${found}: TLC's integers are limited to ±${integerMax}`,
+    'Record relative values, such as milliseconds since the start.',
+  );
+}
+
+/** The first integer in `value` that exceeds TLC's 32 bits. */
+function oversized(value: TlaValue): number | bigint | undefined {
+  if (typeof value === 'bigint' || typeof value === 'number')
+    return value < -integerMax || value > integerMax ? value : undefined;
+  if (typeof value !== 'object' || isModelValue(value)) return undefined;
+  const parts = value instanceof Map || value instanceof Set ? value : Object.values(value);
+  for (const part of parts as Iterable<TlaValue>) {
+    const found = oversized(part);
+    if (found !== undefined) return found;
   }
-  if (typeof value !== 'object' || isModelValue(value)) return;
-  if (value instanceof Map) {
-    for (const [key, each] of value as ReadonlyMap<TlaValue, TlaValue>) {
-      assertFits(key, at);
-      assertFits(each, at);
-    }
-  } else if (value instanceof Set || Array.isArray(value)) {
-    for (const each of value as Iterable<TlaValue>) assertFits(each, at);
-  } else {
-    for (const each of Object.values(value)) assertFits(each as TlaValue, at);
-  }
+  return undefined;
 }

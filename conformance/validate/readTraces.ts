@@ -9,9 +9,9 @@ import { readItf } from '../graph/traces/itf.ts';
 import { readNdjsonTraces } from '../graph/traces/ndjsonTrace.ts';
 import { requireFile } from '../model/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../recording/mergeRecordings.ts';
-import { headOf, readRecording } from '../recording/readRecording.ts';
+import { createReader, openingText, readRecording } from '../recording/readRecording.ts';
 import type { Recording } from '../recording/recording.ts';
-import { stateRecording } from '../recording/stateRecording.ts';
+import { mappedStateRecording, stateRecording } from '../recording/stateRecording.ts';
 import { savedText, unpackedFile } from '../sources/savedText.ts';
 import { UsageError } from '../sources/usageError.ts';
 
@@ -23,6 +23,8 @@ export interface ReadTraces {
 
 interface ReadTracesOptions {
   readonly modelValues: ReadonlySet<string>;
+  /** The names of the spec's constants. */
+  readonly constants?: readonly string[];
   readonly from?: string;
   readonly merge?: boolean;
   readonly map?: string;
@@ -45,7 +47,7 @@ export async function readTraces(
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(from, path) || path;
     hash.update(`\n${name}\n`);
-    recordings.push(...(await readOne(path, { name, hash, map, modelValues: o.modelValues })));
+    recordings.push(...(await readOne(path, { ...o, name, hash, map })));
   }
   return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
 }
@@ -55,18 +57,29 @@ export function mappingPath(map: string | undefined, from: string): string | und
   return requireFile(resolve(from, map), 'mapping', 'Give --map a TypeScript or JavaScript file.');
 }
 
-interface One {
+interface One extends Omit<ReadTracesOptions, 'map'> {
   readonly map: string | undefined;
   readonly name: string;
   readonly hash: Hash;
-  readonly modelValues: ReadonlySet<string>;
+}
+
+/** The content decides; the file name only does if the content is ambiguous. */
+export function traceFormat(
+  head: string,
+  path: string,
+  isMapped: boolean,
+): 'itf' | 'states' | 'lines' {
+  if (/^\s*\{\s*"format"\s*:\s*"bisim\.trace\./.test(head)) return 'states';
+  if (/^\s*\{\s*("#meta"\s*:|"(vars|states)"\s*:\s*\[)/.test(head)) return 'itf';
+  if (/"bisim"\s*:/.test(head)) return 'lines';
+  if (/"vars"\s*:\s*\[/.test(head) && /"states"\s*:\s*\[/.test(head)) return 'itf';
+  const itfName = isMapped ? /\.itf(\.json)?(\.gz)?$/i : /\.(itf|json)(\.gz)?$/i;
+  return itfName.test(path) ? 'itf' : 'lines';
 }
 
 async function readOne(path: string, o: One): Promise<Recording[]> {
-  const head = headOf(path).toString('utf8');
-  const isItf = /\.json$/.test(path) && !/^\s*\{\s*"bisim"/.test(head);
-  const isStates = /^\s*\{"format":"bisim\.trace\./.test(head);
-  if (o.map !== undefined || (!isItf && !isStates)) return [await readRecording(path, o)];
+  const format = traceFormat(await openingText(path, o), path, o.map !== undefined);
+  if (format === 'lines') return [await readRecording(path, o)];
   if (statSync(path).size > stateFileBytesMax) {
     const message = `${o.name} is larger than ${stateFileBytesMax} bytes`;
     throw new UsageError('too-long', message, 'Record shorter runs.');
@@ -75,8 +88,15 @@ async function readOne(path: string, o: One): Promise<Recording[]> {
   o.hash.update(bytes);
   const text = savedText(bytes);
   const options = { file: o.name, modelValues: o.modelValues };
-  const traces = isItf ? [readItf(text, options)] : readNdjsonTraces(text, options);
-  return traces.map((trace, i) =>
-    stateRecording(trace, traces.length === 1 ? o.name : `${o.name}#${i + 1}`),
-  );
+  const traces = format === 'itf' ? [readItf(text, options)] : readNdjsonTraces(text, options);
+  const recordings: Recording[] = [];
+  for (const [i, trace] of traces.entries()) {
+    const name = traces.length === 1 ? o.name : `${o.name}#${i + 1}`;
+    recordings.push(
+      o.map === undefined
+        ? stateRecording(trace, name, o.constants)
+        : mappedStateRecording(trace, await createReader({ ...o, name }), o.constants),
+    );
+  }
+  return recordings;
 }

@@ -100,6 +100,7 @@ function readRecordingLines(bytes: Uint8Array): void {
   const last = lines.pop() ?? '';
   for (const line of lines) reader.line(line);
   if (last !== '') reader.last(last);
+  reader.end();
   reader.recording();
 }
 

@@ -114,7 +114,8 @@ export function readItf(text: string, o: ReadTraceOptions = {}): NamedTrace {
     reader.state(at, row, reader.length === 0 ? undefined : stepOf(reader, at, row));
   }
   const encoded = encodedLoop(rows, (one, other) => reader.isSame(one, other));
-  return reader.trace(loop ?? encoded, factsOf(meta));
+  const params = new Map(textsOf(json.params)?.map((name) => [name, reader.param(rows[0]![name])]));
+  return { ...reader.trace(loop ?? encoded, factsOf(meta)), ...(params.size > 0 && { params }) };
 }
 
 export function fieldsOf(json: Json | undefined): Fields | undefined {
@@ -219,6 +220,17 @@ export class StatesReader {
       return [names?.[i] ?? name, this.values.value(id)];
     });
     return { action, args: new Map(read) };
+  }
+
+  /** A constant may be infinite, and the states are usable without it. */
+  param(json: Json | undefined): TlaValue | undefined {
+    if (fieldsOf(json)?.['#unserializable'] !== undefined) return undefined;
+    try {
+      return this.values.value(this.reader.id(json));
+    } catch (error) {
+      if (error instanceof ItfValueError) return undefined;
+      throw error;
+    }
   }
 
   private id(at: string, json: Json | undefined): number {

@@ -26,6 +26,8 @@ export interface NamedTrace extends Trace {
    * stuttering.
    */
   readonly loop?: number;
+  /** The constants that an ITF file lists in `params`; undefined if a value is missing or unreadable. */
+  readonly params?: ReadonlyMap<string, TlaValue | undefined>;
   /** Textual metadata from the file, such as its source and description. */
   readonly facts: Readonly<Record<string, string>>;
 }

@@ -340,6 +340,7 @@ describe('readRecording', () => {
       try {
         for (const line of lines) reader.line(line);
         if (last !== '') reader.last(last);
+        reader.end();
         expect(reader.recording().events.length).toBeLessThanOrEqual(lines.length);
       } catch (error) {
         expect(error).toBeInstanceOf(UsageError);

@@ -1,0 +1,171 @@
+/** Reading logs through a mapping, and traces that other tools wrote. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { MergedTrace } from '../../../conformance/recording/mergeRecordings.ts';
+import { readTraces, type ReadTraces } from '../../../conformance/validate/readTraces.ts';
+import { ToyProject } from '../toyProject.ts';
+
+const toy = new ToyProject();
+afterAll(() => toy.remove());
+
+function read(
+  logs: Record<string, string | Buffer>,
+  mapping?: string,
+  map = 'map.ts',
+): Promise<ReadTraces> {
+  for (const [name, content] of Object.entries({ ...logs, [map]: mapping ?? '' }))
+    writeFileSync(join(toy.root, name), content);
+  const options = { from: toy.root, modelValues: new Set<string>(), constants: ['Acceptors'] };
+  return readTraces(Object.keys(logs), { ...options, ...(mapping !== undefined && { map }) });
+}
+
+const traceOf = async (log: string, mapping?: string): Promise<MergedTrace> =>
+  (await read({ log }, mapping)).traces[0]!;
+const steps = ({ events }: MergedTrace): string[] =>
+  events.map(({ line, actions }) => `${line} ${actions.join()}`);
+const identity = 'export default (text) => JSON.parse(text)';
+
+describe('a mapping', () => {
+  it('skips lines, yields several events and holds events back', async () => {
+    const trace = await traceOf(
+      'A B\r\n\r\n# noise\r\nlate\r\nC',
+      `let held;
+      export default function* (text, { line }) {
+        if (text === 'late') held = { action: 'Late', line };
+        else if (text[0] !== '#') for (const action of text.split(' ')) yield { action };
+      }
+      export const end = () => held;`,
+    );
+    expect(steps(trace)).toEqual(['1 A', '1 B', '5 C', '4 Late']);
+    expect(trace.notes).toEqual(['log: the mapping returned nothing for 2 of 4 lines']);
+  });
+
+  it('collects header fields until the first event', async () => {
+    const log = '{"header":{"state":{"y":{"#set":[1]}},"snapshot":true}}\n{"action":"A"}\n';
+    const header = '{ state: { x: new Map([[1n, new Set([2])]]) }, constants: { N: 3 } }';
+    const { starts, constants } = await traceOf(
+      log,
+      `${identity}; export const header = ${header}`,
+    );
+    expect(starts[0]!.isSnapshot).toBe(true);
+    expect(Object.fromEntries(starts[0]!.values)).toEqual({
+      x: new Map([[1, new Set([2])]]),
+      y: new Set([1]),
+    });
+    expect([...constants]).toEqual([['N', 3]]);
+  });
+
+  it.each([
+    ['map.ts', 'export default'],
+    ['map.mjs', 'export default'],
+    ['map.cjs', 'module.exports ='],
+  ])('in %s has separate state for each log', async (map, exported) => {
+    const { traces } = await read(
+      { a: 'x\nx\n', b: 'x\n' },
+      `let n = 0; ${exported} () => ({ action: 'A' + ++n })`,
+      map,
+    );
+    expect(traces.map(steps)).toEqual([['1 A1', '2 A2'], ['1 A1']]);
+  });
+
+  it('changes the cache key when code that it imports changes', async () => {
+    const keyWith = async (action: string): Promise<string> => {
+      toy.write({ 'name.ts': `export const action = '${action}'` });
+      return (
+        await read(
+          { log: 'x\n' },
+          "import { action } from './name.ts'; export default () => ({ action })",
+        )
+      ).key;
+    };
+    const key = await keyWith('A');
+    expect(await keyWith('B')).not.toBe(key);
+    expect(await keyWith('A')).toBe(key);
+  });
+
+  it.each([
+    ['text.no.such', /the mapping threw TypeError.*\(map\.ts:2\)\n {2}on "second"/],
+    ['({ action: undefined })', /action is undefined/],
+    ["({ action: 'A', args: { p: text.typo } })", /args\.p is undefined/],
+    ["({ action: 'A', changed: { x: Number(text) } })", /changed\.x is NaN/],
+    ["({ action: 'A', changed: { x: new Date() } })", /an instance of Date/],
+    ["({ action: 'A', p: 1 })", /unknown field "p"/],
+    ['({ header: {} })', /before the first event/],
+    ['text', /found a string/],
+    ['Promise.reject(new Error())', /must be synchronous/],
+    ['(function* () { for (;;) yield; })()', /more than 200000 events/],
+  ])('that returns %s fails with the line of the log', async (result, message) => {
+    const trace = traceOf(
+      'first\n\nsecond',
+      `export default (text) => text === 'first' ? { action: 'A' } :\n${result}`,
+    );
+    await expect(trace).rejects.toThrow(message);
+    await expect(trace).rejects.toThrow(/^log:3: /);
+  });
+
+  it('must be a function', async () => {
+    await expect(traceOf('x\n', 'export const map = 1')).rejects.toThrow('is not a function');
+  });
+
+  it('may fail to parse only an unterminated last line', async () => {
+    const log = '{"action":"A"}\n{"act';
+    expect((await traceOf(log, identity)).notes).toEqual([
+      expect.stringContaining('log:2: skipped a truncated line'),
+    ]);
+    await expect(traceOf(`${log}\n`, identity)).rejects.toThrow('log:2: the mapping threw');
+  });
+
+  it('never receives several lines as one', async () => {
+    await expect(traceOf(`${'x'.repeat(300)}\ry\r`, identity)).rejects.toThrow('carriage return');
+  });
+});
+
+it('lists the fields of a recording that were not read', async () => {
+  const event = {
+    action: 'A',
+    chnged: {},
+    Begin: 1,
+    'a\nb': 1,
+    changed: { x: { '#change': [{ path: [1], put: 2 }] } },
+  };
+  const lines = [{ bisim: 'trace', version: 1, process: 'p', State: {} }, event, event];
+  const { notes } = await traceOf(lines.map((line) => JSON.stringify(line)).join('\n'));
+  expect(notes).toEqual([
+    'log: fields that were not read: `State` (header), `chnged`, `Begin`, `a\\nb`, `path` (#change)',
+  ]);
+});
+
+describe.each(['quint', 'apalache'])('the ITF of %s', (tool) => {
+  const fixture = readFileSync(new URL(`../traces/${tool}.itf.json`, import.meta.url), 'utf8');
+  // Validation is limited to 32-bit integers.
+  const text = fixture.replace(/\d{10,}/g, '7');
+
+  it('is recognized whatever its name and encoding', async () => {
+    const { traces } = await read({
+      'a.itf.json': text,
+      b: gzipSync(text),
+      c: Buffer.from(`\ufeff${text}`, 'utf16le'),
+    });
+    const events = (JSON.parse(text) as { states: unknown[] }).states.length - 1;
+    expect(traces.map((trace) => trace.events.length)).toEqual([events, events, events]);
+  });
+
+  it('is unchanged by the identity mapping', async () => {
+    expect(await traceOf(text, identity)).toEqual(await traceOf(text));
+  });
+});
+
+it('takes the constants of the spec from the params of ITF, and lists the others', async () => {
+  const itf = (Acceptors: unknown): string =>
+    JSON.stringify({
+      vars: ['x'],
+      params: ['Acceptors', 'Other'],
+      states: [{ Acceptors, Other: 1, x: 0 }],
+    });
+  const { constants, notes } = await traceOf(itf({ '#set': ['a'] }));
+  expect([...constants]).toEqual([['Acceptors', new Set(['a'])]]);
+  expect(notes).toEqual(['log: fields that were not read: `Other` (params)']);
+  expect((await traceOf(itf({ '#unserializable': 'Nat' }))).notes[0]).toContain('`Acceptors`');
+});
