@@ -156,9 +156,14 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
       allowOverrides: {
         kind: 'boolean',
         brief:
-          'Allow TLC to run Java operator overrides (classes and jars next to the spec); use ' +
-          'only with trusted specs',
+          'Allow TLC to run Java operator overrides (classes and jars next to the spec), which ' +
+          'can write files and start programs; use only with trusted specs',
         default: false,
+      },
+      allowWrites: {
+        kind: 'boolean',
+        brief: 'Allow the spec to write files with the modules Json and CSV',
+        optional: true,
       },
       cache: {
         kind: 'boolean',

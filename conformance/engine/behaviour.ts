@@ -30,6 +30,11 @@ export interface Behaviour {
   readonly steps: readonly Claim[];
   readonly constraints: readonly Claim[];
   readonly stepConstraints: readonly Claim[];
+  /** With a host: evaluated after the search. */
+  readonly postconditions: readonly Claim[];
+  /** With a host: P and Q of each property [](P => []Q). */
+  readonly triggers: readonly Claim[];
+  readonly obligations: readonly Claim[];
   /** States of which these have the same value are one. */
   readonly view: Claim | undefined;
   /** Permutations of model values: what they turn into one another is one. */
@@ -92,6 +97,25 @@ class Reading {
   readonly beginnings: Claim[] = [];
   readonly steps: Claim[] = [];
   readonly temporal: string[] = [];
+  readonly triggers: Claim[] = [];
+  readonly obligations: Claim[] = [];
+
+  constructor(private readonly hasHost: boolean) {}
+
+  /** A temporal formula under a `[]`. */
+  #nested(name: string, { term, instances }: Part): void {
+    const [trigger, rest] = term.kind === 'builtin' && term.name === '=>' ? term.args : [];
+    const obligation = this.hasHost && rest && always({ term: rest, instances });
+    if (
+      trigger &&
+      obligation &&
+      !isStep(obligation) &&
+      ![trigger, obligation.term].some(isTemporal)
+    ) {
+      this.triggers.push({ name, term: trigger, instances });
+      this.obligations.push({ name, ...obligation });
+    } else this.temporal.push(name);
+  }
 
   property(name: string, operator: Operator, bodyOf: BodyOf): void {
     const term = bodyOf(operator);
@@ -103,7 +127,7 @@ class Reading {
         if (isTemporal(part.term)) this.temporal.push(name);
         else this.beginnings.push({ name, ...part });
       } else if (isStep(inner)) this.steps.push({ name, ...inner });
-      else if (isTemporal(inner.term)) this.temporal.push(name);
+      else if (isTemporal(inner.term)) this.#nested(name, inner);
       else this.invariants.push({ name, ...inner });
     }
   }
@@ -130,7 +154,12 @@ function oddSymmetry(symmetry: Claim | undefined, declared: Declared): string | 
     : `such a SYMMETRY as ${name}`;
 }
 
-export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared): Behaviour {
+export function readBehaviour(
+  reader: TermReader,
+  cfg: Cfg,
+  declared: Declared,
+  hasHost = false,
+): Behaviour {
   const bodyOf: BodyOf = (operator) => {
     if (declared.values.has(operator.id))
       throw new Refused(`a value in the place of ${operator.name}`, operator.span);
@@ -143,9 +172,12 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
   };
   const claims = (names: readonly string[]): readonly Claim[] =>
     names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
-  const reading = new Reading();
+  const reading = new Reading(hasHost);
   for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
-  const { initial, next, beyond } = dynamics(named, bodyOf, cfg);
+  const { initial, next, beyond } =
+    hasHost && declared.variables.size === 0
+      ? { initial: [], next: undefined, beyond: [] }
+      : dynamics(named, bodyOf, cfg);
   const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
   return {
     initial,
@@ -157,10 +189,13 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, declared: Declared):
     symmetry,
     beyond: [
       ...beyond,
-      cfg.postcondition,
+      hasHost ? undefined : cfg.postcondition,
       typedModelValue(cfg),
       oddSymmetry(symmetry, declared),
     ].filter((each) => each !== undefined),
+    postconditions: hasHost ? claims(cfg.postcondition?.split(' ') ?? []) : [],
+    triggers: reading.triggers,
+    obligations: reading.obligations,
     steps: reading.steps,
     constraints: claims(cfg.constraints),
     stepConstraints: claims(cfg.actionConstraints),

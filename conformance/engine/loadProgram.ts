@@ -10,7 +10,7 @@ import { contentKey, hasContent } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import type { NamedLeaf } from './actionSteps.ts';
-import { startProgram, type Program } from './program.ts';
+import { startProgram, type Program, type ProgramHost } from './program.ts';
 import type { ReadProgram } from './readProgram.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 import { fromBytes, toBytes } from './written.ts';
@@ -19,6 +19,8 @@ export interface ModelSource extends SpecSource {
   /** The cfg's text. */
   readonly cfgText: string;
   readonly isOracle?: boolean;
+  /** For `readProgram` only: gives the spec access to files and to the search. */
+  readonly host?: ProgramHost;
   /** Whoever names them has read the spec: such a program is not kept. */
   readonly leaves?: readonly NamedLeaf[];
   /** With `leaves`: `act` reports each guard that it evaluates. See `Program.watchGuards`. */

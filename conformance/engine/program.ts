@@ -5,6 +5,7 @@ import type { Span } from '../spec/syntax.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
 import * as arithmetic from './value/arithmetic.ts';
 import * as bags from './value/bags.ts';
+import * as folds from './value/folds.ts';
 import * as functions from './value/functions.ts';
 import * as given from './value/given.ts';
 import { Moved } from './value/moved.ts';
@@ -64,6 +65,10 @@ export interface Program {
   readonly constraints: readonly Test[];
   readonly stepConstraints: readonly Test[];
   readonly assumptions: readonly Test[];
+  /** These three are empty without a host. See `Behaviour`. */
+  readonly postconditions: readonly Test[];
+  readonly triggers: readonly Test[];
+  readonly obligations: readonly Test[];
   /** Of the state in `next`, where the cfg names one. */
   readonly view: (() => Value) | undefined;
   readonly symmetry: (() => Value) | undefined;
@@ -78,6 +83,7 @@ export interface Program {
 const runtime = {
   ...arithmetic,
   ...bags,
+  ...folds,
   ...functions,
   ...sets,
   ...values,
@@ -89,7 +95,14 @@ const runtime = {
 /** What the text of a program may call. */
 export const runtimeNames: readonly string[] = Object.keys(runtime);
 
+/** Evaluates the operators of host/operators.ts. */
+export interface ProgramHost {
+  readonly order: TlcOrder;
+  readonly call: (name: string, ...operands: Value[]) => Value;
+}
+
 export interface StartOptions {
+  readonly host?: ProgramHost | undefined;
   readonly order: TlcOrder;
   readonly noting: () => Program;
   /** Of the same text, by the same V8: another one takes no notice of it. */
@@ -145,13 +158,13 @@ type Parts = Pick<Written, 'text' | 'literals' | 'objects'>;
 /** The functions of a text, by name; `next` is where they leave the states that they find. */
 export function started(
   { text: body, literals, objects }: Parts,
-  { order, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
+  { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
 ): { readonly made: Made; readonly script: Script } {
   // The text is made of numbers, and of names that stand in this room: nothing of the spec's.
-  const text = `(function (runtime, literals, objects, next, tlcOrder) {\n${body}\n})`;
+  const text = `(function (runtime, literals, objects, next, tlcOrder, host) {\n${body}\n})`;
   const script = new Script(text, { ...(compiled && { cachedData: compiled }) });
   const make = script.runInThisContext() as Make;
-  return { made: make(runtime, literals, objects, next, order), script };
+  return { made: make(runtime, literals, objects, next, order, host), script };
 }
 
 export function startProgram(written: Written, o: StartOptions): Program {
@@ -191,6 +204,9 @@ export function startProgram(written: Written, o: StartOptions): Program {
     constraints: tests('constraints'),
     stepConstraints: tests('stepConstraints'),
     assumptions: tests('assumptions'),
+    postconditions: tests('postconditions'),
+    triggers: tests('triggers'),
+    obligations: tests('obligations'),
     view: written.behaviour.hasView ? (made['view'] as () => Value) : undefined,
     symmetry:
       written.behaviour.symmetryOperands === undefined

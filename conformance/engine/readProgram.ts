@@ -16,7 +16,7 @@ import type { Value } from './value/value.ts';
 import { writeConstants, writeProgram, writeProperties } from './write.ts';
 import type { Written } from './written.ts';
 
-async function orderRules(o: ModelSource): Promise<OrderRules> {
+export async function orderRules(o: ModelSource): Promise<OrderRules> {
   const jar = await getJar(o.jar);
   return { words: o.stringOrder ?? specOrder(o, o.cfgText, jar), isDomainFirst: jar.rolling };
 }
@@ -82,7 +82,8 @@ export async function readProgram(
   const rules = await orderRules(o);
   const assumed = assumedIn(syntax, texts, instead !== undefined);
   const cfg = parseCfg(o.cfgText);
-  const order = new MetOrder(rules);
+  const { host } = o;
+  const order = host?.order ?? new MetOrder(rules);
   const write = (isNoting: boolean): Written => {
     const isOracle = o.isOracle === true && !isNoting;
     const { leaves = [], requirements } = o;
@@ -90,6 +91,7 @@ export async function readProgram(
     return writeProgram(syntax, cfg, {
       runtime,
       isOracle,
+      hasHost: host !== undefined,
       instead,
       isNoting,
       leaves,
@@ -100,6 +102,6 @@ export async function readProgram(
   };
   const written = write(false);
   const noting = (): Written => write(true);
-  const again = (): Program => startProgram(noting(), { order, noting: again });
-  return { program: startProgram(written, { order, noting: again }), written, noting, rules };
+  const again = (): Program => startProgram(noting(), { order, host, noting: again });
+  return { program: startProgram(written, { order, host, noting: again }), written, noting, rules };
 }

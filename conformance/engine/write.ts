@@ -139,7 +139,8 @@ class Writer {
   text(runtime: readonly string[], exported: readonly string[]): string {
     const { c } = this;
     const places = Array.from({ length: this.#count }, (_, i) => i);
-    const list = (letter: string): string => places.map((i) => `${letter}${i}`).join(', ');
+    const list = (letter: string): string =>
+      places.map((i) => `${letter}${i}`).join(', ') || letter;
     const assign = (line: (i: number) => string): string => places.map(line).join(' ');
     return [
       '"use strict";',
@@ -227,13 +228,39 @@ export function writeProperties(
   return { text, literals: c.literals, objects: c.objects, variables: names };
 }
 
+/** A function `alias`: the value of the cfg's ALIAS in a step. It needs a host. */
+export function writeAlias(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  runtime: readonly string[],
+): Pick<Written, 'text' | 'literals' | 'objects' | 'variables'> {
+  const reader = new TermReader(syntax);
+  const { names, declared } = declaredIn(reader, syntax, cfg);
+  const operator = reader.named(cfg.alias ?? '');
+  if (operator?.params.length !== 0) throw new Refused(`${cfg.alias}, which the cfg names`);
+  const c = compilerFor(syntax, declared);
+  c.hasHost = true;
+  c.code.functionNamed('alias', [], () =>
+    c.code.add(`return ${c.calls.call(operator, [], outermost)};`),
+  );
+  const text = new Writer(c, names.length).text(runtime, ['alias']);
+  return { text, literals: c.literals, objects: c.objects, variables: names };
+}
+
 /** Claims of one state are asked of the next one, since that is what a search has just found. */
-const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
+const ofNext: ReadonlySet<string> = new Set([
+  'invariants',
+  'beginnings',
+  'constraints',
+  'triggers',
+  'obligations',
+]);
 
 export interface WriteOptions {
   /** Names that the text finds in `runtime`. */
   readonly runtime: readonly string[];
   readonly isOracle: boolean;
+  readonly hasHost: boolean;
   readonly instead: Instead | undefined;
   readonly isNoting: boolean;
   /** Actions whose steps will be asked for one by one. */
@@ -261,15 +288,17 @@ export function writeProgram(
 ): Written {
   const reader = new TermReader(syntax, instead);
   const { names, declared } = declaredIn(reader, syntax, cfg);
-  const behaviour = readBehaviour(reader, cfg, declared);
+  const behaviour = readBehaviour(reader, cfg, declared, o.hasHost);
   // An oracle has no TLC to turn to, and takes such a value for what TLA+ says it is.
   const typed = typedModelValue(cfg);
   if (typed !== undefined && leaves.length > 0) throw new Refused(`${typed}, which the cfg names`);
   const c = compilerFor(syntax, declared);
-  c.isInTlcOrder = behaviour.view !== undefined || behaviour.symmetry !== undefined;
+  c.hasHost = o.hasHost;
+  c.isInTlcOrder = o.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
   if (isNoting) c.places = [];
   const writer = new Writer(c, names.length);
-  writer.search('init', behaviour.initial, true);
+  if (o.hasHost && names.length === 0) c.code.functionNamed('init', [], () => undefined);
+  else writer.search('init', behaviour.initial, true);
   if (behaviour.next !== undefined) writer.search('step', [behaviour.next], false);
   else c.code.functionNamed('step', [], () => undefined);
   const judged = isOracle ? behaviour.next : undefined;
@@ -306,6 +335,9 @@ export function writeProgram(
     constraints: written('constraints', constraints),
     stepConstraints: written('stepConstraints', stepConstraints),
     assumptions: written('assumptions', assumptions),
+    postconditions: written('postconditions', behaviour.postconditions),
+    triggers: written('triggers', behaviour.triggers),
+    obligations: written('obligations', behaviour.obligations),
   };
   const { beyond, temporal, next, view, symmetry } = behaviour;
   const has = {

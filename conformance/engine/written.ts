@@ -9,7 +9,15 @@ import { Atom, FcnLike, model, setOf, string, type Domain, type Value } from './
 
 /** Kinds of claims, by the letterings of their functions in the module. */
 export type ClaimKind =
-  'invariants' | 'beginnings' | 'steps' | 'constraints' | 'stepConstraints' | 'assumptions';
+  | 'invariants'
+  | 'beginnings'
+  | 'steps'
+  | 'constraints'
+  | 'stepConstraints'
+  | 'assumptions'
+  | 'postconditions'
+  | 'triggers'
+  | 'obligations';
 
 interface WrittenClaim {
   /** Of the cfg. */

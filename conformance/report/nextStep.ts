@@ -9,6 +9,9 @@ export function nextStep(kind: string, message = ''): string {
   }
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
   if (constant !== undefined) return valueNext([constant]);
+  if (message.includes('needs --allow-writes')) return 'If you trust the spec, add --allow-writes.';
+  if (message.startsWith('the environment variable')) return 'Set it, and run the command again.';
+  if (message.startsWith('cannot read ')) return 'Correct the file or its path.';
   const steps: Record<string, string> = {
     parse: 'Correct the spec at the reported location.',
     config: 'Correct the cfg: its constants and properties must be those of the spec.',

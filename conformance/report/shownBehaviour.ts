@@ -72,6 +72,8 @@ function titleOf({ kind, property, verdict }: Found): string {
       return `${property ?? 'A temporal property'} may well hold`;
     case 'deadlock':
       return 'A state has no successor';
+    case 'postcondition':
+      return `${property ?? 'A postcondition'} does not hold`;
     case 'assume':
       return 'An ASSUME is false';
     case 'assert':

@@ -31,6 +31,7 @@ export interface Cfg {
   readonly symmetry?: string;
   readonly view?: string;
   readonly alias?: string;
+  /** One name, or several separated by spaces. */
   readonly postcondition?: string;
   readonly checkDeadlock?: boolean;
 }
@@ -53,6 +54,7 @@ const keywords = new Map<string, string>([
   ['VIEW', 'view'],
   ['ALIAS', 'alias'],
   ['POSTCONDITION', 'postcondition'],
+  ['POSTCONDITIONS', 'postcondition'],
   ['CHECK_DEADLOCK', 'checkDeadlock'],
 ]);
 
@@ -78,6 +80,7 @@ class CfgParser {
       if (section === undefined)
         throw this.#bad(`"${keyword.text}" stands where a keyword should`, keyword);
       if (section === 'constants') this.#takeConstants();
+      else if (section === 'postcondition') this.#takePostconditions();
       else if (isList(section)) this.#takeList(section);
       else this.#takeSingle(section, keyword);
     }
@@ -113,6 +116,12 @@ class CfgParser {
       if (!names.test(token.text)) throw this.#bad(`"${token.text}" is no name`, token);
       list.push(token.text);
     }
+  }
+
+  #takePostconditions(): void {
+    this.#takeList('postcondition');
+    const all = this.#lists.get('postcondition') ?? [];
+    if (all.length > 0) this.#single.set('postcondition', all.join(' '));
   }
 
   #takeSingle(section: string, keyword: CfgToken): void {

@@ -87,7 +87,7 @@ async function explain(s: Setting, name: string, exported: string): Promise<Spec
 export async function exportXml(o: SpecSource): Promise<string> {
   await assertSpecExists(o.module);
   const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
-  const stage = await makeStage(o);
+  const stage = await makeStage(o, jar);
   try {
     const setting = { o, jar, java, stage };
     const name = basename(o.module, '.tla');

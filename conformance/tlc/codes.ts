@@ -58,7 +58,7 @@ const byCode = new Map<number, Meaning>([
   [2114, violation('deadlock')],
   [2116, violation('liveness')],
   [2104, violation('assume')],
-  [2404, violation('assume')],
+  [2404, violation('postcondition')],
   [code.assertFailed, violation('assert')],
   [code.parseFailed, error('parse')],
   [2171, error('parse')],

@@ -15,7 +15,7 @@ import { findJava } from './java.ts';
 import { runJvm, textFlags, type JvmOptions, type JvmRun } from './jvm.ts';
 import { TlcReader } from './reading.ts';
 import type { TlcResult } from './result.ts';
-import { afterEnd, type TlcOptions } from './run.ts';
+import { afterEnd, refusedForSideEffects, type TlcOptions } from './run.ts';
 import { makeStage, type Stage } from './stage.ts';
 
 export interface Distribution {
@@ -77,7 +77,9 @@ export async function runDistributed(o: TlcOptions, d: Distribution): Promise<Tl
   const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
   const port = d.port ?? (d.workers > 0 ? await freePort() : portDefault);
   const host = d.host ?? loopback;
-  const stage = await makeStage(o);
+  const refusal = refusedForSideEffects(o, cfg, jar);
+  if (refusal !== undefined) return refusal;
+  const stage = await makeStage(o, jar);
   try {
     const root = o.root ?? basename(o.module, '.tla');
     await writeFile(join(stage.specs, `${root}.cfg`), cfg);

@@ -3,91 +3,102 @@
 // fails with the operator's name instead. Where the Java code is loaded, no definition is evaluated.
 
 import { withoutComments } from '../sources/specText.ts';
+import { replacedModules, withJavaDefinitions } from './javaDefinitions.ts';
 import type { TlcReading } from './result.ts';
 
-const placeholders: ReadonlyMap<string, readonly string[]> = new Map([
-  ['CSV', ['CSVRead', 'CSVRecords', 'CSVWrite', 'CSVWriteRecord']],
-  ['GraphViz', ['DotDiGraph']],
-  [
-    'IOUtils',
-    [
-      'atoi',
-      'Deserialize',
-      'Serialize',
-      'IODeserialize',
-      'IOSerialize',
-      'IOEnv',
-      'IOExec',
-      'IOExecTemplate',
-      'IOEnvExec',
-      'IOEnvExecTemplate',
-    ],
-  ],
-  [
-    'Json',
-    [
-      'JsonDeserialize',
-      'JsonSerialize',
-      'ndJsonDeserialize',
-      'ndJsonSerialize',
-      'ToJson',
-      'ToJsonArray',
-      'ToJsonObject',
-    ],
-  ],
-  ['Statistics', ['ChiSquare']],
-  ['SVG', ['NodeOfRingNetwork', 'NodesOfDirectedMultiGraph', 'SVGElemToString']],
-  [
-    'TLCExt',
-    [
-      'AssertError',
-      'CounterExample',
-      'PickSuccessor',
-      'TLCDefer',
-      'TLCEvalDefinition',
-      'TLCFP',
-      'TLCModelValue',
-      'ToTrace',
-      'Trace',
-    ],
-  ],
-]);
+/** By module, each operator with its number of parameters. */
+const placeholders = new Map<string, Readonly<Record<string, number>>>(
+  Object.entries({
+    CSV: { CSVRead: 3, CSVRecords: 1, CSVWrite: 3, CSVWriteRecord: 4 },
+    GraphViz: { DotDiGraph: 3 },
+    IOUtils: {
+      atoi: 1,
+      Deserialize: 2,
+      Serialize: 3,
+      IODeserialize: 2,
+      IOSerialize: 3,
+      IOEnv: 0,
+      IOExec: 1,
+      IOExecTemplate: 2,
+      IOEnvExec: 2,
+      IOEnvExecTemplate: 3,
+    },
+    Json: {
+      JsonDeserialize: 1,
+      JsonSerialize: 2,
+      ndJsonDeserialize: 1,
+      ndJsonSerialize: 2,
+      ToJson: 1,
+      ToJsonArray: 1,
+      ToJsonObject: 1,
+    },
+    Statistics: { ChiSquare: 3 },
+    SVG: { NodeOfRingNetwork: 5, NodesOfDirectedMultiGraph: 3, SVGElemToString: 1 },
+    TLCExt: {
+      AssertError: 2,
+      CounterExample: 0,
+      PickSuccessor: 1,
+      TLCDefer: 1,
+      TLCEvalDefinition: 1,
+      TLCFP: 1,
+      TLCGetOrDefault: 2,
+      TLCModelValue: 1,
+      ToTrace: 1,
+      Trace: 0,
+    },
+    // Its definition searches all sequences over the log.
+    VectorClocks: { CausalOrder: 4 },
+  }),
+);
 
 export const isPlaceholder = (module: string, name: string): boolean =>
-  placeholders.get(module)?.includes(name) === true;
+  Object.hasOwn(placeholders.get(module) ?? {}, name);
 
 const placeholderBody =
-  /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in (?:Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
+  /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in\s+(?:\{ f \\in|Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
 
 const mark = 'whose Java code is not loaded';
 
-/** The modules that `guardPlaceholders` may change. */
-export const guardedModules: readonly string[] = [...placeholders.keys(), 'SequencesExt'];
+const guard = (module: string, name: string): string =>
+  `IF "${name} of module ${module}, ${mark}" = TRUE THEN TRUE ELSE`;
 
-/**
- * The definition of SetToSeq searches all functions into the set, which TLC gives up at eight
- * elements. This returns what that search and the Java code return: the elements in TLC's order.
- */
-const setToSeq = (set: string): string =>
-  String.raw`LET BisimSeq[BisimSet \in SUBSET ${set}] == IF BisimSet = {} THEN <<>> ELSE ` +
-  String.raw`LET BisimFirst == CHOOSE BisimEach \in BisimSet : TRUE ` +
-  String.raw`IN <<BisimFirst>> \o BisimSeq[BisimSet \ {BisimFirst}] IN BisimSeq[${set}]`;
+/** Guarded definitions of all placeholders of a module. */
+export const placeholderDefinitions = (module: string): string[] =>
+  Object.entries(placeholders.get(module) ?? {}).map(([name, arity]) => {
+    const params = Array.from({ length: arity }, (_, i) => `BisimArgument${i}`).join(', ');
+    return `${name}${params && `(${params})`} == ${guard(module, name)} FALSE`;
+  });
+
+/** Gives a guarded operator of at most one parameter a value in some cases. */
+export function withKnownCases(
+  text: string,
+  name: string,
+  cases: (parameter: string) => readonly (readonly [condition: string, value: string])[],
+): string {
+  const head = new RegExp(String.raw`\b${name}\s*(?:\((\w+)\)\s*)?==(?= IF "${name} of module)`);
+  return text.replace(head, (whole, parameter: string) =>
+    [
+      whole,
+      ...cases(parameter).map(([condition, value]) => `IF ${condition} THEN ${value} ELSE`),
+    ].join(' '),
+  );
+}
+
+/** The modules that `guardPlaceholders` may change. */
+export const guardedModules: readonly string[] = [...placeholders.keys(), ...replacedModules];
 
 /** Keeps every line number. */
 export function guardPlaceholders(module: string, text: string): string {
-  if (module === 'SequencesExt') {
-    const search =
-      /CHOOSE f \\in \[1 ?\.\. ?Cardinality\((\w+)\) -> \1\] ?: IsInjective\(f\)(?=\s*\n\s*(?:\w|\(\*|\\\*|====))/;
-    if (!/\bSequences\b/.test(text)) return text;
-    return text.replace(search, (_, set: string) => setToSeq(set));
-  }
   const names = placeholders.get(module);
-  if (names === undefined) return text;
-  const head = new RegExp(String.raw`^[ \t]*(${names.join('|')})\s*(?:\([\w\s,()]*\)\s*)?==`, 'gm');
+  if (names === undefined) return withJavaDefinitions(module, text);
+  const head = new RegExp(
+    String.raw`^[ \t]*(${Object.keys(names).join('|')})\s*(?:\([\w\s,()]*\)\s*)?==`,
+    'gm',
+  );
   return text.replace(head, (whole, name: string, at: number) => {
     // A user's own module of this name may have a real definition.
     if (!placeholderBody.test(withoutComments(text.slice(at + whole.length)))) return whole;
-    return `${whole} IF "${name} of module ${module}, ${mark}" = TRUE THEN TRUE ELSE`;
+    return `${whole} ${guard(module, name)}`;
   });
 }
 

@@ -320,6 +320,8 @@ function propertyOf(text: string): string | undefined {
   const match =
     /^(?:Invariant|Action property|Property|Temporal property) (.+?) (?:is|was) violated/.exec(
       text,
-    ) ?? /^Evaluating (?:invariant|action property) (.+?) failed\./.exec(text);
+    ) ??
+    /^Postcondition (\w+) at /.exec(text) ??
+    /^Evaluating (?:invariant|action property) (.+?) failed\./.exec(text);
   return match?.[1];
 }

@@ -8,6 +8,7 @@ export type TlcKind =
   | 'liveness'
   | 'deadlock'
   | 'assume'
+  | 'postcondition'
   | 'assert'
   | 'parse'
   | 'config'
@@ -121,4 +122,33 @@ export interface TlcResult extends TlcReading {
   readonly workers?: number | 'auto';
   /** Files TLC wrote in simulation with traces, by name; empty otherwise. */
   readonly traceFiles: readonly { readonly name: string; readonly bytes: Uint8Array }[];
+}
+
+/** The result of a check for which TLC was not started. */
+export function resultWithoutTlc(
+  jar: { readonly path: string; readonly version: string },
+  outcome: Pick<TlcResult, 'verdict'> & Partial<TlcResult>,
+): TlcResult {
+  return {
+    distinct: 0,
+    generated: 0,
+    queue: 0,
+    depth: 0,
+    initial: 0,
+    initialGenerated: 0,
+    coverage: [],
+    expressions: [],
+    further: [],
+    violations: outcome.verdict === 'violation' ? 1 : 0,
+    prints: [],
+    warnings: [],
+    version: jar.version,
+    jar: jar.path,
+    seconds: 0,
+    exitCode: undefined,
+    command: [],
+    workers: 1,
+    traceFiles: [],
+    ...outcome,
+  };
 }

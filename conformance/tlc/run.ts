@@ -2,7 +2,8 @@
 // What must hold: the verdict is TLC's own; whatever happens, no process and no folder of the run is left.
 
 import { readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, delimiter, join } from 'node:path';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
+import { cacheFolder } from '../sources/cacheFolder.ts';
 import { cfgText } from './cfgText.ts';
 import { classArchive, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
@@ -15,10 +16,11 @@ import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './reading.ts';
-import type { TlcProgress, TlcReading, TlcResult } from './result.ts';
+import { resultWithoutTlc, type TlcProgress, type TlcReading, type TlcResult } from './result.ts';
+import { sideEffect } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
-import { specOrder } from './stringOrder/specOrder.ts';
+import { moduleTexts, specOrder } from './stringOrder/specOrder.ts';
 
 export type { SimulateMode } from './flags.ts';
 
@@ -32,6 +34,8 @@ export interface TlcOptions {
   /** The name of an entry in `modules` to check instead of `module`. */
   readonly root?: string;
   readonly libraryPaths?: readonly string[];
+  /** Files for the spec to read: maps a path within TLC's working directory to the file to copy there. */
+  readonly dataFiles?: ReadonlyMap<string, string>;
   readonly mode?: 'check' | SimulateMode | DepthFirstMode;
   /** Consumes TLC's state graph as a stream. Called again, from the start, if the JVM restarts. */
   readonly dump?: (stream: AsyncIterable<Uint8Array>) => Promise<void>;
@@ -105,11 +109,25 @@ async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['trace
   return files;
 }
 
+/** A result instead of a run in which TLC could write a file or start a program without permission. */
+export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): TlcResult | undefined {
+  // The jars that we download have no such code, and nothing beside them.
+  const isUsersJar =
+    dirname(jar.path) !== resolve(cacheFolder('jar', o.jar?.environment ?? process.env));
+  if (o.allowOverrides || !(jar.rolling || isUsersJar)) return undefined;
+  const operator = sideEffect(o.root ?? basename(o.module, '.tla'), cfg, moduleTexts(o, jar));
+  if (operator === undefined) return undefined;
+  const message = `${operator} can write a file or start a program, so TLC runs this spec only with --allow-overrides.`;
+  return resultWithoutTlc(jar, { verdict: 'unknown', kind: 'unsupported', message });
+}
+
 /** Runs TLC on a temporary copy of the spec and parses its output. */
 export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(o.cfg);
   const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
-  const stage = await makeStage(o);
+  const refusal = refusedForSideEffects(o, cfg, jar);
+  if (refusal !== undefined) return refusal;
+  const stage = await makeStage(o, jar);
   try {
     const root = o.root ?? basename(o.module, '.tla');
     // The words of a generated root module would change the order of strings, and with it CHOOSE.

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { zipEntries } from '../sources/zipEntries.ts';
 import { EnvironmentError } from './environmentError.ts';
+import { rollingModules } from './ioModules.ts';
 import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
 
@@ -70,7 +71,11 @@ async function addGuards(specs: string): Promise<void> {
   }
 }
 
-async function addStandIns(specs: string, roots: readonly string[]): Promise<void> {
+async function addStandIns(
+  specs: string,
+  roots: readonly string[],
+  rolling: boolean,
+): Promise<void> {
   const files = new Set(await readdir(specs));
   const jars = [...files].filter((name) => extname(name) === '.jar');
   const inJars = new Map(jars.flatMap((name) => modulesInJar(join(specs, name))));
@@ -79,20 +84,25 @@ async function addStandIns(specs: string, roots: readonly string[]): Promise<voi
     return files.has(file) ? readFileSync(join(specs, file), 'utf8') : inJars.get(file)?.toString();
   });
   for (const [name, text] of standIns) {
+    if (rolling && rollingModules.includes(name)) continue;
     const path = join(specs, `${name}.tla`);
     // On a case-insensitive file system this may be the user's `functions.tla`.
     if (!existsSync(path)) await writeFile(path, text);
   }
 }
 
-export async function makeStage(o: {
-  /** Absent: nothing is staged. */
-  module?: string;
-  libraryPaths?: readonly string[];
-  modules?: readonly GeneratedModule[];
-  folder?: string;
-  allowOverrides?: boolean;
-}): Promise<Stage> {
+export async function makeStage(
+  o: {
+    /** Absent: nothing is staged. */
+    module?: string;
+    libraryPaths?: readonly string[];
+    modules?: readonly GeneratedModule[];
+    folder?: string;
+    allowOverrides?: boolean;
+    dataFiles?: ReadonlyMap<string, string>;
+  },
+  { rolling }: { readonly rolling: boolean } = { rolling: false },
+): Promise<Stage> {
   const folder = join(o.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
   const specs = join(folder, 'specs');
   const tmp = join(folder, 'tmp');
@@ -111,7 +121,15 @@ export async function makeStage(o: {
     for (const { name, text } of modules) {
       await writeFile(join(specs, `${name}.tla`), text);
     }
-    await addStandIns(specs, [basename(module, '.tla'), ...modules.map(({ name }) => name)]);
+    await addStandIns(
+      specs,
+      [basename(module, '.tla'), ...modules.map(({ name }) => name)],
+      rolling,
+    );
+    for (const [name, source] of o.dataFiles ?? []) {
+      await mkdir(dirname(join(specs, name)), { recursive: true });
+      await copyFile(source, join(specs, name));
+    }
     if (o.allowOverrides) {
       const names = (await readdir(specs)).filter((name) => extname(name) === '.jar');
       jars.push(specs, ...names.sort().map((name) => join(specs, name)));

@@ -1,6 +1,7 @@
 /**
  * Checks one model with TLC, and has the engine confirm an ok. Only finished verdicts are cached; a
- * search that found no state is not a pass; what the jar cannot do is refused, never silently omitted.
+ * search that found no state is not a pass; what the jar cannot do goes to the engine, and is never
+ * silently omitted.
  */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -10,8 +11,7 @@ import type { Cache } from '../../sources/cache.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { isStill } from '../../sources/contentHash.ts';
 import { unrepeatable } from '../../sources/repeatable.ts';
-import { UsageError } from '../../sources/usageError.ts';
-import { formatCfg, type Cfg } from '../../spec/cfg.ts';
+import { formatCfg } from '../../spec/cfg.ts';
 import { featuresOf } from '../../tlc/features.ts';
 import { getJar, type Jar, type JarOptions } from '../../tlc/jar.ts';
 import type { TlcKind, TlcProgress, TlcResult, TlcVerdict } from '../../tlc/result.ts';
@@ -24,6 +24,7 @@ import { hasNoBehaviour, refuseEmpty } from '../../model/refuseEmpty.ts';
 import { sameWalks } from '../../model/sameWalks.ts';
 import { type WalksAgain, withDoubts } from '../../model/doubts.ts';
 import { temporalSearch } from './temporalSearch.ts';
+import { withTlcInputs } from './tlcInputs.ts';
 import { namedTrace, type Named } from '../../model/namedTrace.ts';
 import { overlooked } from '../../model/overlooked.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
@@ -48,6 +49,14 @@ export interface CheckOptions {
   readonly memoryMb: number;
   readonly jar?: JarOptions;
   readonly allowOverrides?: boolean;
+  /** Lets the spec write files when the engine checks it. */
+  readonly allowWrites?: boolean;
+  /** The spec's working directory and IOEnv. Default: those of this process. */
+  readonly cwd?: string;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly dataFiles?: ReadonlyMap<string, string>;
+  /** False: counterexamples keep their variables in spite of an ALIAS, so that they can be replayed. */
+  readonly alias?: boolean;
   /** False: the engine is not asked to confirm TLC's result. */
   readonly secondOpinion?: boolean;
   /** The time limit of that search; by default a fifth of TLC's time. */
@@ -81,6 +90,7 @@ export interface CheckResult {
   readonly jar: string;
   /** Of TLC, as measured when it ran. */
   readonly seconds: number;
+  readonly decidedBy: 'tlc' | 'engine';
   readonly cached: boolean;
   readonly model: CheckedSpec;
   readonly jarFacts: Jar;
@@ -94,12 +104,11 @@ export interface CheckResult {
   readonly secondOpinion?: SecondOpinion;
 }
 
-type Found = Named & Pick<CheckResult, 'secondOpinion'>;
+type Found = Named & Partial<Pick<CheckResult, 'secondOpinion' | 'decidedBy' | 'notes'>>;
 
 export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   const model = checkedSpec(o.files);
   const jar = await getJar({ ...o.jar, ...(o.signal ? { signal: o.signal } : {}) });
-  if (model.cfg) refuseMissingFeatures(model.cfg, jar);
   const key = checkKey(model, jar, keyOptions(o));
   const chance = unrepeatable(model.closure, model.cfgText);
   const cacheable = o.cache && !o.allowOverrides && !o.checkpoints && chance === undefined;
@@ -108,12 +117,66 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   const finished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
   // A file that changed while TLC ran: nobody knows which of its texts this verdict is of.
   const keyNow = (): string => checkKey(checkedSpec(o.files), jar, keyOptions(o));
-  if (cacheable && kept === undefined && finished && isStill(key, keyNow))
+  if (
+    cacheable &&
+    kept === undefined &&
+    finished &&
+    found.decidedBy !== 'engine' &&
+    isStill(key, keyNow)
+  )
     await o.cache?.putJson(key, found);
   return resultOf(found, { o, model, jar, chance, cached: kept !== undefined });
 }
 
 async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+  if (model.cfg === undefined) return foundByTlc(o, model, jar);
+  const { alias, ...cfg } = model.cfg;
+  const isAliasForTlc = alias === undefined || (featuresOf(jar).alias && o.alias !== false);
+  const found = await foundByEither(
+    o,
+    isAliasForTlc ? model : { ...model, cfg, cfgText: formatCfg(cfg) },
+    jar,
+  );
+  const isShown =
+    alias === undefined || o.alias === false || (isAliasForTlc && found.decidedBy !== 'engine');
+  if (isShown || !found.tlc.trace?.length) return found;
+  const { withAlias } = await import('./engineCheck.ts');
+  return { ...found, tlc: await withAlias(found.tlc, o, model.cfgText) };
+}
+
+/** Why TLC stopped, if the cause is something that the engine provides. */
+function tlcShortfall({ verdict, kind, message = '' }: TlcResult, jar: Jar): string | undefined {
+  if (verdict === 'ok' || verdict === 'violation') return undefined;
+  const tlc = `TLC ${jar.version}`;
+  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
+  if (kind === 'unsupported')
+    return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
+  if (/BisimName/.test(message)) return `${tlc} lacks IOEnv of module IOUtils`;
+  if (/module\.Json\.\w*[dD]eserialize/.test(message))
+    return `${tlc} could not read the spec's input`;
+  const isNewKey =
+    !jar.rolling &&
+    /TLCGet\("?(?:config|stats|generated|s:)|argument of TLC[GS]et should be/.test(message);
+  return isNewKey ? `${tlc} lacks a key of TLCGet or TLCSet` : undefined;
+}
+
+async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+  const cfgText = cfgFor(model, o);
+  const byEngine = async (reason: string): Promise<Found> => {
+    const { engineCheck } = await import('./engineCheck.ts');
+    const { tlc, notes } = await engineCheck(o, { cfgText, jar, reason });
+    return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
+  };
+  if (model.cfg?.postcondition !== undefined && !featuresOf(jar).postcondition)
+    return byEngine(`TLC ${jar.version} lacks POSTCONDITION`);
+  const found = await withTlcInputs(o, { cfgText, jar }, (supplied) =>
+    foundByTlc(supplied, { ...model, files: supplied.files }, jar),
+  );
+  const reason = o.allowOverrides ? undefined : tlcShortfall(found.tlc, jar);
+  return reason === undefined ? found : byEngine(reason);
+}
+
+async function foundByTlc(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
   const found = { ...(await searched(o, model, jar)), traceFiles: [] };
   const tlc = typeof o.mode === 'object' ? found : refuseEmpty(found, model);
   if (tlc.verdict !== 'ok') return named(tlc, o, model);
@@ -171,6 +234,7 @@ function keyOptions(o: CheckOptions): Record<string, unknown> {
     liveness: o.liveness ?? null,
     coverage: o.coverage ?? true,
     distributed: o.run !== undefined,
+    alias: o.alias ?? true,
     secondOpinion: o.secondOpinion ?? true,
     engineTimeoutMs: o.engineTimeoutMs ?? null,
   };
@@ -197,6 +261,7 @@ async function searched(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<
       ...(o.liveness === 'final' || o.liveness === 'default' ? { liveness: o.liveness } : {}),
       ...(checkpoints ? { checkpoints: checkpoints.flags } : {}),
       ...(o.allowOverrides ? { allowOverrides: true } : {}),
+      ...(o.dataFiles ? { dataFiles: o.dataFiles } : {}),
       ...(o.deadlock === false ? { deadlock: false } : {}),
       ...(o.signal ? { signal: o.signal } : {}),
     };
@@ -223,18 +288,6 @@ function cfgFor({ cfg, cfgText }: CheckedSpec, o: CheckOptions): string {
   });
 }
 
-function refuseMissingFeatures(cfg: Cfg, jar: Jar): void {
-  const features = featuresOf(jar);
-  for (const keyword of ['alias', 'postcondition'] as const) {
-    if (cfg[keyword] === undefined || features[keyword]) continue;
-    throw new UsageError(
-      'needs-1.8',
-      `the cfg has ${keyword.toUpperCase()} ${cfg[keyword]}, which TLC ${jar.version} does not know`,
-      'Remove it, or name the jar of a TLC 1.8 pre-release by --jar.',
-    );
-  }
-}
-
 /** Of an action property that is no definition of its own TLC says where it stands. */
 const isPlace = (property: string): boolean => /^line \d+, col \d+ /.test(property);
 
@@ -259,7 +312,7 @@ interface Around {
 }
 
 function resultOf(
-  { tlc: found, parameterNames, secondOpinion }: Found,
+  { tlc: found, parameterNames, secondOpinion, decidedBy = 'tlc', notes = [] }: Found,
   around: Around,
 ): CheckResult {
   const { o, model, jar, chance, cached } = around;
@@ -280,6 +333,7 @@ function resultOf(
     parameterNames: parameterNames ?? {},
     jar: jar.path,
     seconds: tlc.seconds,
+    decidedBy,
     cached,
     model,
     jarFacts: jar,
@@ -287,8 +341,11 @@ function resultOf(
     tlc,
     notes: [
       ...jar.notes,
+      ...notes,
       // Of what was not checked there is no more to say.
-      ...(tlc.verdict === 'error' ? [] : [...notesOf(tlc, model, o), ...chanceOf(chance)]),
+      ...(tlc.verdict === 'error'
+        ? []
+        : [...notesOf(tlc, model, o, decidedBy), ...(decidedBy === 'tlc' ? chanceOf(chance) : [])]),
     ],
   };
 }
@@ -296,7 +353,13 @@ function resultOf(
 const chanceOf = (word: string | undefined): string[] =>
   word === undefined ? [] : [`another run may come to another verdict: the spec has ${word}`];
 
-function notesOf(tlc: TlcResult, model: CheckedSpec, o: CheckOptions): string[] {
+function notesOf(
+  tlc: TlcResult,
+  model: CheckedSpec,
+  o: CheckOptions,
+  decidedBy: CheckResult['decidedBy'],
+): string[] {
+  const checker = decidedBy === 'tlc' ? 'TLC' : 'the engine';
   const { cfg } = model;
   const notes = cfg === undefined ? [] : overlooked({ cfg, closure: model.closure });
   for (const path of o.allowOverrides ? [] : model.closure) {
@@ -319,12 +382,13 @@ function notesOf(tlc: TlcResult, model: CheckedSpec, o: CheckOptions): string[] 
   const { invariants = [], properties = [] } = cfg ?? {};
   const left = o.liveness === 'off' ? 0 : properties.length;
   if (hasNoBehaviour(model)) {
-    if (tlc.verdict === 'ok') notes.push('the cfg names no Init: TLC evaluated the ASSUMEs alone');
-  } else if (cfg && invariants.length + left === 0) {
+    if (tlc.verdict === 'ok')
+      notes.push(`the cfg names no Init: ${checker} evaluated the ASSUMEs alone`);
+  } else if (cfg && invariants.length + left === 0 && cfg.postcondition === undefined) {
     const only = deadlock ? 'deadlock alone' : 'nothing but that the spec can be evaluated';
-    notes.push(`the cfg names no property: TLC looked for ${only}`);
+    notes.push(`the cfg names no property: ${checker} looked for ${only}`);
   }
-  if (tlc.workers === 1 && (o.workers ?? 1) !== 1) {
+  if (decidedBy === 'tlc' && tlc.workers === 1 && (o.workers ?? 1) !== 1) {
     notes.push('one worker searched: with several, TLC misses violated temporal properties');
   }
   if (o.continueAfter && tlc.verdict === 'violation') {

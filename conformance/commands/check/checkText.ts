@@ -69,7 +69,7 @@ function headline({ cfg, verdict, kind, property }: CheckRun): string {
 function counts(run: CheckRun): string {
   const { distinct, generated, depth, queue, mode } = run;
   const workers = run.workers === 1 ? '1 worker' : `${run.workers} workers`;
-  const unknown = run.verdict === 'unknown' && generated === 0;
+  const unknown = run.verdict === 'unknown' && generated === 0 && run.decidedBy !== 'engine';
   const states = [
     ...(mode === 'simulate' ? [] : [`${grouped(distinct)} distinct states`]),
     `${grouped(generated)} generated`,
@@ -79,7 +79,7 @@ function counts(run: CheckRun): string {
     ...(unknown ? ['ended before TLC said how far it was'] : states),
     ...(queue > 0 ? [`${grouped(queue)} left on the queue`] : []),
     `${seconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
-    `TLC ${run.tlc.version}, ${workers}`,
+    run.decidedBy === 'engine' ? 'built-in engine' : `TLC ${run.tlc.version}, ${workers}`,
   ];
   return facts.join(', ');
 }

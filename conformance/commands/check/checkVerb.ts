@@ -45,6 +45,7 @@ export interface CheckFlags {
   readonly host?: string;
   readonly port?: number;
   readonly allowOverrides: boolean;
+  readonly allowWrites?: boolean;
   readonly secondOpinion?: boolean;
   readonly engineTimeout?: number;
   readonly cache: boolean;
@@ -173,7 +174,7 @@ function refuseTogether(flags: CheckFlags): void {
 
 function optionsOf(
   flags: CheckFlags,
-  { signal, cwd, progress }: VerbSurroundings,
+  { signal, cwd, environment, progress }: VerbSurroundings,
   run: Pick<CheckOptions, 'files' | 'memoryMb'>,
 ): CheckOptions {
   const { recover, checkpoint: minutes } = flags;
@@ -187,6 +188,10 @@ function optionsOf(
     ...run,
     mode,
     signal,
+    cwd,
+    environment,
+    allowWrites: flags.allowWrites === true,
+    alias: flags.save === undefined,
     timeoutMs: (flags.timeout ?? timeoutSecondsDefault) * 1000,
     ...(flags.workers === undefined ? {} : { workers: workersOf(flags.workers) }),
     ...(flags.liveness === undefined ? {} : { liveness: flags.liveness }),
@@ -300,6 +305,9 @@ function factsOf(all: readonly Checked[]): ReportPage['facts'] {
     all.reduce((total, { run }) => total + of(run), 0);
   return [
     ['TLC', tlc.version],
+    ...all
+      .filter(({ run }) => run.decidedBy === 'engine')
+      .map(({ run }): [string, string] => [`${run.cfg} checked by`, 'the engine alone']),
     ...all.flatMap(({ run }): [string, string][] =>
       run.secondOpinion
         ? [[`Second opinion on ${run.cfg}`, secondOpinionText(run.secondOpinion)]]

@@ -2,7 +2,7 @@
 // evaluated whenever it is. What must hold: each answer errs to the side on which nothing is evaluated too early.
 
 import type { Operator, Term } from '../term.ts';
-import { isComparison, isStandard } from './standard.ts';
+import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
 
 export interface Needs {
   /** Ids of parameters that are bound outside. */
@@ -109,6 +109,7 @@ export class Analysis {
   needsOfOperator(operator: Operator): Needs {
     const by = this.standIn(operator.id);
     if (by !== undefined && by !== operator) return this.needsOfOperator(by);
+    if (isVolatile(operator)) return { ...none, readsState: true, variables: -1 };
     const { id } = operator;
     const known = this.#ofOperators.get(id);
     if (known !== undefined) {
@@ -276,6 +277,7 @@ export class Analysis {
     if (term.kind === 'let' || term.kind === 'instance') return this.isTruth(term.body);
     if (term.kind !== 'call' || this.standIn(term.operator.id)) return false;
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
+    if (isJavaOnly(term.operator.name, term.operator.module)) return false;
     const { id } = term.operator;
     const known = this.#isTruth.get(id);
     if (known !== undefined) return known;

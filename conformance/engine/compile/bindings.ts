@@ -59,6 +59,7 @@ type ItemsOf = (c: Compiler, set: Term, js: string) => string;
 export const inAnyOrder: ItemsOf = (_c, _set, js) => `elements(${js})`;
 
 export const inTlcOrder: ItemsOf = (c, set, js) => {
+  if (c.hasHost) return `sortedElements(asSet(${js}).made(), tlcOrder)`;
   if (formOf(set, c.declared) !== 'unsorted') return `sortedElements(${js}, tlcOrder)`;
   throw new Refused('the order of such a union, under a VIEW or a SYMMETRY', set.span);
 };

@@ -7,7 +7,7 @@ import type { Compiler } from './compiler.ts';
 import { levelOf, speaksOfNext } from './level.ts';
 import { bare, withNames, type Named, type Scope } from './scope.ts';
 import { Remembered } from './remembered.ts';
-import { isStandard, standardOperator } from './standard.ts';
+import { isJavaOnly, isStandard, standardOperator } from './standard.ts';
 
 const inlineMax = 100;
 /** Letters of a definition that is written where it is asked for: a function costs whether it is called or not. */
@@ -67,7 +67,7 @@ export class Calls {
   }
 
   isStandard({ name, module }: Operator): boolean {
-    return isStandard(name, module);
+    return isStandard(name, module) || (this.#c.hasHost && isJavaOnly(name, module));
   }
 
   parameter(term: Extract<Term, { id: string; args: readonly Term[] }>, scope: Scope): string {

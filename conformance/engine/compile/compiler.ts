@@ -152,6 +152,9 @@ export class Compiler {
   /** Set where one state stands for others: TLC keeps the first that it finds, so the order of a search counts. */
   isInTlcOrder = false;
 
+  /** Set where the program can call the operators of host/operators.ts. */
+  hasHost = false;
+
   /** Set where the program has a whole behaviour to evaluate temporal formulas on. */
   hasLasso = false;
 
@@ -180,7 +183,8 @@ export class Compiler {
         if (scope.at === undefined) throw new Refused('@ outside of EXCEPT', term.span);
         return scope.at;
       case 'call':
-        if (!this.isOverridden(term.operator)) refusePlaceholder(term.operator, term.span);
+        if (!this.hasHost && !this.isOverridden(term.operator))
+          refusePlaceholder(term.operator, term.span);
         return this.calls.call(term.operator, term.args, scope);
       case 'let':
         return this.value(term.body, this.calls.defined(term, scope));

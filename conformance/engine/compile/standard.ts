@@ -1,7 +1,10 @@
 // The operators of TLA+'s standard modules, whose definitions there say nothing that could be evaluated.
 
 import type { Span } from '../../spec/syntax.ts';
+import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
 import { isPlaceholder } from '../../tlc/placeholders.ts';
+import { hostOperators, isVolatileName } from '../host/operators.ts';
+import { string } from '../value/value.ts';
 import { Refused } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
@@ -33,6 +36,7 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     Head: 'head',
     Tail: 'tail',
     SubSeq: 'subSequence',
+    SelectSeq: 'selectSequence',
     Seq: 'sequencesOver',
   },
   // The other operators of Bags mean what their definitions say.
@@ -54,6 +58,21 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
+/** Faster equivalents of the definitions in tlc/javaDefinitions.ts. */
+const loops: Readonly<Record<string, string>> = {
+  FoldBag: 'foldBag',
+  FoldFunction: 'foldFunction',
+  FoldFunctionOnSet: 'foldFunctionOnSet',
+  FoldLeft: 'foldLeft',
+  FoldRight: 'foldRight',
+  FoldSet: 'foldSet',
+  SelectInSeq: 'firstIndex',
+  SelectInSubSeq: 'firstIndexBetween',
+  SelectLastInSeq: 'lastIndex',
+  SelectLastInSubSeq: 'lastIndexBetween',
+  SetToSeq: 'setToSequence',
+};
+
 const values: Readonly<Record<string, string>> = {
   'Naturals.Nat': 'naturals',
   'Integers.Int': 'integers',
@@ -66,7 +85,6 @@ const placeholderModules = new Set([
   'Reals',
   'FiniteSets',
   'TLC',
-  'TLCExt',
   'Randomization',
 ]);
 
@@ -90,10 +108,32 @@ export const isStandard = (name: string, module: string): boolean =>
 export const isComparison = ({ name }: Operator): boolean =>
   ['<', '>', '\\leq', '\\geq'].includes(ownName(name));
 
+/** Its definition is a placeholder, and the engine has no pure function for it. */
+export const isJavaOnly = (name: string, module: string): boolean =>
+  (placeholderModules.has(module) || isPlaceholder(module, ownName(name))) &&
+  !isStandard(name, module);
+
+export const isVolatile = ({ name, module }: Operator): boolean =>
+  isVolatileName(`${module}.${ownName(name)}`);
+
 export function refusePlaceholder({ name, module }: Operator, at: Span): void {
-  const isJava = placeholderModules.has(module) || isPlaceholder(module, ownName(name));
-  if (isJava && !isStandard(name, module))
-    throw new Refused(`${ownName(name)} of module ${module}`, at);
+  if (isJavaOnly(name, module)) throw new Refused(`${ownName(name)} of module ${module}`, at);
+}
+
+function hostCall(
+  c: Compiler,
+  { name, module }: Operator,
+  args: readonly Term[],
+  scope: Scope,
+): string | undefined {
+  const qualified = `${module}.${ownName(name)}`;
+  if (qualified in hostOperators)
+    return `host.call('${qualified}', ${[...args.map((each) => c.value(each, scope)), scope.isNext].join(', ')})`;
+  if (qualified === 'VectorClocks.CausalOrder') return `causalOrder(${operands(c, args, scope)})`;
+  // There is no TLC to turn to, so an operator is refused only if it is evaluated.
+  return isJavaOnly(name, module)
+    ? `refuse(${c.literal(string(`${ownName(name)} of module ${module}`))})`
+    : undefined;
 }
 
 /** Nat, Int, Seq(S). */
@@ -108,26 +148,44 @@ export function standardOperator(
   scope: Scope,
 ): string | undefined {
   const { name, module, span } = operator;
+  const hosted = c.hasHost ? hostCall(c, operator, args, scope) : undefined;
+  if (hosted !== undefined) return hosted;
   refusePlaceholder(operator, span);
   const own = ownName(name);
   const value = values[`${module}.${own}`];
   if (value !== undefined) return value;
   const called = functions[module]?.[own];
-  if (called !== undefined)
-    return `${called}(${args.map((each) => c.value(each, scope)).join(', ')})`;
+  if (called !== undefined) return `${called}(${operands(c, args, scope)})`;
+  const loop = operator.params[0]?.name.startsWith(replacementPrefix) ? loops[own] : undefined;
+  if (loop !== undefined) return `${loop}(${operands(c, args, scope)}, tlcOrder)`;
   return module === 'TLC' ? special[own]?.(c, args, scope) : undefined;
 }
 
 function sortedSequence(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {
   if (less?.kind !== 'operator') throw new Refused('such an argument of SortSeq', less?.span);
-  const { params, body } = less.operator;
+  return `insertionSorted(${c.value(sequence!, scope)}, ${lambda(c, less.operator, scope, 'truth')})`;
+}
+
+const operands = (c: Compiler, args: readonly Term[], scope: Scope): string =>
+  args
+    .map((each) =>
+      each.kind === 'operator' ? lambda(c, each.operator, scope, 'value') : c.value(each, scope),
+    )
+    .join(', ');
+
+function lambda(
+  c: Compiler,
+  { params, body }: Operator,
+  scope: Scope,
+  as: 'value' | 'truth',
+): string {
   const js = params.map(() => c.code.fresh('x'));
   const names = params.map(({ id }, i): [string, Named] => [
     id,
     { kind: 'value', js: js[i]!, isNext: scope.isNext, isRigid: true },
   ]);
-  const { lines, result } = c.code.apart(() => c.truth(body, withNames(scope, names)));
-  return `insertionSorted(${c.value(sequence!, scope)}, (${js.join(', ')}) => {\n${lines}\nreturn ${result};\n})`;
+  const { lines, result } = c.code.apart(() => c[as](body, withNames(scope, names)));
+  return `((${js.join(', ')}) => {\n${lines}\nreturn ${result};\n})`;
 }
 
 function asserted(c: Compiler, [condition, message]: readonly Term[], scope: Scope): string {

@@ -136,7 +136,7 @@ export class Rule extends FcnLike {
   }
 }
 
-function asSequence(value: Value): Fcn {
+export function asSequence(value: Value): Fcn {
   const made = asFunction(value);
   return made.domain.isSequence ? made : noSequence(value);
 }

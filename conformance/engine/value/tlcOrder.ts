@@ -16,16 +16,26 @@ export interface OrderRules {
   readonly words: readonly string[];
   /** TLC 1.8 compares whole domains before any value; 1.7 alternates between keys and values. */
   readonly isDomainFirst: boolean;
+  /** Other strings are ranked as they appear, for a search that need not match a run of TLC. */
+  readonly isExtensible?: boolean;
 }
 
 export class MetOrder implements TlcOrder {
   guesses = 0;
-  readonly #places: ReadonlyMap<string, number>;
+  readonly #places: Map<string, number>;
+  readonly #isExtensible: boolean;
   readonly #isDomainFirst: boolean;
 
-  constructor({ words, isDomainFirst }: OrderRules) {
+  constructor({ words, isDomainFirst, isExtensible = false }: OrderRules) {
+    this.#isExtensible = isExtensible;
     this.#places = new Map(words.map((word, i) => [word, i]));
     this.#isDomainFirst = isDomainFirst;
+  }
+
+  /** The rank of a string; a new one comes after all others. */
+  meet(text: string): number {
+    if (!this.#places.has(text)) this.#places.set(text, this.#places.size);
+    return this.#places.get(text)!;
   }
 
   compare(a: Value, b: Value): number {
@@ -41,6 +51,7 @@ export class MetOrder implements TlcOrder {
 
   /** Computed strings follow all others, in the order in which TLC happens to compute them. */
   #atoms(a: Atom, b: Atom): number {
+    if (this.#isExtensible) return this.meet(a.text) - this.meet(b.text);
     const last = this.#places.size;
     const by = (this.#places.get(a.text) ?? last) - (this.#places.get(b.text) ?? last);
     return by || this.#guess(a, b);

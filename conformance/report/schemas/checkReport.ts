@@ -69,6 +69,8 @@ const checkRun = z.object({
   exhaustive: z.boolean(),
   /** Present where TLC found no error: whether the engine confirms that. */
   secondOpinion: secondOpinionSchema.optional(),
+  /** The engine decides where this TLC cannot run the spec. */
+  decidedBy: z.enum(['tlc', 'engine']).optional(),
   cached: z.boolean(),
   seconds: z.number(),
   exitCode: z.number().int(),

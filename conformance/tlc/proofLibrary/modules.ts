@@ -1,5 +1,6 @@
 // The modules of the TLAPS proof library: what each imports and exports, in any release since 1.4.4.
 
+import { functionFolds } from '../javaDefinitions.ts';
 import * as operators from './operators.ts';
 import { pragmas } from './pragmas.ts';
 import * as theorems from './theorems.ts';
@@ -16,7 +17,11 @@ const modules: Readonly<Record<string, LibraryModule>> = {
   TLAPS: { operators: pragmas, theorems: theorems.setTheory },
   Folds: { operators: operators.folds },
   FoldsTheorems: { extends: ['Folds', 'FiniteSets'], theorems: theorems.folds },
-  Functions: { extends: ['Folds'], uses: ['Integers'], operators: operators.functions },
+  Functions: {
+    extends: ['Folds'],
+    uses: ['Integers'],
+    operators: [...operators.functions, ...functionFolds],
+  },
   FunctionTheorems: {
     extends: ['Functions', 'Integers', 'FiniteSets'],
     theorems: theorems.functions,

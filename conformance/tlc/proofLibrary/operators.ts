@@ -31,14 +31,6 @@ ExistsInjection(A, B) == {fn \in [A -> B] : \A j, k \in A : j # k => fn[j] # fn[
 ExistsSurjection(A, B) == {fn \in [A -> B] : {fn[k] : k \in A} = B} # {}
 ExistsBijection(A, B) ==
   {fn \in [A -> B] : {fn[k] : k \in A} = B /\ \A j, k \in A : j # k => fn[j] # fn[k]} # {}
-FoldFunctionOnSet(Combine(_, _), zero, fn, keys) ==
-  LET fold[rest \in SUBSET keys] ==
-        IF rest = {} THEN zero ELSE LET k == CHOOSE j \in rest : TRUE IN Combine(fn[k], fold[rest \ {k}])
-  IN fold[keys]
-FoldFunction(Combine(_, _), zero, fn) ==
-  LET fold[rest \in SUBSET DOMAIN fn] ==
-        IF rest = {} THEN zero ELSE LET k == CHOOSE j \in rest : TRUE IN Combine(fn[k], fold[rest \ {k}])
-  IN fold[DOMAIN fn]
 SumFunctionOnSet(fn, keys) ==
   LET sum[rest \in SUBSET keys] ==
         IF rest = {} THEN 0 ELSE LET k == CHOOSE j \in rest : TRUE IN fn[k] + sum[rest \ {k}]

@@ -1,7 +1,8 @@
-// Generates stand-ins for the proof library modules that a spec imports, so that it can be model-checked without TLAPS
-// installed. A module that the user provides always takes precedence.
+// Generates stand-ins for the proof library and I/O modules that a spec imports, so that it can be checked without
+// installing them. A module that the user provides always takes precedence.
 
 import { withoutComments } from '../../sources/specText.ts';
+import { ioModules } from '../ioModules.ts';
 import { libraryModules, type LibraryModule } from './modules.ts';
 
 /** The text of a module that the user provides, or undefined if there is none of that name. */
@@ -75,7 +76,7 @@ export function proofStandIns(roots: readonly string[], read: ReadModule): Map<s
   // Any word may be an import: an unused stand-in is harmless.
   reachable(roots, (name) => {
     const text = read(name);
-    const module = libraryModules.get(name);
+    const module = libraryModules.get(name) ?? ioModules.get(name);
     if (text !== undefined) sources.set(name, text);
     else if (module) missing.set(name, module);
     return text === undefined ? (module?.extends ?? []) : words(text);

@@ -165,8 +165,6 @@ describe.skipIf(!hasJava)('checkModel', () => {
   it.each([
     ['CONSTANT Limit = 5000000000', 'large-integer'],
     ['CONSTANT Limit = {1, -2147483649}', 'large-integer'],
-    ['CONSTANT Limit = 3\nALIAS View', 'needs-1.8'],
-    ['CONSTANT Limit = 3\nPOSTCONDITION Done', 'needs-1.8'],
   ])('refuses %j before TLC starts', async (cfg, code) => {
     const files = filesOf(join(specs, 'Kinds.tla'), `${cfg}\nSPECIFICATION Spec\n`);
     await expect(check(files)).rejects.toMatchObject({ code, next: expect.any(String) });

@@ -130,8 +130,8 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('never evaluates a placeholder for Java code', async () => {
-    expect(await checked('INIT Init NEXT Count INVARIANT Alike')).toMatchObject({
-      exitCode: 4,
+    expect(await runTlc(await asked('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
+      verdict: 'unknown',
       kind: 'unsupported',
       message: expect.stringContaining('CSVRead of module CSV'),
     });

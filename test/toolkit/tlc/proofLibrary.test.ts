@@ -50,7 +50,7 @@ Cardinality(Injection(1..2, 1..4)) = 12 /\ Cardinality(Surjection(1..4, 1..2)) =
 Bijection(1..2, 3..4) = {<<3, 4>>, <<4, 3>>}
 \A m, n \in 1..3 : ExistsInjection(1..m, 1..n) = (m <= n) /\ ExistsSurjection(1..m, 1..n) = (m >= n)
 \A m, n \in 0..3 : ExistsBijection(1..m, 1..n) = (m = n)
-FoldFunction(Cons, <<>>, <<5, 6>>) = <<5, 6>> /\ FoldFunctionOnSet(Cons, <<>>, <<5, 6, 7>>, {1, 3}) = <<5, 7>>
+FoldFunction(Cons, <<>>, <<5, 6>>) = <<6, 5>> /\ FoldFunctionOnSet(Cons, <<>>, <<5, 6, 7>>, {1, 3}) = <<7, 5>>
 MapThenFoldSet(Cons, <<0>>, LAMBDA k : 2 * k, Cardinality, 1..2) = <<4, 2, 0>>
 SumFunction(<<2, 2, 3>>) = 7 /\ SumFunctionOnSet(<<2, 2, 3>>, {1, 3}) = 5
 FiniteNatInductiveDefConclusion(<<1, 2, 6>>, 1, LAMBDA v, k : v * k, 1, 3)

@@ -1,0 +1,179 @@
+/** Checks a model that the TLC at hand cannot run. What the engine cannot check either is inconclusive. */
+import { relative } from 'node:path';
+import { linesOf, WriteDenied } from '../../engine/host/dataFiles.ts';
+import type { Host } from '../../engine/host/host.ts';
+import { HostedModel } from '../../engine/host/hostedModel.ts';
+import { HostedSearch, SearchFailure } from '../../engine/host/hostedSearch.ts';
+import { isEndless, isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
+import { inTurns } from '../../engine/turns.ts';
+import { grouped } from '../../report/columns.ts';
+import { parseCfg } from '../../spec/cfg.ts';
+import { SpecError } from '../../spec/specError.ts';
+import type { Jar } from '../../tlc/jar.ts';
+import { resultWithoutTlc, type TlcReading, type TlcResult } from '../../tlc/result.ts';
+import { ValueError } from '../../value/valueError.ts';
+import type { CheckOptions } from './checkModel.ts';
+import { dataFolders } from './tlcInputs.ts';
+
+type Outcome = Pick<TlcReading, 'verdict'> & Partial<TlcReading>;
+
+const progressMs = 1_000;
+
+function load(o: CheckOptions, cfgText: string): Promise<HostedModel> {
+  const { files, jar, signal, environment = process.env, allowWrites = false } = o;
+  const { checkDeadlock = true } = parseCfg(cfgText);
+  return HostedModel.load(
+    {
+      module: files.module,
+      libraryPaths: files.libraryPaths,
+      cfgText,
+      ...(jar && { jar }),
+      ...(signal && { signal }),
+    },
+    { folders: dataFolders(o), environment, allowWrites, checkDeadlock },
+  );
+}
+
+function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: CheckOptions): void {
+  if (typeof mode === 'object') throw new Refused('dfid' in mode ? '--dfid' : '--simulate');
+  if (run) throw new Refused('--distributed');
+  if (checkpoints) throw new Refused('--recover');
+  if (allowOverrides) throw new Refused('Java overrides (--allow-overrides)');
+}
+
+function progressReporter({ stats }: Host, { onProgress }: CheckOptions): () => void {
+  let last = performance.now();
+  return () => {
+    if (performance.now() - last < progressMs) return;
+    last = performance.now();
+    onProgress?.({ ...stats, phase: 'search', depth: stats.diameter });
+  };
+}
+
+async function search(
+  model: HostedModel,
+  o: CheckOptions,
+  checkDeadlock: boolean,
+): Promise<Outcome> {
+  const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
+  const program = await model.program();
+  try {
+    const steps = new HostedSearch(program, model.host).run(
+      checkDeadlock,
+      progressReporter(model.host, o),
+    );
+    await inTurns(steps, { timeoutMs, memoryMb, signal });
+  } catch (error) {
+    if (!(error instanceof SearchFailure)) throw error;
+    const { kind, message, evidence } = error;
+    const { property, span, trace } = evidence;
+    const longest =
+      kind === 'postcondition' && trace.length > 0
+        ? ` A longest behaviour follows; it ends in state ${trace.length}.`
+        : '';
+    return {
+      verdict: kind === 'evaluation' ? 'error' : 'violation',
+      kind,
+      message: message + longest,
+      ...(property && { property }),
+      ...(span && {
+        location: { file: `${span.module}.tla`, line: span.line, column: span.column },
+      }),
+      trace: await model.steps(program.variables, trace),
+    };
+  }
+  const temporal = [...new Set(program.behaviour.temporal)].join(', ');
+  if (temporal !== '')
+    throw new Refused(
+      `how to check the temporal property ${temporal}; it found no other violation`,
+    );
+  return { verdict: 'ok' };
+}
+
+function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
+  if (o.signal?.aborted)
+    return { verdict: 'unknown', kind: 'interrupted', message: 'The search was interrupted.' };
+  const { message } = error as Error;
+  if (error instanceof SpecError) return { verdict: 'error', kind: 'parse', message };
+  if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
+  if (error instanceof Refused || error instanceof ValueError)
+    return { verdict: 'unknown', kind: 'unsupported', message: `${reason}, and ${message}.` };
+  if (!(error instanceof LimitReached || error instanceof RangeError)) throw error;
+  return { verdict: 'unknown', kind: message.includes('time') ? 'timeout' : 'memory', message };
+}
+
+function hostNotes({ files, notes, hasExited }: Host, o: CheckOptions): string[] {
+  const shown = (path: string): string => relative(dataFolders(o)[0], path);
+  return [
+    ...[...files.texts].map(([path, text]) =>
+      text === undefined
+        ? `${shown(path)} does not exist`
+        : `read ${shown(path)} (lines: ${grouped(linesOf(text).length)})`,
+    ),
+    ...[...files.written].map((path) => `wrote ${shown(path)}`),
+    ...notes.values(),
+    ...(hasExited ? ['the spec ended the search with TLCSet("exit", TRUE)'] : []),
+    ...(o.continueAfter || o.coverage || (o.workers ?? 1) !== 1
+      ? ['the engine ignores --workers, --continue and --coverage']
+      : []),
+  ];
+}
+
+/** `reason` says why TLC does not decide. */
+export async function engineCheck(
+  o: CheckOptions,
+  {
+    cfgText,
+    jar,
+    reason,
+  }: { readonly cfgText: string; readonly jar: Jar; readonly reason: string },
+): Promise<{ tlc: TlcResult; notes: string[] }> {
+  const started = performance.now();
+  let model: HostedModel | undefined;
+  let outcome: Outcome;
+  try {
+    refuseOtherSearches(o);
+    model = await load(o, cfgText);
+    outcome = await search(model, o, parseCfg(cfgText).checkDeadlock ?? true);
+  } catch (error) {
+    outcome = undecided(error, o, reason);
+  }
+  const seconds = (performance.now() - started) / 1_000;
+  if (model === undefined)
+    return { tlc: resultWithoutTlc(jar, { ...outcome, seconds }), notes: [] };
+  const { host } = model;
+  const { diameter: depth, ...counts } = host.stats;
+  return {
+    tlc: resultWithoutTlc(jar, { ...outcome, ...counts, depth, seconds, prints: host.prints }),
+    notes: [`checked by the engine alone: ${reason}`, ...hostNotes(host, o)],
+  };
+}
+
+/** Shows counterexamples through the cfg's ALIAS. A failure to do so never changes the verdict. */
+export async function withAlias(
+  tlc: TlcResult,
+  o: CheckOptions,
+  cfgText: string,
+): Promise<TlcResult> {
+  const problems: string[] = [];
+  let shown = tlc;
+  try {
+    const model = await load(o, cfgText);
+    const aliased = <T extends Pick<TlcResult, 'trace'>>(found: T): T => ({
+      ...found,
+      trace: model.aliased(found.trace ?? [], (problem) => problems.push(problem)),
+    });
+    shown = { ...aliased(tlc), further: tlc.further.map(aliased) };
+  } catch (error) {
+    if (!(
+      isForTlc(error) ||
+      isEndless(error) ||
+      error instanceof SpecError ||
+      error instanceof ValueError
+    ))
+      throw error;
+    problems.unshift(`because ${(error as Error).message}`);
+  }
+  const warnings = problems.slice(0, 1).map((problem) => `ALIAS was not applied ${problem}`);
+  return { ...shown, warnings: [...tlc.warnings, ...warnings] };
+}

@@ -1,0 +1,124 @@
+/**
+ * Supplies TLC with inputs that it cannot obtain itself: environment variables, which need Java code
+ * of the CommunityModules; TLCGet("config"), which needs TLC 1.8; and data files, because TLC runs in
+ * a temporary folder. Where an input cannot be determined from the text, TLC stops when it needs it.
+ */
+import { statSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path';
+import type { Jar } from '../../tlc/jar.ts';
+import { withKnownCases } from '../../tlc/placeholders.ts';
+import { importedCode } from '../../tlc/sideEffects.ts';
+import { makeStage } from '../../tlc/stage.ts';
+import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
+import type { CheckOptions } from './checkModel.ts';
+
+const environmentUse =
+  /\bIOEnv \. (\w+)|\bIOEnv \[ "(\w+)" \]|"(\w+)" \\(?:not)?in DOMAIN IOEnv\b/g;
+const configUse = /(?<![\w!])TLCGet\("config"\)\.(mode|worker)\b/g;
+
+type Variables = readonly (readonly [name: string, value: string])[];
+
+/** The variables that the spec names and that are set; undefined if it may read others too. */
+function namedVariables(
+  code: string,
+  { environment = process.env }: CheckOptions,
+): Variables | undefined {
+  if (/\bIOEnv\b(?! ==| of module)/.test(code.replace(environmentUse, ''))) return undefined;
+  const names = new Set([...code.matchAll(environmentUse)].map(([, a, b, c]) => a ?? b ?? c));
+  return Object.entries(environment).flatMap(([name, value]) =>
+    names.has(name) && value !== undefined ? [[name, value] as const] : [],
+  );
+}
+
+function withEnvironment(ioUtils: string, variables: Variables): string {
+  // SANY reads only printable ASCII, and takes a backslash before u for a Unicode escape.
+  if (variables.some(([, value]) => /[^ -~]|\\u/.test(value))) return ioUtils;
+  const cases = variables.map(
+    ([name, value]) => `IF BisimName = "${name}" THEN ${JSON.stringify(value)} ELSE `,
+  );
+  const names = variables.map(([name]) => `"${name}"`).join(', ');
+  const record = `[BisimName \\in {${names}} |-> ${cases.join('')}FALSE]`;
+  const numbers = variables.map(([, value]) => value).filter((value) => /^\d{1,9}$/.test(value));
+  const text = withKnownCases(ioUtils, 'IOEnv', () => [['TRUE', record]]);
+  return withKnownCases(text, 'atoi', (digits) =>
+    numbers.map((each) => [`${digits} = "${each}"`, `${Number(each)}`]),
+  );
+}
+
+/** Keeps every column, on which the meaning of a bulleted list depends. */
+function withConfig(text: string, { mode, workers = 1 }: CheckOptions): string {
+  if (workers === 'auto') return text;
+  const name = typeof mode === 'object' && 'simulate' in mode ? '"simulate"' : '"bfs"';
+  return text.replace(configUse, (use, field) =>
+    `(${field === 'mode' ? name : workers})`.padEnd(use.length),
+  );
+}
+
+/** Relative paths are looked up in the working directory, as by TLC, and then beside the spec. */
+export const dataFolders = ({
+  cwd = process.cwd(),
+  files,
+  named = files,
+}: CheckOptions): [string, string] => [cwd, dirname(resolve(named.module))];
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Never a path that leaves TLC's folder, or a file that TLC would load as code. */
+function dataFiles(names: readonly string[], o: CheckOptions): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const name of new Set(names)) {
+    if (isAbsolute(name) || name.split(/[\\/]/).includes('..')) continue;
+    if (/^\.(?:class|jar|tla|cfg)$/i.test(extname(join('/', name)))) continue;
+    const source = dataFolders(o)
+      .map((folder) => join(folder, name))
+      .find(isFile);
+    if (source !== undefined) files.set(name, source);
+  }
+  return files;
+}
+
+/** Calls `check` with options under which TLC has the inputs, perhaps on a temporary copy of the spec. */
+export async function withTlcInputs<T>(
+  o: CheckOptions,
+  { cfgText, jar }: { readonly cfgText: string; readonly jar: Jar },
+  check: (o: CheckOptions) => Promise<T>,
+): Promise<T> {
+  const textOf = moduleTexts(o.files, jar);
+  const modules = importedCode(basename(o.files.module, '.tla'), textOf);
+  const code = [...modules.values(), cfgText].join('\n');
+  const variables = namedVariables(code, o);
+  const changed = [...modules.keys()].flatMap((name) => {
+    const original = textOf(name) ?? '';
+    let text = jar.rolling ? original : withConfig(original, o);
+    if (name === 'IOUtils' && variables) text = withEnvironment(text, variables);
+    return text === original ? [] : [{ name, text }];
+  });
+  const canRead = (jar.rolling || o.allowOverrides) && /Deserialize|CSVRe/.test(code);
+  const strings = [...code.matchAll(/"((?:[^"\\\n]|\\.)*)"/g), ...(variables ?? [])].map(
+    ([, text]) => text,
+  );
+  const supplied = canRead ? { ...o, dataFiles: dataFiles(strings, o) } : o;
+  // A checkpoint does not record the inputs that its states depend on.
+  if (changed.length === 0 || o.checkpoints) return check(supplied);
+  const stage = await makeStage({ ...o.files, allowOverrides: o.allowOverrides === true }, jar);
+  try {
+    for (const { name, text } of changed) {
+      const path = join(stage.specs, `${name}.tla`);
+      await rm(path, { force: true });
+      await writeFile(path, text, { mode: 0o600 });
+    }
+    return await check({
+      ...supplied,
+      files: { ...o.files, module: join(stage.specs, basename(o.files.module)) },
+    });
+  } finally {
+    await stage.remove();
+  }
+}

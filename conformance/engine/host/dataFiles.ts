@@ -1,0 +1,86 @@
+// The files that a spec reads and writes. Each is read once, so it is constant during a search.
+
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { NoValue, Refused } from '../refused.ts';
+
+export interface FileAccess {
+  /** Where relative paths are looked up, in order. New files go into the first. */
+  readonly folders: readonly [string, ...string[]];
+  readonly allowWrites: boolean;
+}
+
+export class WriteDenied extends Error {}
+
+export function linesOf(text: string): string[] {
+  const lines = text.split(/\r\n?|\n/);
+  return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
+}
+
+/** Opening a pipe or a device could block for ever. */
+function withFile<T>(verb: string, path: string, use: () => T): T {
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
+      throw new Error('not a regular file');
+    return use();
+  } catch (error) {
+    throw new NoValue(`cannot ${verb} ${path}: ${(error as Error).message}`);
+  }
+}
+
+export class DataFiles {
+  /** By absolute path; undefined if the file is missing. */
+  readonly texts = new Map<string, string | undefined>();
+  readonly written = new Set<string>();
+  readonly #lineCounts = new Map<string, number>();
+
+  constructor(readonly access: FileAccess) {}
+
+  #locate(name: string): string {
+    const paths = this.access.folders.map((folder) => resolve(folder, name));
+    return paths.find((path) => existsSync(path)) ?? paths[0]!;
+  }
+
+  #load(path: string): string | undefined {
+    if (!existsSync(path)) return undefined;
+    return withFile('read', path, () => readFileSync(path, 'utf8').replace(/^\uFEFF/, ''));
+  }
+
+  read(name: string): string | undefined {
+    const path = this.#locate(name);
+    if (!this.texts.has(path)) this.texts.set(path, this.#load(path));
+    return this.texts.get(path);
+  }
+
+  require(name: string): string {
+    const text = this.read(name);
+    if (text !== undefined) return text;
+    const tried = new Set(this.access.folders.map((folder) => resolve(folder, name)));
+    throw new NoValue(`cannot read ${[...tried].join(' or ')}: no such file`);
+  }
+
+  /** Unlike `read`, this follows the spec's own writes. */
+  lineCount(name: string): number {
+    const count =
+      this.#lineCounts.get(name) ?? linesOf(this.#load(this.#locate(name)) ?? '').length;
+    this.#lineCounts.set(name, count);
+    return count;
+  }
+
+  write(name: string, text: string, flag: 'w' | 'a'): void {
+    if (!this.access.allowWrites)
+      throw new WriteDenied(
+        `The spec writes the file ${JSON.stringify(name)}, which needs --allow-writes.`,
+      );
+    const path = resolve(this.access.folders[0], name);
+    // The compiled spec keeps values that it derived from the old content.
+    if (this.texts.has(this.#locate(name)))
+      throw new Refused(`how to write ${name} after the spec has read it`);
+    withFile('write', path, () => {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, text, { flag });
+    });
+    this.written.add(path);
+    this.#lineCounts.clear();
+  }
+}

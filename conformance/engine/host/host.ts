@@ -1,0 +1,133 @@
+// What a spec can reach outside its own state when the engine checks it in place of TLC: the
+// environment, files, registers, and the progress of the search. It can never start a program.
+
+import { NoValue, Refused } from '../refused.ts';
+import { fromPairs } from '../value/functions.ts';
+import { truth } from '../value/given.ts';
+import { MetOrder, type OrderRules } from '../value/tlcOrder.ts';
+import { Atom, Fcn, show, string, type Value } from '../value/value.ts';
+import { DataFiles, type FileAccess } from './dataFiles.ts';
+import { tlcText } from './tlcText.ts';
+
+export interface HostOptions extends FileAccess {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly checkDeadlock: boolean;
+}
+
+const printsMax = 1_000;
+
+export const recordOf = (fields: Readonly<Record<string, Value>>): Fcn =>
+  fromPairs(Object.entries(fields).map(([name, value]) => [string(name), value]));
+
+/** A record that error messages name instead of listing, because the environment may hold secrets. */
+class OpaqueRecord extends Fcn {
+  constructor(
+    private readonly name: string,
+    { domain, values }: Fcn,
+    private readonly missing: (key: string) => Error,
+  ) {
+    super(domain, values);
+  }
+
+  override apply(key: Value): Value {
+    if (this.domain.at(key) < 0) throw this.missing(show(key));
+    return super.apply(key);
+  }
+
+  override shown(): string {
+    return this.name;
+  }
+}
+
+const partialRecord = (name: string, fields: Readonly<Record<string, Value>>): Fcn =>
+  new OpaqueRecord(name, recordOf(fields), (key) => new Refused(`the field ${key} of ${name}`));
+
+export class Host {
+  readonly files: DataFiles;
+  readonly order: MetOrder;
+  readonly environment: Fcn;
+  /** The most recent lines. */
+  readonly prints: string[] = [];
+  readonly notes = new Map<string, string>();
+  readonly registers = new Map<Value, Value>();
+  readonly stats = { distinct: 0, generated: 0, initial: 0, diameter: 0, queue: 0 };
+  /** TLCGet("level"), unprimed and primed. */
+  levels: readonly [number, number] = [0, 0];
+  /** The behaviour that leads to the state under evaluation. */
+  trace: () => readonly Value[] = () => [];
+  hasExited = false;
+  /** Set while expressions are evaluated again to explain a result: nothing is printed or written. */
+  isMuted = false;
+  readonly #config: Fcn;
+  readonly #values = new Map<string, Value>();
+  readonly #started = performance.now();
+
+  constructor(o: HostOptions, rules: OrderRules) {
+    this.files = new DataFiles(o);
+    this.order = new MetOrder({ ...rules, isDomainFirst: true, isExtensible: true });
+    const variables = Object.entries(o.environment).flatMap(([name, value]): [Value, Value][] =>
+      value === undefined ? [] : [[string(name), string(value)]],
+    );
+    this.environment = new OpaqueRecord(
+      'IOEnv',
+      fromPairs(variables),
+      (key) => new NoValue(`the environment variable ${key} is not set`),
+    );
+    this.#config = partialRecord('TLCGet("config")', {
+      mode: string('bfs'),
+      worker: 1,
+      deadlock: o.checkDeadlock,
+    });
+  }
+
+  /** As in TLC, strings from a file are ordered by their first appearance. */
+  intern(text: string): Atom {
+    this.order.meet(text);
+    return string(text);
+  }
+
+  cached(key: string, compute: () => Value): Value {
+    const value = this.#values.get(key) ?? compute();
+    this.#values.set(key, value);
+    return value;
+  }
+
+  print(...values: readonly Value[]): true {
+    if (this.isMuted) return true;
+    this.prints.push(values.map((value) => tlcText(value, this.order)).join('  '));
+    if (this.prints.length > printsMax) this.prints.shift();
+    return true;
+  }
+
+  write(name: string, text: string, flag: 'w' | 'a'): true {
+    if (!this.isMuted) this.files.write(name, text, flag);
+    return true;
+  }
+
+  get(key: Value, isPrimed: boolean): Value {
+    if (isRegister(key)) {
+      const value = this.registers.get(key);
+      if (value === undefined) throw new NoValue(`TLCGet(${show(key)}) before its TLCSet`);
+      return value;
+    }
+    const name = key instanceof Atom ? key.text : '';
+    if (name === 'level') return this.levels[isPrimed ? 1 : 0];
+    if (name === 'config') return this.#config;
+    const duration = Math.floor((performance.now() - this.#started) / 1_000);
+    const stats: Record<string, number> = { ...this.stats, duration };
+    if (name === 'stats') return partialRecord('TLCGet("stats")', { ...stats, worker: 0 });
+    if (Object.hasOwn(stats, name)) return stats[name]!;
+    throw new Refused(`TLCGet(${show(key)})`);
+  }
+
+  set(key: Value, value: Value): true {
+    if (isRegister(key)) this.registers.set(key, value);
+    else if (key === string('exit')) this.hasExited ||= truth(value);
+    else throw new Refused(`TLCSet(${show(key)})`);
+    return true;
+  }
+}
+
+function isRegister(key: Value): boolean {
+  return typeof key === 'number' ? key >= 0 : key instanceof Atom && key.text.startsWith('s:');
+}

@@ -1,0 +1,105 @@
+// Compiles a model for a host, and presents the behaviours that a check of it has found.
+
+import { parseCfg } from '../../spec/cfg.ts';
+import { contentKey } from '../../spec/contentKey.ts';
+import { loadSyntax } from '../../spec/loadSpec.ts';
+import type { SpecSyntax } from '../../spec/syntax.ts';
+import type { TlcTraceStep } from '../../tlc/result.ts';
+import type { ModelSource } from '../loadProgram.ts';
+import { runtimeNames, started, type Program } from '../program.ts';
+import { orderRules, readProgram } from '../readProgram.ts';
+import { isForTlc, NoValue } from '../refused.ts';
+import { parseValue, textOf } from '../tlaValues.ts';
+import { budgetOf, within } from '../value/budget.ts';
+import { asFunction } from '../value/functions.ts';
+import { isRecord, type Atom, type Value } from '../value/value.ts';
+import { writeAlias } from '../write.ts';
+import { Host, type HostOptions } from './host.ts';
+import { stateRecord, type State } from './hostedSearch.ts';
+import { hostOperators } from './operators.ts';
+
+const presentationLimits = { timeoutMs: 20_000, memoryMb: 1_024 };
+
+export class HostedModel {
+  private constructor(
+    private readonly source: ModelSource,
+    private readonly syntax: SpecSyntax,
+    readonly host: Host,
+  ) {}
+
+  static async load(source: ModelSource, options: HostOptions): Promise<HostedModel> {
+    const syntax = await loadSyntax(source, await contentKey(source));
+    const host = new Host(options, await orderRules(source));
+    const call = (name: string, ...operands: Value[]): Value =>
+      hostOperators[name]!(host, ...operands);
+    return new HostedModel({ ...source, host: { order: host.order, call } }, syntax, host);
+  }
+
+  async program(isOracle = false): Promise<Program> {
+    return (await readProgram({ ...this.source, isOracle }, this.syntax)).program;
+  }
+
+  /** Names the action of each step, as far as it can be determined after the search. */
+  async steps(variables: readonly string[], states: readonly State[]): Promise<TlcTraceStep[]> {
+    const texts = new Map<Value, string>();
+    const text = (value: Value): string =>
+      texts.get(value) ?? texts.set(value, textOf(value)).get(value)!;
+    const steps = states.map((state): TlcTraceStep => ({
+      state: Object.fromEntries(variables.map((name, i) => [name, text(state[i]!)])),
+    }));
+    if (states.length < 2) return steps;
+    try {
+      const oracle = await this.program(true);
+      this.#along(variables, states, (state, i) => {
+        const [next, step] = [states[i + 1], steps[i + 1]];
+        const allowed = next && oracle.judge(state, next);
+        if (step && allowed)
+          steps[i + 1] = { ...step, action: allowed.action, args: allowed.args.map(text) };
+      });
+    } catch (error) {
+      if (!isForTlc(error)) throw error;
+    }
+    return steps;
+  }
+
+  /** Applies the cfg's ALIAS. As in TLC, a state in which it has no value is shown unchanged. */
+  aliased(steps: readonly TlcTraceStep[], onError: (message: string) => void): TlcTraceStep[] {
+    const { cfgText, host } = this.source;
+    const written = writeAlias(this.syntax, parseCfg(cfgText), runtimeNames);
+    const { made } = started(written, { order: this.host.order, host });
+    const states = steps.map(({ state }) =>
+      written.variables.map((name) => parseValue(state[name] ?? '')),
+    );
+    return this.#along(written.variables, states, (state, i) => {
+      try {
+        made['setStep']!(state, states[i + 1] ?? state);
+        const record = asFunction(made['alias']!() as Value);
+        if (!isRecord(record.domain)) throw new NoValue('its value is not a record');
+        const fields = record.domain.set
+          .ordered(this.host.order)
+          .map((key) => [(key as Atom).text, textOf(record.apply(key))] as const);
+        return { ...steps[i], state: Object.fromEntries(fields) };
+      } catch (error) {
+        if (!(error instanceof NoValue)) throw error;
+        onError(`in state ${i + 1}: ${error.message}`);
+        return steps[i]!;
+      }
+    });
+  }
+
+  #along<T>(
+    variables: readonly string[],
+    states: readonly State[],
+    visit: (state: State, index: number) => T,
+  ): T[] {
+    const { host } = this;
+    host.isMuted = true;
+    return within(budgetOf(presentationLimits), () =>
+      states.map((state, i) => {
+        host.levels = [i + 1, i + 2];
+        host.trace = () => states.slice(0, i + 1).map((each) => stateRecord(variables, each));
+        return visit(state, i);
+      }),
+    );
+  }
+}

@@ -1,0 +1,265 @@
+// Breadth-first search of a spec that observes the search itself, through TLCGet and TLCSet. Unlike
+// explore.ts, it evaluates such expressions every time, in the order of single-worker TLC.
+
+import type { Span } from '../../spec/syntax.ts';
+import type { TlcKind } from '../../tlc/result.ts';
+import { classesOf } from '../classes.ts';
+import type { Program } from '../program.ts';
+import { isEndless, NoValue, Refused } from '../refused.ts';
+import { StateTable } from '../stateTable.ts';
+import type { Value } from '../value/value.ts';
+import { variableBit } from '../variableBit.ts';
+import type { ClaimKind } from '../written.ts';
+import { recordOf, type Host } from './host.ts';
+import { pathTo, TriggeredInvariant } from './triggered.ts';
+
+export type State = readonly Value[];
+
+interface Evidence {
+  readonly property?: string;
+  readonly span?: Span | undefined;
+  readonly trace: readonly State[];
+}
+
+/** A violation or an evaluation error, which ends the search. */
+export class SearchFailure extends Error {
+  constructor(
+    readonly kind: TlcKind,
+    message: string,
+    readonly evidence: Evidence,
+  ) {
+    super(message);
+  }
+}
+
+export const stateRecord = (variables: readonly string[], state: State): Value =>
+  recordOf(Object.fromEntries(variables.map((name, i) => [name, state[i]!])));
+
+/** The states that an expression is evaluated on. */
+type Subject = 'nothing' | 'current' | 'successor' | 'step';
+
+const required = {
+  assumptions: { kind: 'assume', label: 'Assumption', subject: 'nothing' },
+  postconditions: { kind: 'postcondition', label: 'Postcondition', subject: 'nothing' },
+  invariants: { kind: 'invariant', label: 'Invariant', subject: 'successor' },
+  beginnings: { kind: 'action-property', label: 'Property', subject: 'successor' },
+  steps: { kind: 'action-property', label: 'Action property', subject: 'step' },
+} as const;
+
+/** Decodes the result of `StateTable.add`. */
+const numberOf = (added: number): number => (added < 0 ? -1 - added : added);
+
+export class HostedSearch {
+  readonly #program: Program;
+  readonly #host: Host;
+  readonly #states: StateTable;
+  /** Numbered like the states. */
+  readonly #views = new StateTable(1);
+  /** Under a VIEW: by state, its row in `#states`. */
+  readonly #rows: number[] = [];
+  readonly #parents: number[] = [];
+  readonly #successors: number[][] = [];
+  readonly #triggered: readonly TriggeredInvariant[];
+  #isFirstOfClass: (() => boolean) | undefined;
+  #current = -1;
+  #now: State = [];
+  #next: State = [];
+  #level = 0;
+  #subject: Subject = 'nothing';
+
+  constructor(program: Program, host: Host) {
+    this.#program = program;
+    this.#host = host;
+    this.#states = new StateTable(program.variables.length);
+    this.#triggered = program.triggers.map(() => new TriggeredInvariant());
+    host.trace = () =>
+      this.#behaviour(this.#subject === 'successor').map((state) =>
+        stateRecord(program.variables, state),
+      );
+  }
+
+  /** Throws `SearchFailure`. The counts are in the host's `stats`. */
+  *run(checkDeadlock: boolean, onProgress: () => void): Generator<void, void> {
+    const { stats } = this.#host;
+    this.#prepare();
+    this.#require('assumptions');
+    this.#expand();
+    stats.initial = stats.generated;
+    for (let levelEnd = 0; stats.queue > 0 && !this.#host.hasExited;) {
+      if (++this.#current === levelEnd) {
+        this.#level++;
+        levelEnd = stats.distinct;
+      }
+      stats.queue--;
+      this.#now = this.#state(this.#current);
+      const { generated } = stats;
+      this.#expand();
+      if (checkDeadlock && stats.generated === generated)
+        throw new SearchFailure('deadlock', 'Deadlock reached.', { trace: this.#behaviour(false) });
+      onProgress();
+      yield;
+    }
+    this.#requireTriggered();
+    // A false postcondition is shown with a longest behaviour: the part of a log that matched.
+    this.#current = stats.distinct - 1;
+    this.#require('postconditions');
+  }
+
+  #prepare(): void {
+    const { behaviour, symmetry } = this.#program;
+    const [beyond] = behaviour.beyond;
+    if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
+    if (symmetry === undefined) return;
+    if (this.#triggered.length > 0) throw new Refused('temporal properties under a SYMMETRY');
+    this.#isFirstOfClass = this.#evaluate('nothing', classesOf);
+  }
+
+  #state(index: number): State {
+    const values: Value[] = [];
+    this.#states.read(this.#rows[index] ?? index, values);
+    return values;
+  }
+
+  #behaviour(withSuccessor: boolean, last = this.#current): State[] {
+    const states = pathTo(last, (each) => this.#parents[each]!).map((each) => this.#state(each));
+    return withSuccessor ? [...states, this.#next] : states;
+  }
+
+  #focus(subject: Subject): void {
+    this.#subject = subject;
+    const level = this.#level;
+    // State predicates and Init are compiled as if they were primed.
+    if (subject === 'nothing') this.#host.levels = [0, 0];
+    else this.#host.levels = [subject === 'successor' ? level + 1 : level, level + 1];
+  }
+
+  /** After an error, repeats the evaluation with a slower program that records its place. */
+  #evaluate<T>(subject: Subject, evaluate: (program: Program) => T): T {
+    const outer = this.#subject;
+    this.#focus(subject);
+    try {
+      const value = evaluate(this.#program);
+      this.#focus(outer);
+      return value;
+    } catch (error) {
+      if (!(error instanceof NoValue) && !isEndless(error)) throw error;
+      const message = error instanceof NoValue ? error.message : 'the recursion is too deep';
+      const hasSuccessor = subject === 'successor' || subject === 'step';
+      const noting = this.#program.noting();
+      this.#host.isMuted = true;
+      let span: Span | undefined;
+      try {
+        if (hasSuccessor) noting.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
+        evaluate(noting);
+      } catch {
+        span = noting.place();
+      }
+      const kind = message.startsWith('Assert:') ? 'assert' : 'evaluation';
+      throw new SearchFailure(kind, message, { span, trace: this.#behaviour(hasSuccessor) });
+    }
+  }
+
+  #firstFalse(claims: ClaimKind, subject: Subject): Program[ClaimKind][number] | undefined {
+    if (this.#program[claims].length === 0) return undefined;
+    // The current state satisfies the invariants. One that observes the search reads all bits.
+    const changed = claims === 'invariants' && this.#current >= 0 ? this.#changed() : undefined;
+    const isSettled = (reads: number): boolean =>
+      changed !== undefined && reads !== -1 && (reads & changed) === 0;
+    return this.#evaluate(subject, (program) =>
+      program[claims].find(({ holds, reads }) => !isSettled(reads) && !holds()),
+    );
+  }
+
+  #changed(): number {
+    return this.#next.reduce<number>(
+      (bits, value, i) => (value === this.#now[i] ? bits : bits | variableBit(i)),
+      0,
+    );
+  }
+
+  #require(claims: keyof typeof required): void {
+    const { kind, label, subject } = required[claims];
+    const broken = this.#firstFalse(claims, subject);
+    if (broken === undefined) return;
+    const { name, span } = broken;
+    const trace = this.#behaviour(subject !== 'nothing');
+    const message = `${`${label} ${name}`.trim()} is violated.`;
+    throw new SearchFailure(kind, message, { ...(name && { property: name }), span, trace });
+  }
+
+  #expand(): void {
+    const isInitial = this.#current < 0;
+    const found = new Map<number, State>();
+    this.#evaluate(isInitial ? 'nothing' : 'current', (program) => {
+      const visit = (): void => {
+        if (program === this.#program) found.set(this.#visit(isInitial), this.#next);
+      };
+      if (isInitial) program.init(visit);
+      else program.step(this.#now, visit);
+    });
+    found.delete(-1);
+    if (this.#triggered.length === 0) return;
+    for (const [index, state] of found) this.#observe(index, state);
+    if (isInitial) return;
+    this.#successors.push([...found.keys()]);
+    // The stuttering step, whose successor is on the current level.
+    this.#level--;
+    this.#observe(this.#current, this.#now);
+    this.#level++;
+  }
+
+  /** Returns the number of the successor, or -1 if it is not stored. */
+  #visit(isInitial: boolean): number {
+    const { stats } = this.#host;
+    this.#next = [...this.#program.next];
+    stats.generated++;
+    const isInside =
+      !this.#firstFalse('constraints', 'successor') &&
+      (isInitial || !this.#firstFalse('stepConstraints', 'step'));
+    const index = isInside ? this.#store() : -1;
+    const isNew = index === stats.distinct;
+    if (isNew) {
+      this.#parents.push(this.#current);
+      stats.distinct++;
+      stats.diameter = this.#level + 1;
+    }
+    if (isNew || !isInside) this.#require('invariants');
+    this.#require(isInitial ? 'beginnings' : 'steps');
+    if (isNew) stats.queue++;
+    return index;
+  }
+
+  #store(): number {
+    if (this.#isFirstOfClass?.() === false) return -1;
+    const view = this.#evaluate('successor', (program) => program.view?.());
+    const index = view === undefined ? this.#states.add(this.#next) : this.#views.add([view]);
+    if (index < 0) return numberOf(index);
+    // A view may tell equal states apart, for example by their level.
+    if (view !== undefined) this.#rows.push(numberOf(this.#states.add(this.#next)));
+    return index;
+  }
+
+  #observe(index: number, state: State): void {
+    this.#next = state;
+    this.#program.setStep(state, state);
+    this.#evaluate('successor', ({ triggers, obligations }) => {
+      for (const [i, { triggered, failed }] of this.#triggered.entries()) {
+        if (triggers[i]!.holds()) triggered.add(index);
+        if (!obligations[i]!.holds()) failed.add(index);
+      }
+    });
+  }
+
+  #requireTriggered(): void {
+    for (const [i, { name, span }] of this.#program.obligations.entries()) {
+      const [first, ...rest] = this.#triggered[i]!.violation(this.#successors) ?? [];
+      if (first === undefined) continue;
+      const trace = [...this.#behaviour(false, first), ...rest.map((each) => this.#state(each))];
+      throw new SearchFailure('liveness', `Temporal property ${name} is violated.`, {
+        property: name,
+        span,
+        trace,
+      });
+    }
+  }
+}

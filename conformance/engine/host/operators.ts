@@ -1,0 +1,149 @@
+// The operators that need a host, by module and name. They follow the Java code of TLC 1.8 and the CommunityModules.
+
+import { NoValue, Refused } from '../refused.ts';
+import { apply, asFunction, asSequence, fromPairs } from '../value/functions.ts';
+import { truth } from '../value/given.ts';
+import { Atom, model, show, string, tuple, type Value } from '../value/value.ts';
+import { linesOf } from './dataFiles.ts';
+import { recordOf, type Host } from './host.ts';
+import { fromJson, toJson, toJsonArray, toJsonObject } from './json.ts';
+import { tlcText } from './tlcText.ts';
+
+/** After the operands comes whether the call is primed. */
+type HostOperator = (host: Host, ...operands: Value[]) => Value;
+
+function text(value: Value): string {
+  if (value instanceof Atom && !value.isModel) return value.text;
+  throw new NoValue(`${show(value)} is not a string`);
+}
+
+function parsed(host: Host, json: string, place: string): Value {
+  const onTruncated = (number: string): void => {
+    if (host.notes.has('numbers')) return;
+    host.notes.set(
+      'numbers',
+      `as in TLC, JSON numbers are truncated to 32-bit integers: first ${number.slice(0, 40)} in ${place}`,
+    );
+  };
+  try {
+    return fromJson(json, { intern: (each) => host.intern(each), onTruncated });
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new NoValue(`cannot read ${place}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
+  }
+}
+
+function readJsonLines(host: Host, name: string): Value {
+  const lines = linesOf(host.files.require(name));
+  return tuple(
+    lines.flatMap((line, i) =>
+      line.trim() === '' ? [] : [parsed(host, line, `${name}:${i + 1}`)],
+    ),
+  );
+}
+
+/** Java takes the delimiter as a regular expression. Only those that match one fixed text are supported. */
+function literalDelimiter(pattern: string): string {
+  if (!/^(?:[^\\.|*+?^$()[\]{}]|\\[\Wt])+$/.test(pattern))
+    throw new Refused(
+      `the regular expression ${JSON.stringify(pattern)} as a delimiter of CSVRead`,
+    );
+  return pattern.replace(/\\(.)/g, (_, char: string) => (char === 't' ? '\t' : char));
+}
+
+function readCsv(host: Host, columns: Value, pattern: string, name: string): Value {
+  const [names, delimiter] = [asSequence(columns).values, literalDelimiter(pattern)];
+  const rows = linesOf(host.files.read(name) ?? '').map((line, row) => {
+    const cells = line.split(delimiter);
+    if (cells.length < names.length)
+      throw new NoValue(
+        `cannot read ${name}:${row + 1}: expected ${names.length} columns, found ${cells.length}`,
+      );
+    return fromPairs(names.map((column, i) => [column, host.intern(cells[i]!)]));
+  });
+  return tuple(rows);
+}
+
+function formatted(host: Host, template: string, values: readonly Value[]): string {
+  let next = 0;
+  return template.replace(
+    /%(?:(\d+)\$)?(.?)/g,
+    (whole, position: string | undefined, kind: string) => {
+      if (kind === '%' || kind === 'n') return kind === 'n' ? '\n' : '%';
+      if (kind !== 's') throw new Refused(`the format ${whole} of CSVWrite`);
+      const value = values[position === undefined ? next++ : Number(position) - 1];
+      if (value === undefined) throw new NoValue(`CSVWrite has no value for ${whole}`);
+      return tlcText(value, host.order);
+    },
+  );
+}
+
+/** These return the same value whenever they are evaluated. */
+const constant: Readonly<Record<string, HostOperator>> = {
+  'TLC.Print': (host, out, value) => host.print(out, value) && value,
+  'TLC.PrintT': (host, out) => host.print(out),
+  'TLC.ToString': (host, value) => string(tlcText(value, host.order)),
+  'TLCExt.TLCModelValue': (_, name) => model(text(name)),
+  'IOUtils.IOEnv': (host) => host.environment,
+  'IOUtils.atoi': (_, digits) => {
+    const number = /^[+-]?\d+$/.test(text(digits)) ? Number(text(digits)) : NaN;
+    if (number === (number | 0)) return number | 0;
+    throw new NoValue(`atoi: ${show(digits)} is not a 32-bit integer`);
+  },
+  'IOUtils.Deserialize': (host, file, options) => {
+    const option = (name: string): string => text(apply(options, string(name)));
+    if (option('format') !== 'TXT' || !/^utf-?8$/i.test(option('charset')))
+      throw new Refused('Deserialize of anything but TXT in UTF-8');
+    const content = host.files.read(text(file));
+    const stderr = string(content === undefined ? `no such file: ${text(file)}` : '');
+    return recordOf({
+      exitValue: content === undefined ? 1 : 0,
+      stdout: string(content ?? ''),
+      stderr,
+    });
+  },
+  'Json.ToJson': (host, value) => string(toJson(value, host.order)),
+  'Json.ToJsonArray': (host, value) => string(toJsonArray(value, host.order)),
+  'Json.ToJsonObject': (host, value) => string(toJsonObject(value, host.order)),
+  'Json.JsonDeserialize': (host, file) =>
+    host.cached(`json ${text(file)}`, () =>
+      parsed(host, host.files.require(text(file)), text(file)),
+    ),
+  'Json.ndJsonDeserialize': (host, file) =>
+    host.cached(`lines ${text(file)}`, () => readJsonLines(host, text(file))),
+  'CSV.CSVRead': (host, columns, delimiter, file) =>
+    host.cached(show(tuple([columns, delimiter, file])), () =>
+      readCsv(host, columns, text(delimiter), text(file)),
+    ),
+};
+
+/** These depend on the search or have an effect, so their values are never reused. */
+const volatile: Readonly<Record<string, HostOperator>> = {
+  'TLC.TLCGet': (host, key, isPrimed) => host.get(key, isPrimed === true),
+  'TLC.TLCSet': (host, key, value) => host.set(key, value),
+  'TLCExt.TLCGetOrDefault': (host, key, fallback) => host.registers.get(key) ?? fallback,
+  'TLCExt.Trace': (host) => tuple(host.trace()),
+  'Json.JsonSerialize': (host, file, value) =>
+    host.write(text(file), toJson(asFunction(value), host.order), 'w'),
+  'Json.ndJsonSerialize': (host, file, value) => {
+    const lines = asSequence(value).values.map((each) => `${toJson(each, host.order)}\n`);
+    return host.write(text(file), lines.join(''), 'w');
+  },
+  'CSV.CSVRecords': (host, file) => host.files.lineCount(text(file)),
+  'CSV.CSVWrite': (host, template, values, file) =>
+    host.write(text(file), `${formatted(host, text(template), asSequence(values).values)}\n`, 'a'),
+  'CSV.CSVWriteRecord': (host, record, delimiter, hasHeader, file) => {
+    const keys = asFunction(record).domain.set.ordered(host.order);
+    const cells = keys.map((key) => tlcText(apply(record, key), host.order));
+    const rows = truth(hasHeader) ? [keys.map(text), cells] : [cells];
+    return host.write(
+      text(file),
+      rows.map((row) => `${row.join(text(delimiter))}\n`).join(''),
+      'a',
+    );
+  },
+};
+
+export const hostOperators: Readonly<Record<string, HostOperator>> = { ...constant, ...volatile };
+
+export const isVolatileName = (qualified: string): boolean => qualified in volatile;

@@ -1,0 +1,16 @@
+import { Atom, FcnLike, isRecord, show, type TlcOrder, type Value } from '../value/value.ts';
+import { asSet } from '../value/sets.ts';
+
+/** A value as TLC prints it once it is normalized. */
+export function tlcText(value: Value, order: TlcOrder): string {
+  if (typeof value !== 'object' || value instanceof Atom) return show(value);
+  const text = (part: Value): string => tlcText(part, order);
+  if (!(value instanceof FcnLike))
+    return `{${asSet(value).made().ordered(order).map(text).join(', ')}}`;
+  const fn = value.made();
+  if (fn.domain.isSequence) return `<<${fn.values.map(text).join(', ')}>>`;
+  const keys = fn.domain.set.ordered(order);
+  if (isRecord(fn.domain) && keys.every((key) => /^\w+$/.test((key as Atom).text)))
+    return `[${keys.map((key) => `${(key as Atom).text} |-> ${text(fn.apply(key))}`).join(', ')}]`;
+  return `(${keys.map((key) => `${text(key)} :> ${text(fn.apply(key))}`).join(' @@ ')})`;
+}

@@ -1,0 +1,43 @@
+// Stand-ins for the modules through which trace specs read their input. TLC 1.7 has none of them,
+// and almost all of their operators exist only as Java code, so signatures are enough.
+
+import type { LibraryModule } from './proofLibrary/modules.ts';
+import { placeholderDefinitions } from './placeholders.ts';
+import { replacementPrefix } from './javaDefinitions.ts';
+
+function standIn(
+  name: string,
+  uses: readonly string[] = [],
+  defined: readonly string[] = [],
+): [string, LibraryModule] {
+  const operators = [...placeholderDefinitions(name), ...defined];
+  return [
+    name,
+    { uses, operators: operators.map((each) => each.replaceAll('$', replacementPrefix)) },
+  ];
+}
+
+export const ioModules: ReadonlyMap<string, LibraryModule> = new Map([
+  standIn('CSV'),
+  standIn('Json'),
+  standIn(
+    'IOUtils',
+    ['TLC', 'Naturals', 'Sequences'],
+    [
+      String.raw`zeroPadN($n, $width) == LET $pad[$k \in Nat] == IF $k <= Len(ToString($n)) THEN ToString($n) ELSE ToString(0) \o $pad[$k - 1] IN $pad[$width]`,
+    ],
+  ),
+  standIn(
+    'TLCExt',
+    ['TLC'],
+    [
+      'AssertEq($a, $b) == IF $a = $b THEN TRUE ELSE Print(<<$a, $b>>, FALSE)',
+      'TLCNoOp($value) == $value',
+      'TLCCache($value, $key) == $value',
+      String.raw`TLCGetAndSet($key, $op(_, _), $value, $default) == CHOOSE $old \in {TLCGetOrDefault($key, $default)} : TLCSet($key, $op($old, $value))`,
+    ],
+  ),
+]);
+
+/** TLC 1.8 has its own. */
+export const rollingModules: readonly string[] = ['Json', 'TLCExt'];
