@@ -37,6 +37,29 @@ export const parameter = ({ id, name }: Parameter, span: Span): Term => ({
   span,
 });
 
+/** `body` between its sibling conjuncts, or as the body of the operator around it. `key` must be unique. */
+export function aroundAction(
+  reader: TermReader,
+  passed: Exclude<Passed, { kind: 'exists' }>,
+  body: Term,
+  key: string,
+): Term {
+  const { span } = body;
+  const term = (each: Leaf['expression']): Term => reader.term(each);
+  if (passed.kind === 'beside')
+    return builtin(
+      '$ConjList',
+      [...passed.before.map(term), body, ...passed.after.map(term)],
+      span,
+    );
+  const { operator, expression } = passed;
+  if (operator.params.length === 0) return body;
+  const own: Operator = { ...reader.operator(operator), id: `${operator.id} of ${key}`, body };
+  const args = reader.syntax.operands(expression).map(term);
+  const call: Term = { kind: 'call', operator: own, args, span };
+  return { kind: 'let', operators: [own], body: call, span };
+}
+
 class Writer {
   /** By id of what a quantifier binds: the set that may hold its value. */
   readonly #picked = new Map<string, Parameter>();
@@ -101,25 +124,11 @@ class Writer {
 
   #around(passed: Passed, body: Term, at: number): Term {
     const { span } = body;
-    const term = (each: Leaf['expression']): Term => this.reader.term(each);
     if (passed.kind === 'exists') {
       const binders = this.#binders(passed.expression).flatMap((each) => this.#narrowed(each));
       return { kind: 'binding', name: '$BoundedExists', binders, args: [body], span };
     }
-    if (passed.kind === 'beside')
-      return builtin(
-        '$ConjList',
-        [...passed.before.map(term), body, ...passed.after.map(term)],
-        span,
-      );
-    const { operator, expression } = passed;
-    if (operator.params.length === 0) return body;
-    const known = this.reader.operator(operator);
-    const id = `${operator.id} of ${this.number} ${at}`;
-    const own: Operator = { ...known, id, params: known.params, span: known.span, body };
-    const args = this.reader.syntax.operands(expression).map(term);
-    const call: Term = { kind: 'call', operator: own, args, span };
-    return { kind: 'let', operators: [own], body: call, span };
+    return aroundAction(this.reader, passed, body, `${this.number} ${at}`);
   }
 
   /** Over the value that is given, if it is one of the set: that may be too large to go through. */

@@ -6,10 +6,13 @@ import { readBehaviour, typedModelValue, type Claim, type Part } from './behavio
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { Guards } from './compile/guards.ts';
 import { Judge } from './compile/judge.ts';
+import type { Probes } from './compile/probes.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { enabled, Steps } from './compile/steps.ts';
 import { parseValue } from './tlaValues.ts';
 import { Refused } from './refused.ts';
+import { routeSteps } from './routeSteps.ts';
+import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { TermReader, type Instead, type Operator, type Term } from './term.ts';
@@ -91,26 +94,31 @@ class Writer {
     });
   }
 
-  search(name: string, parts: readonly Part[], isNext: boolean): void {
+  search(
+    name: string,
+    parts: readonly Part[],
+    isNext: boolean,
+    how: 'all' | 'completions' = 'all',
+  ): void {
     const { c } = this;
     const steps = new Steps(c);
     const searching = { ...outermost, isNext, isSearching: true };
     c.code.functionNamed(name, [], () => {
       const [part, ...others] = parts;
       if (part === undefined) throw new Refused('a specification without an initial predicate');
-      if (others.length === 0) return steps.all(part.term, this.#within(part, searching));
+      if (others.length === 0) return steps[how](part.term, this.#within(part, searching));
       if (parts.some(({ instances }) => instances.length > 0))
         throw new Refused('initial predicates of several modules');
       const args = parts.map(({ term }) => term);
       const all: Term = { kind: 'builtin', name: '$ConjList', args, span: part.term.span };
-      steps.all(all, searching);
+      steps[how](all, searching);
     });
   }
 
   /** One function for each action, of the sets that hold its arguments. */
-  actions(all: readonly ActionSteps[], guards: Guards | undefined): readonly string[] {
+  actions(all: readonly ActionSteps[], guards?: Guards, probes?: Probes): readonly string[] {
     const { c } = this;
-    const steps = new Steps(c, undefined, guards);
+    const steps = new Steps(c, undefined, guards, probes);
     return all.map(({ given, term }, number) => {
       const js = given.map(() => c.code.fresh('p'));
       const names = given.map(({ id }, i): [string, Named] => [
@@ -245,6 +253,36 @@ export function writeAlias(
   );
   const text = new Writer(c, names.length).text(runtime, ['alias']);
   return { text, literals: c.literals, objects: c.objects, variables: names };
+}
+
+export interface ActionOptions {
+  readonly actions: readonly RecordableAction[];
+  readonly probes?: Probes;
+  readonly isNoting?: boolean;
+}
+
+/** The text of an `ActionProgram`. */
+export function writeActions(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  runtime: readonly string[],
+  o: ActionOptions,
+): Pick<Written, 'text' | 'literals' | 'objects' | 'places'> {
+  const typed = typedModelValue(cfg);
+  if (typed !== undefined) throw new Refused(`${typed}, which the cfg names`);
+  const reader = new TermReader(syntax);
+  const { names, declared } = declaredIn(reader, syntax, cfg);
+  const c = compilerFor(syntax, declared);
+  if (o.isNoting) c.places = [];
+  const writer = new Writer(c, names.length);
+  writer.search('init', readBehaviour(reader, cfg, declared).initial, true, 'completions');
+  const terms = o.actions.map((action) => routeSteps(reader, action));
+  const actions = writer.actions(terms, undefined, o.probes);
+  const next = `[${names.map((_, i) => `n${i}`).join(', ')}]`;
+  c.code.outside(`function assign(all) { ${next} = all; } function assigned() { return ${next}; }`);
+  c.code.outside('var listener; function setListener(to) { listener = to; }');
+  const text = writer.text(runtime, ['init', 'assign', 'setListener', ...actions]);
+  return { text, literals: c.literals, objects: c.objects, places: c.places ?? [] };
 }
 
 /** Claims of one state are asked of the next one, since that is what a search has just found. */

@@ -5,7 +5,7 @@
 import { UsageError } from '../sources/usageError.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
-import type { TlcResult } from '../tlc/result.ts';
+import type { TlcLocation, TlcResult } from '../tlc/result.ts';
 import { toolsModule } from './tools.ts';
 
 export type TlcLimits = Pick<
@@ -36,13 +36,20 @@ export interface Violated {
   readonly requirement: number;
 }
 
+export interface Failure {
+  readonly message: string;
+  readonly isAssertion: boolean;
+  /** Present if the failed expression is the spec's own, not a comparison with recorded values. */
+  readonly inSpec: TlcLocation | undefined;
+}
+
 export interface Reached {
   /** By trace: the latest violation of a requirement, on any behaviour that was tried. */
   readonly violated: ReadonlyMap<number, Violated>;
   /** By trace: how many events were matched; -1: no initial state fits. */
   readonly matched: readonly number[];
   /** By trace: what TLC said where it failed on it. */
-  readonly failures: ReadonlyMap<number, string>;
+  readonly failures: ReadonlyMap<number, Failure>;
   /** TLC was ended by a limit or a signal before it was done. */
   readonly cut?: { readonly kind: string; readonly message: string };
   readonly seconds: number;
@@ -58,7 +65,7 @@ export async function reachAll(
   run: (numbers: readonly number[]) => Promise<TlcResult>,
 ): Promise<Reached> {
   const matched = new Array<number>(count).fill(-1);
-  const failures = new Map<number, string>();
+  const failures = new Map<number, Failure>();
   const violated = new Map<number, Violated>();
   const facts = { seconds: 0, jar: '', version: '' };
   let cut: Reached['cut'];
@@ -111,12 +118,16 @@ function takeViolated(
 function without(
   tlc: TlcResult,
   numbers: readonly number[],
-  failures: Map<number, string>,
+  failures: Map<number, Failure>,
 ): (readonly number[])[] {
   const told = tlc.trace?.at(-1)?.state['bisimTrace'];
   const guilty = numbers.length === 1 ? numbers[0] : numbers[Number(told) - 1];
   if (guilty !== undefined) {
-    failures.set(guilty, tlc.message ?? 'TLC could not evaluate this step');
+    failures.set(guilty, {
+      message: tlc.message ?? 'TLC could not evaluate this step',
+      isAssertion: tlc.kind === 'assert',
+      inSpec: tlc.location?.file.startsWith('Bisim') ? undefined : tlc.location,
+    });
     return [numbers.filter((number) => number !== guilty)];
   }
   const middle = numbers.length >> 1;

@@ -1,8 +1,14 @@
 // Traces as TLC judges them: many in one JVM, with spoilt copies of some beside them.
 
-import { reachAll, runGenerated, type Reached, type TlcLimits, type Violated } from './batch.ts';
+import {
+  reachAll,
+  runGenerated,
+  type Failure,
+  type Reached,
+  type TlcLimits,
+  type Violated,
+} from './batch.ts';
 import type { LoadedModel } from './loadModel.ts';
-import { noneName } from './tools.ts';
 import { traceModule, type ModuleTrace } from './traceModule.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 
@@ -25,7 +31,7 @@ export function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
   const batches: PlannedTrace[][] = [];
   const open = new Map<string, { batch: PlannedTrace[]; events: number }>();
   for (const trace of planned) {
-    const key = JSON.stringify(trace.constants);
+    const key = JSON.stringify([trace.constants, trace.snapshot]);
     let last = open.get(key);
     if (last === undefined || last.events + trace.events.length > batchEventsMax) {
       open.set(key, (last = { batch: [], events: 0 }));
@@ -53,7 +59,7 @@ export function spoiltCopies(
   return [...new Set([...order.slice(0, count - 1), ...order.slice(-1)])].map((of) => {
     const { start, events } = batch[of]!;
     const prefix = events.slice(0, spoiltEvents);
-    const last = plan.spoil(prefix.at(-1)!, noneName);
+    const last = plan.spoil(prefix.at(-1)!);
     return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
   });
 }
@@ -88,6 +94,8 @@ export async function runBatch(
 export interface Place {
   readonly matched: number;
   readonly failure: string | undefined;
+  readonly failedAt: Failure['inSpec'];
+  readonly isAssertion: boolean;
   readonly violated: Violated | undefined;
   readonly cut: Reached['cut'];
 }
@@ -99,7 +107,9 @@ export function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place |
     const { matched, failures, cut } = reached;
     return {
       matched: matched[i]!,
-      failure: failures.get(i),
+      failure: failures.get(i)?.message,
+      failedAt: failures.get(i)?.inSpec,
+      isAssertion: failures.get(i)?.isAssertion === true,
       violated: reached.violated.get(i),
       cut,
     };

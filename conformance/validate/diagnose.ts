@@ -2,17 +2,35 @@
  * Runs a rejected trace once more, alone and up to where it failed, and reads why. What must hold: a
  * diagnosis never changes a verdict, and one that itself fails still says what is known.
  */
-import { nearest, rowDifferences, type PartDifference } from '../value/rowDifference.ts';
+import { fromTla } from '../engine/fromTla.ts';
+import { patternOf } from '../recording/pattern.ts';
+import type { RouteLayer } from '../spec/routes.ts';
+import type { XmlElement } from '../spec/xml.ts';
+import { placeOf, spanOf } from '../spec/syntax.ts';
+import { nearest, rowDifferences } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 import { runGenerated, type TlcLimits } from './batch.ts';
 import { answersIn, diagnosisOf, type Answer } from './diagnosisModule.ts';
-import { GuardReader, type Guard } from './guards.ts';
+import { differenceOf, partText } from './differences.ts';
+import { GuardReader, oneLine, type Guard } from './guards.ts';
 import type { LoadedModel } from './loadModel.ts';
-import type { EventPlace, FalseGuard, NamedCall, Rejection, VariableDiff } from './rejection.ts';
+import { matcherOf } from './matching.ts';
+import {
+  bareRejection,
+  type FalseGuard,
+  type NamedCall,
+  type Rejection,
+  type VariableDiff,
+} from './rejection.ts';
 import { plainStrings } from './tlaText.ts';
 import { traceModule, type Addition } from './traceModule.ts';
-import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
+import {
+  argumentTexts,
+  type PlannedEvent,
+  type PlannedTrace,
+  type TracePlan,
+} from './tracePlan.ts';
 
 interface DiagnoseOptions {
   readonly trace: PlannedTrace;
@@ -33,25 +51,17 @@ const initialMax = 100;
 /** Stands for a guard: the arguments are none that Next gives the action. */
 const outside = -1;
 
-const nothing = { states: 0, enabled: [], differences: [], fits: [] };
-
-function placeOf({ event, args }: PlannedEvent): EventPlace {
-  const { file, line, actions } = event;
-  return { file, line, actions, args };
-}
-
 export async function diagnose(o: DiagnoseOptions): Promise<Rejection> {
   const { trace, matched, failure } = o;
   const event = trace.events[matched];
   const last = trace.events[matched - 1];
   const known = {
-    ...nothing,
-    ...(event === undefined ? {} : { event: placeOf(event) }),
-    ...(last === undefined ? {} : { lastMatched: placeOf(last) }),
+    ...bareRejection(event, last),
     ...(failure === undefined ? {} : { tlc: ownWords(failure) }),
   };
   if (matched < 0 && o.ask) return { ...known, ...(await startOf(o)) };
-  if (event === undefined || !o.ask) return known;
+  if (event === undefined || !o.ask)
+    return { ...known, incomplete: 'TLC was not asked; validate this trace alone' };
   const guards = await guardsFor(o, event);
   const withGuards = await asked(o, event, guards);
   const answers = withGuards ?? (await asked(o, event, new Map())) ?? [];
@@ -87,7 +97,7 @@ async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
 }
 
 /** TLC wraps what it has to say in words about itself. */
-function ownWords(message: string): string {
+export function ownWords(message: string): string {
   const [, said] = /exception was a [\w.$]+\s*: ?([\s\S]+)$/.exec(message) ?? [];
   const [reason = ''] = (said ?? message).split(/\s+TLC was unable to fingerprint/);
   return reason.replace(/\s+/g, ' ').trim();
@@ -100,7 +110,7 @@ async function guardsFor(
   const reader = await GuardReader.of(limits);
   const calls = plan.calls[event.calls - 1] ?? [];
   const named = calls.flatMap(({ action }) => {
-    const declared = plan.spec.actions[action - 1];
+    const declared = plan.model.actions.at(action);
     return declared === undefined ? [] : [[action, reader.guardsOf(declared.name)] as const];
   });
   return new Map(named);
@@ -178,7 +188,7 @@ function read(answers: readonly Answer[], o: Reading): Partial<Rejection> {
     (a, b) => (a && furthest(a, b) ? a : b),
     undefined,
   );
-  if (best === undefined) return {};
+  if (best === undefined) return { incomplete: 'TLC could not evaluate the diagnosis' };
   const { variables } = o.plan.spec.declarations;
   const state = stateOf(values, variables, best.row);
   const falseGuard = falseGuardOf(best, o);
@@ -209,7 +219,8 @@ function stateOf(
 }
 
 /** The call that the recording itself names is no news. */
-function isRecorded({ action, args }: NamedCall, { event, args: recorded }: PlannedEvent): boolean {
+function isRecorded({ action, args }: NamedCall, { event }: PlannedEvent): boolean {
+  const recorded = argumentTexts(event);
   const same = Object.entries(args).every(([name, value]) => (recorded[name] ?? value) === value);
   return event.actions.includes(action) && same;
 }
@@ -245,16 +256,28 @@ function falseGuardOf({ falseGuard }: StateAnswer, o: Reading): FalseGuard | und
   const guard = o.guards.get(action)?.[index];
   if (guard === undefined) return undefined;
   const { text, location } = guard;
-  return { action: o.plan.spec.actions[action - 1]?.name ?? '', text, ...location };
+  return { action: o.model.actions.at(action)?.name ?? '', text, ...location };
 }
 
 /** The sets that Next takes the action's arguments from. */
-function outsideOf(action: number, { plan: { spec } }: Reading): FalseGuard | undefined {
-  const name = spec.actions[action - 1]?.name ?? '';
-  const of = spec.disjuncts.filter((each) => each.action === name);
-  const sets = of.map(({ binders }) => binders.map(({ text }) => text).join(' /\\ '));
-  const [first] = of;
-  return first && { action: name, text: sets.join(' \\/ '), ...first.location };
+function outsideOf(number: number, { model }: Reading): FalseGuard {
+  const { name, params, routes } = model.actions.at(number)!;
+  const text = (expression: XmlElement): string => model.text(spanOf(expression));
+  const conditionsOf = (layer: RouteLayer): string[] => {
+    if (layer.kind === 'beside') return layer.before.map(text);
+    if (layer.kind === 'condition') return [`${layer.holds ? '' : '~'}(${text(layer.expression)})`];
+    if (layer.kind !== 'argument') return [];
+    const { bound, operand, index } = layer;
+    return [
+      bound ? `${bound.name} \\in ${text(bound.domain)}` : `${params[index]} = ${text(operand!)}`,
+    ];
+  };
+  const ways = routes.map(({ path }) => path.flatMap(conditionsOf).join(' /\\ '));
+  return {
+    action: name,
+    text: oneLine(ways.join(' \\/ ')),
+    ...placeOf(spanOf(routes[0]!.expression)),
+  };
 }
 
 /** Recorded against the nearest result of the action, in the variables the event speaks of. */
@@ -279,7 +302,13 @@ function differencesOf(
   const o = { values, variables, columns: Int32Array.from(columns) };
   const expected = whole[nearest(o, recorded, whole)];
   if (expected === undefined) return [];
-  return differing(o, recorded, expected);
+  const partly = variables.flatMap((name, i) => {
+    const [change, id] = [event.event.changed?.get(name), expected[i]];
+    if (shape[i] !== 'like' || change?.kind !== 'is' || id === undefined) return [];
+    const [pattern, value] = [patternOf(change.value), fromTla(values.value(id))];
+    return matcherOf(pattern)(value) ? [] : [differenceOf(name, pattern, value)];
+  });
+  return [...differing(o, recorded, expected), ...partly];
 }
 
 function differing(
@@ -305,10 +334,4 @@ function recordedId(
   if (o.kind === 'parts') return recorded.get(o.column);
   const change = event.changed?.get(o.name);
   return o.kind === 'is' && change?.kind === 'is' ? values.intern(change.value) : undefined;
-}
-
-function partText({ at, code, model }: PartDifference): string {
-  if (code === undefined) return `${at}: missing, expected ${model}`;
-  if (model === undefined) return `${at}: ${code}, not expected`;
-  return `${at}: ${code}, expected ${model}`;
 }

@@ -8,7 +8,8 @@
 import { called } from '../spec/actions.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import type { Guard } from './guards.ts';
-import { boundCall, type Addition } from './traceModule.ts';
+import { routeLines } from './routeText.ts';
+import type { Addition } from './traceModule.ts';
 import type { PlannedCall, PlannedEvent, TracePlan } from './tracePlan.ts';
 
 /** Registers of TLC that count what was printed; far from those of the traces. */
@@ -72,9 +73,9 @@ function stateLines({ plan, event }: DiagnosisQuestion): string[] {
   for (const [i, name] of variables.entries()) lines.push(`  /\\ ${print(`var ${i}`, name)}`);
   let value = 0;
   for (const [i, kind] of shape.entries()) {
-    if (kind !== 'is' && kind !== 'parts') continue;
+    if (kind === 'same' || kind === 'free') continue;
     value += 1;
-    if (kind === 'is') continue;
+    if (kind !== 'parts') continue;
     const old = plan.composes
       ? `(IF bisimBase = <<>> THEN ${variables[i]} ELSE bisimBase[${i + 1}])`
       : variables[i];
@@ -88,12 +89,11 @@ function stateLines({ plan, event }: DiagnosisQuestion): string[] {
 function guardLines(
   { action, given }: PlannedCall,
   part: number,
-  { spec }: TracePlan,
+  { model }: TracePlan,
   guards: ReadonlyMap<number, readonly Guard[]>,
 ): string[] {
-  const declared = spec.actions[action - 1];
+  const declared = model.actions.at(action);
   if (declared === undefined) return [`BisimGuards${part} == TRUE`];
-  const head = declared.params.length === 0 ? '' : `(${declared.params.join(', ')})`;
   // The arguments come first: outside the sets of Next no guard is true.
   const all = [
     { name: 'args', formula: 'TRUE', answer: `outside ${part}` },
@@ -103,17 +103,14 @@ function guardLines(
       answer: `false ${part} ${k}`,
     })),
   ];
-  const lines = all.map(({ name, formula }) => `BisimGuard${part}_${name}${head} ==\n ${formula}`);
-  const holds = all.map(({ name }) => {
-    const bodies = spec.disjuncts
-      .filter((each) => each.action === declared.name)
-      .map((each) => `(${boundCall({ ...each, operator: `BisimGuard${part}_${name}` })})`);
-    return `BisimHolds${part}_${name}(bisimG) == ${bodies.join(' \\/ ')}`;
-  });
-  const chain = all.map(
-    ({ name, answer }) => `IF ~BisimHolds${part}_${name}(${given}) THEN ${print(answer)} ELSE\n  `,
+  const holds = all.flatMap(({ name, formula }) =>
+    routeLines(model, declared, { name: `BisimHolds${part}_${name}`, formula }),
   );
-  return [...lines, ...holds, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
+  const chain = all.map(
+    ({ name, answer }) =>
+      `IF ~ENABLED BisimHolds${part}_${name}(${given}) THEN ${print(answer)} ELSE\n  `,
+  );
+  return [...holds, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
 }
 
 /** What the recorded action, with the recorded arguments, makes of the state. */

@@ -25,6 +25,15 @@ export interface Guard {
 const guardsMax = 80;
 const textCharsMax = 200;
 
+/** A piece of a spec for a report: without line comments, on one line, and of limited length. */
+export function oneLine(source: string): string {
+  const text = source
+    .replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1')
+    .replace(/\s+/g, ' ')
+    .trim();
+  return text.length > textCharsMax ? `${text.slice(0, textCharsMax - 1)}…` : text;
+}
+
 export class GuardReader {
   readonly #syntax: SpecSyntax;
   readonly #text: TextAt;
@@ -54,8 +63,7 @@ export class GuardReader {
   }
 
   #shown(expression: XmlElement): string {
-    const text = this.#text(spanOf(expression)).replace(/\s+/g, ' ').trim();
-    return text.length > textCharsMax ? `${text.slice(0, textCharsMax - 1)}…` : text;
+    return oneLine(this.#text(spanOf(expression)));
   }
 
   #beginnings(expression: XmlElement): Guard[] {

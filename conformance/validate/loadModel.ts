@@ -13,8 +13,9 @@ import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { requirementsOf, type Requirement, type Unsupported } from '../spec/requirements.ts';
-import { readSources } from '../spec/sourceText.ts';
-import { spanOf } from '../spec/syntax.ts';
+import { RecordableActions } from '../spec/recordableActions.ts';
+import { readSources, type TextAt } from '../spec/sourceText.ts';
+import { spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { type JarOptions, getJar } from '../tlc/jar.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import { specOrder } from '../tlc/stringOrder/specOrder.ts';
@@ -45,8 +46,9 @@ export interface LoadedModel {
   readonly cfg: Cfg;
   /** The names of all model values of the cfg. */
   readonly modelValues: ReadonlySet<string>;
-  /** By what names Next was taken apart. */
-  readonly bound: readonly string[] | undefined;
+  readonly syntax: SpecSyntax;
+  readonly text: TextAt;
+  readonly actions: RecordableActions;
   readonly key: string;
   readonly required: readonly CheckedFormula[];
   readonly unsupported: readonly Unsupported[];
@@ -83,7 +85,9 @@ export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
     spec,
     cfg,
     modelValues: modelValuesIn(cfg),
-    bound: o.bound,
+    syntax,
+    text,
+    actions: new RecordableActions(syntax, spec, { ...o, cfg }),
     key,
     required: required.map((each) => ({
       ...each,

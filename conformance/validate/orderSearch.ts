@@ -2,16 +2,16 @@
 // causes, with every state that hidden variables may be in. What must hold: that there is none is said only where all
 // were looked at.
 
+import type { State } from '../engine/actionProgram.ts';
 import { LimitReached } from '../engine/refused.ts';
 import { StateTable } from '../engine/stateTable.ts';
 import type { Value } from '../engine/value/value.ts';
 import type { Cause } from '../recording/causes.ts';
+import type { RecordedStart } from '../recording/recording.ts';
 import { Int32List } from '../value/int32List.ts';
 import type { RecordedSteps } from './recordedSteps.ts';
 import type { Numbered, Recordings } from './searchOrder.ts';
 import type { PlannedEvent } from './tracePlan.ts';
-
-type State = readonly Value[];
 
 export interface OrderSearchOptions {
   readonly steps: RecordedSteps;
@@ -22,6 +22,15 @@ export interface OrderSearchOptions {
   readonly silentMax: number;
   /** It ends with `LimitReached` after so many. */
   readonly stepsMax: number;
+}
+
+export interface SearchResult {
+  /** All events: those that matched, then the one to blame, then the rest. */
+  readonly order: readonly PlannedEvent[];
+  /** -1 if no initial state fits. */
+  readonly matched: number;
+  /** The states after the matched events; all of them if an event is to blame. */
+  readonly states: readonly State[];
 }
 
 /** Beside the variables, what a place in the search is: numbers all. */
@@ -53,6 +62,9 @@ export class OrderSearch {
   /** Places under way, and how many of the ways on from each were taken. */
   readonly #open: { readonly number: number; way: number }[] = [];
   readonly #row: Value[] = [];
+  #furthest: { number: number; place: Place; matched: number; states: State[] } | undefined;
+  /** By recording: the most events that any order has matched. */
+  readonly #most: number[] = [];
 
   constructor(o: OrderSearchOptions, width: number) {
     this.#o = o;
@@ -61,11 +73,10 @@ export class OrderSearch {
     this.#bases = new StateTable(width);
   }
 
-  /** The order that fits, if there is one. */
-  *run(starts: readonly State[]): Generator<void, readonly PlannedEvent[] | undefined> {
+  *run(starts: readonly RecordedStart[]): Generator<void, SearchResult> {
     const { recordings, silentMax, stepsMax } = this.#o;
     const at = recordings.map(() => 0);
-    for (const state of starts)
+    for (const state of this.#o.steps.starts(starts))
       this.#reach({ state, part: 0, lane: 0, base: -1, silent: 0, at }, -1);
     for (let turn = 0; this.#open.length > 0; turn++) {
       if (turn % placesATurn === 0) yield;
@@ -81,16 +92,52 @@ export class OrderSearch {
       if (isOnly && this.#seen.size > seenMax) this.#forget();
       for (const next of ways) {
         const number = this.#reach(next, last.number);
-        if (number >= 0 && this.#isEnd(next)) return this.#order(number);
+        if (number >= 0 && this.#isEnd(next)) return this.#result();
       }
     }
-    return undefined;
+    return this.#result();
+  }
+
+  #result(): SearchResult {
+    const { recordings } = this.#o;
+    const { number = -1, place, matched = -1, states = [] } = this.#furthest ?? {};
+    // The order of one recording is known, and the path that led here may have been forgotten.
+    if (place === undefined || recordings.length === 1)
+      return { order: recordings.flat().map(({ planned }) => planned), matched, states };
+    // An event that no order passes says more than one that others pass.
+    const ready = this.#lanes(place);
+    const lane = ready.find((each) => this.#most[each] === place.at[each]) ?? ready[0];
+    const blamed = lane === undefined ? undefined : this.#next(lane, place);
+    const rest = recordings
+      .flatMap((events, i) => events.slice(place.at[i]))
+      .sort((a, b) => Number(b === blamed) - Number(a === blamed) || a.at - b.at);
+    return {
+      order: [...this.#order(number), ...rest.map(({ planned }) => planned)],
+      matched,
+      states,
+    };
+  }
+
+  #noteProgress(place: Place, number: number): void {
+    const { at, state } = place;
+    let matched = 0;
+    for (let lane = 0; lane < at.length; lane++) {
+      matched += at[lane]!;
+      this.#most[lane] = Math.max(this.#most[lane] ?? 0, at[lane]!);
+    }
+    const furthest = this.#furthest;
+    if (furthest === undefined || matched > furthest.matched)
+      this.#furthest = { number, place, matched, states: [state] };
+    else if (at.every((count, lane) => count === furthest.place.at[lane]))
+      furthest.states.push(state);
   }
 
   /** Its number; -1: it was reached before. */
-  #reach({ state, part, lane, base, silent, at }: Place, from: number): number {
+  #reach(place: Place, from: number): number {
+    const { state, part, lane, base, silent, at } = place;
     const number = this.#seen.add([...state, part, lane, base, silent, ...at]);
     if (number < 0) return -1;
+    if (part === 0 && silent === 0) this.#noteProgress(place, number);
     this.#parents.push(from);
     this.#open.push({ number, way: 0 });
     return number;
@@ -143,8 +190,8 @@ export class OrderSearch {
     const event = this.#next(lane, place)?.planned;
     if (event === undefined) return [];
     const { state, part, base } = place;
-    const after = steps.after(event, part, state);
-    if (part + 1 < steps.partsOf(event)) {
+    const after = steps.after(event.steps[part]!, state);
+    if (part + 1 < event.steps.length) {
       const first = base >= 0 ? base : this.#numberOf(state);
       return after
         .filter((next) => steps.isSafe(state, next))
@@ -169,21 +216,22 @@ export class OrderSearch {
     const { steps, silentMax } = this.#o;
     if (place.silent >= silentMax) return [];
     const silent = place.silent + 1;
-    return steps.silentlyAfter(place.state).map((state) => ({ ...place, state, silent }));
+    return steps
+      .silentlyAfter(place.state)
+      .filter((state) => steps.isSafe(place.state, state))
+      .map((state) => ({ ...place, state, silent }));
   }
 
   #order(end: number): readonly PlannedEvent[] {
     const order: PlannedEvent[] = [];
     const { recordings } = this.#o;
-    // Of one recording it is known, and what led here may be forgotten.
-    if (recordings.length === 1) return recordings[0]!.map(({ planned }) => planned);
     let { at } = this.#place(end);
     for (let number = end; number >= 0; number = this.#parents.items[number]!) {
       const before = this.#place(number).at;
       const lane = before.findIndex((count, i) => count < at[i]!);
-      if (lane >= 0) order.unshift(recordings[lane]![before[lane]!]!.planned);
+      if (lane >= 0) order.push(recordings[lane]![before[lane]!]!.planned);
       at = before;
     }
-    return order;
+    return order.reverse();
   }
 }

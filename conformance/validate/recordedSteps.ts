@@ -1,190 +1,200 @@
-// What the spec makes of a state in the step that an event records, found by the engine. What must hold: the same as the
-// generated module has TLC find: the action comes first, and its result is compared.
+// The engine's successors of a state under a recorded event. As in the module generated for TLC, the
+// action runs first and its result is compared afterwards.
 
-import type { Program } from '../engine/program.ts';
+import type { ActionProgram, CompileActions, State } from '../engine/actionProgram.ts';
 import { fromTla } from '../engine/fromTla.ts';
-import { asFunction, changed, concat, subSequence } from '../engine/value/functions.ts';
-import { filtered, isIn, union } from '../engine/value/sets.ts';
-import { emptySet, equal, model, setOf, type Value } from '../engine/value/value.ts';
-import type { PartChange } from '../recording/change.ts';
+import type { Program } from '../engine/program.ts';
+import { NoValue } from '../engine/refused.ts';
+import type { ArgumentFilter } from '../engine/routeSteps.ts';
+import type { Value } from '../engine/value/value.ts';
+import { withPlace } from '../engine/whereFailed.ts';
+import { patternOf, type Pattern } from '../recording/pattern.ts';
+import type { RecordedStart } from '../recording/recording.ts';
+import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { Requirement } from '../spec/requirements.ts';
+import { modelValue } from '../value/value.ts';
+import { filterOf, isSame, matcherOf, updaterOf, valueIfAny } from './matching.ts';
 import { noneName } from './tools.ts';
-import { anyAction, stutter, type PlannedEvent, type TracePlan } from './tracePlan.ts';
+import {
+  anyAction,
+  stutter,
+  type ResolvedCall,
+  type ResolvedEvent,
+  type TracePlan,
+} from './tracePlan.ts';
 
-type State = readonly Value[];
+type Comparison = (old: Value, next: Value) => boolean;
 
-interface Call {
-  readonly action: number;
-  /** Positions among the disjuncts of Next. */
-  readonly disjuncts: readonly number[];
-  readonly isOptional: boolean;
-  readonly given: readonly Value[];
+export interface Observation {
+  readonly column: number;
+  readonly pattern: Pattern;
 }
 
-type Column =
-  | { readonly kind: 'same' }
-  | { readonly kind: 'free' }
-  | { readonly kind: 'is'; readonly value: Value }
-  | { readonly kind: 'parts'; readonly parts: readonly Part[] };
+/** An action cannot be evaluated in a state that the run may have reached. */
+export class ActionError extends NoValue {}
 
-interface Part {
-  readonly path: readonly Value[];
-  readonly kind: PartChange['kind'];
-  readonly value: Value;
+const impossible = { kind: 'is', value: modelValue(noneName) } as const;
+const recentMax = 256;
+
+const unchanged: Comparison = (old, next) => isSame(next, old);
+const unconstrained: Comparison = () => true;
+
+function comparisonOf(
+  { event, columns, isSpoilt }: ResolvedEvent,
+  name: string,
+  column: number,
+): Comparison {
+  const kind = columns[column] ?? 'free';
+  if (kind === 'free') return unconstrained;
+  if (kind === 'same') return unchanged;
+  const change = isSpoilt ? impossible : event.changed!.get(name)!;
+  if (change.kind === 'is') {
+    const matches = matcherOf(patternOf(change.value));
+    return (_, next) => matches(next);
+  }
+  const update = updaterOf(change.parts);
+  return (old, next) => {
+    const recorded = update(old);
+    return recorded !== undefined && isSame(next, recorded);
+  };
 }
 
-const none = model(noneName);
+/** Caches recent results only: a search revisits nearby events, but a run may have millions. */
+function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
+  let recent = new Map<K, V>();
+  return (key) => {
+    let value = recent.get(key);
+    if (value === undefined) {
+      if (recent.size >= recentMax) recent = new Map();
+      recent.set(key, (value = compute(key)));
+    }
+    return value;
+  };
+}
 
 export class RecordedSteps {
-  readonly #program: Program;
-  readonly #plan: TracePlan;
-  readonly #required: readonly Requirement[];
-  readonly #calls = new Map<number, readonly Call[]>();
-  readonly #columns = new WeakMap<PlannedEvent, readonly Column[]>();
-  readonly #silent: readonly Call[];
+  #actions: ActionProgram;
+  readonly #filtersOf = memoized(({ args }: ResolvedCall) => args.map(filterOf));
+  readonly #comparisonsOf = memoized((event: ResolvedEvent) =>
+    this.program.variables.map((name, i) => comparisonOf(event, name, i)),
+  );
 
-  constructor(program: Program, plan: TracePlan, required: readonly Requirement[]) {
-    this.#required = required;
-    this.#program = program;
-    this.#plan = plan;
-    const { actions } = plan.spec;
-    this.#silent = plan.rules.silent.map((name) => {
-      const at = actions.findIndex((each) => each.name === name);
-      return this.#call(
-        at + 1,
-        actions[at]!.params.map(() => emptySet),
-      );
-    });
+  constructor(
+    private readonly program: Program,
+    readonly compile: CompileActions,
+    readonly plan: TracePlan,
+  ) {
+    this.#actions = compile({ actions: [...plan.used] });
   }
 
-  /** Initial states in which the variables are what was recorded. */
-  starts(recorded: readonly (readonly [string, Value])[]): State[] {
-    const { variables, next } = this.#program;
-    const given = recorded.map(([name, value]) => [variables.indexOf(name), value] as const);
-    const found: State[] = [];
-    this.#program.init(() => {
-      if (given.every(([i, value]) => equal(next[i]!, value))) found.push([...next]);
-    });
-    return found.filter(
-      (state) => this.#holds('initial', state, state) && this.#holds('state', state, state),
+  observedIn(starts: readonly RecordedStart[]): readonly Observation[] {
+    return starts.flatMap(({ values }) =>
+      [...values].map(([name, value]) => ({
+        column: this.program.variables.indexOf(name),
+        pattern: patternOf(value),
+      })),
     );
   }
 
-  /** Whether the step and the state that it leads to satisfy every requirement. */
+  #knownIn(starts: readonly RecordedStart[]): readonly (Value | undefined)[] {
+    const known: (Value | undefined)[] = this.program.variables.map(() => undefined);
+    for (const { column, pattern } of this.observedIn(starts)) {
+      if (pattern.kind === 'is') known[column] = fromTla(pattern.value);
+    }
+    return known;
+  }
+
+  /** The states that match the recorded start, whether or not they satisfy the requirements. */
+  initialStates(starts: readonly RecordedStart[]): readonly State[] {
+    const snapshot = this.#knownIn(starts.filter(({ isSnapshot }) => isSnapshot));
+    const known = this.#knownIn(starts.filter(({ isSnapshot }) => !isSnapshot));
+    // Init may have no value if a recorded one has the wrong type. It is enumerated then.
+    const states = snapshot.includes(undefined)
+      ? (valueIfAny(() => this.#actions.initialStates(known)) ?? this.#actions.initialStates([]))
+      : [snapshot as State];
+    return this.observedIn(starts).reduce(
+      (left, { column, pattern }) => {
+        const matches = matcherOf(pattern);
+        return left.filter((state) => matches(state[column]!));
+      },
+      states.map((state) => state.map((value, i) => snapshot[i] ?? value)),
+    );
+  }
+
+  starts(recorded: readonly RecordedStart[]): readonly State[] {
+    return this.initialStates(recorded).filter((state) => !this.violatedAtStart(state, recorded));
+  }
+
+  violatedAtStart(state: State, recorded: readonly RecordedStart[]): Requirement | undefined {
+    const isInitial = !recorded.some(({ isSnapshot }) => isSnapshot);
+    const initial = isInitial ? this.#violated('initial', state, state) : undefined;
+    return initial ?? this.#violated('state', state, state);
+  }
+
+  /** The first requirement that the step, or the state that it leads to, violates. */
+  violatedBy(now: State, next: State): Requirement | undefined {
+    return this.#violated('step', now, next) ?? this.#violated('state', next, next);
+  }
+
   isSafe(now: State, next: State): boolean {
-    return this.#holds('step', now, next) && this.#holds('state', next, next);
+    return this.violatedBy(now, next) === undefined;
   }
 
-  #holds(kind: Requirement['kind'], now: State, next: State): boolean {
-    if (this.#required.length === 0) return true;
-    const program = this.#program;
-    program.setStep(now, next);
-    return this.#required.every((each, i) => each.kind !== kind || program.steps[i]!.holds());
+  #violated(kind: Requirement['kind'], now: State, next: State): Requirement | undefined {
+    const { required } = this.plan.model;
+    if (required.length === 0) return undefined;
+    this.program.setStep(now, next);
+    return required.find((each, i) => each.kind === kind && !this.program.steps[i]!.holds());
   }
 
-  /** How many steps of the spec it is. */
-  partsOf(event: PlannedEvent): number {
-    return this.#callsOf(event).length;
-  }
-
-  /** What one of these steps leads to. */
-  after(event: PlannedEvent, part: number, now: State): readonly State[] {
-    return this.#taken(this.#callsOf(event)[part]!, now);
+  after(call: ResolvedCall, now: State): readonly State[] {
+    if (call.action === stutter) return [now];
+    if (call.action === anyAction) return [...this.#anyStep(now), now];
+    const action = this.plan.model.actions.at(call.action);
+    if (action === undefined) return [];
+    const found = this.#act(action, now, this.#filtersOf(call));
+    return found.length === 0 && this.plan.rules.optional.includes(action.name) ? [now] : found;
   }
 
   silentlyAfter(now: State): readonly State[] {
-    return this.#silent
-      .flatMap((call) => this.#taken(call, now))
-      .filter((next) => this.isSafe(now, next));
+    return this.plan.silent.flatMap((call) => this.after(call, now));
   }
 
-  /** Was what the event says changed, from before its first step to after its last? */
-  fits(event: PlannedEvent, old: State, next: State): boolean {
-    return this.#columnsOf(event).every((column, i) => {
-      if (column.kind === 'free') return true;
-      if (column.kind === 'same') return equal(next[i]!, old[i]!);
-      if (column.kind === 'is') return equal(next[i]!, column.value);
-      const value = column.parts.reduce((all, each) => put(all, each.path, each), old[i]!);
-      return equal(next[i]!, value);
-    });
+  /** Whether the variables changed as recorded, from before the event's first step to after its last. */
+  fits(event: ResolvedEvent, old: State, next: State): boolean {
+    return this.#comparisonsOf(event).every((holds, i) => holds(old[i]!, next[i]!));
   }
 
-  #taken({ action, disjuncts, isOptional, given }: Call, now: State): readonly State[] {
-    if (action === stutter) return [now];
-    const program = this.#program;
+  /** The columns that did not change as recorded. */
+  misfits(event: ResolvedEvent, old: State, next: State): number[] {
+    return this.#comparisonsOf(event).flatMap((holds, i) => (holds(old[i]!, next[i]!) ? [] : [i]));
+  }
+
+  #anyStep(now: State): readonly State[] {
+    const { program } = this;
     const found: State[] = [];
-    const take = (): void => void found.push([...program.next]);
-    if (action === anyAction) program.step(now, take);
-    else for (const disjunct of disjuncts) program.act(disjunct, now, given, take);
-    if (action === anyAction || (isOptional && found.length === 0)) found.push(now);
+    try {
+      program.step(now, () => void found.push([...program.next]));
+    } catch (error) {
+      if (!(error instanceof NoValue)) throw error;
+      throw new ActionError((withPlace(error, program, now) as Error).message);
+    }
     return found;
   }
 
-  #callsOf({ calls: number }: PlannedEvent): readonly Call[] {
-    let calls = this.#calls.get(number);
-    if (calls === undefined) {
-      calls = this.#plan.calls[number - 1]!.map(({ action, values }) =>
-        this.#call(
-          action,
-          values.map((value) => (value === undefined ? emptySet : setOf([fromTla(value)]))),
-        ),
-      );
-      this.#calls.set(number, calls);
+  #act(action: RecordableAction, now: State, filters: readonly ArgumentFilter[]): readonly State[] {
+    if (!this.#actions.has(action)) this.#actions = this.compile({ actions: [...this.plan.used] });
+    const found: State[] = [];
+    try {
+      this.#actions.act(action, now, filters, (next) => found.push(next));
+    } catch (error) {
+      if (!(error instanceof NoValue)) throw error;
+      const noting = this.compile({ actions: [action], isNoting: true });
+      valueIfAny(() => noting.act(action, now, filters, () => undefined));
+      const span = noting.failedAt();
+      const place = span === undefined ? '' : `${span.module}.tla:${span.line}:${span.column}: `;
+      throw new ActionError(`${place}${error.message}`);
     }
-    return calls;
-  }
-
-  #call(action: number, given: readonly Value[]): Call {
-    const { spec, rules } = this.#plan;
-    const name = spec.actions[action - 1]?.name;
-    const disjuncts = spec.disjuncts.flatMap((each, i) => (each.action === name ? [i] : []));
-    const isOptional = name !== undefined && rules.optional.includes(name);
-    return { action, disjuncts, isOptional, given };
-  }
-
-  #columnsOf(event: PlannedEvent): readonly Column[] {
-    let columns = this.#columns.get(event);
-    if (columns === undefined) {
-      const shape = this.#plan.shapes[event.shape - 1]!;
-      columns = this.#program.variables.map((name, i) => columnOf(event, name, shape[i] ?? 'free'));
-      this.#columns.set(event, columns);
-    }
-    return columns;
-  }
-}
-
-function columnOf({ event, isSpoilt }: PlannedEvent, name: string, kind: Column['kind']): Column {
-  if (kind === 'same' || kind === 'free') return { kind };
-  if (isSpoilt) return { kind: 'is', value: none };
-  const change = event.changed!.get(name)!;
-  if (change.kind === 'is') return { kind: 'is', value: fromTla(change.value) };
-  const parts = change.parts.map(({ path, kind: how, value }) => ({
-    path: path.map((each) => fromTla(each)),
-    kind: how,
-    value: fromTla(value),
-  }));
-  return { kind: 'parts', parts };
-}
-
-/** A place that is not there makes what equals nothing. */
-function put(old: Value, [key, ...path]: readonly Value[], part: Part): Value {
-  if (key !== undefined) {
-    const whole = asFunction(old);
-    if (!isIn(key, whole.domain.set)) return none;
-    const at = whole.domain.at(key);
-    return changed(whole, at, put(whole.values[at]!, path, part));
-  }
-  const { kind, value } = part;
-  switch (kind) {
-    case 'put':
-      return value;
-    case 'add':
-      return union(old, value);
-    case 'remove':
-      return filtered(old, value, false);
-    case 'append':
-      return concat(old, value);
-    case 'drop':
-      return subSequence(old, (value as number) + 1, asFunction(old).values.length);
+    return found;
   }
 }

@@ -1,4 +1,7 @@
 /** Why a trace was rejected, as data: values are TLA+ text. */
+import type { Requirement } from '../spec/requirements.ts';
+import { placeOf, spanOf } from '../spec/syntax.ts';
+import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
 
 type State = Readonly<Record<string, string>>;
 
@@ -7,13 +10,22 @@ export interface NamedCall {
   readonly args: Readonly<Record<string, string>>;
 }
 
-export interface FalseGuard {
-  readonly action: string;
+export interface Conjunct {
   /** The conjunct, as the spec writes it. */
   readonly text: string;
   readonly file: string;
   readonly line: number;
   readonly column: number;
+  /** The values of its subexpressions, by their text. */
+  readonly values?: Readonly<Record<string, string>>;
+}
+
+export interface FalseGuard extends Conjunct {
+  readonly action: string;
+  /** The innermost false conjunct, if the guard is a call or a universal quantifier. */
+  readonly cause?: Conjunct;
+  /** If no element of a set matches a recorded argument: how the most similar one differs. */
+  readonly nearest?: VariableDiff;
 }
 
 /** How what was recorded differs from what the action does. */
@@ -22,6 +34,8 @@ export interface VariableDiff {
   readonly recorded: string;
   readonly expected: string;
   readonly parts: readonly string[];
+  /** The conjunct that gives the variable its expected value. */
+  readonly assignedBy?: Conjunct;
 }
 
 export interface EventPlace {
@@ -57,8 +71,31 @@ export interface Rejection {
   readonly falseGuard?: FalseGuard;
   /** Of the nearest of the action's results. */
   readonly differences: readonly VariableDiff[];
-  /** Other actions whose step would be exactly what was recorded. */
+  /** The nearest other steps that would have the recorded effect. */
   readonly fits: readonly NamedCall[];
   /** What TLC said, where it could not evaluate the step. */
   readonly tlc?: string;
+  /** Why the diagnosis stopped early. The verdict does not depend on it. */
+  readonly incomplete?: string;
 }
+
+function eventPlace({ event }: ResolvedEvent): EventPlace {
+  const { file, line, actions } = event;
+  return { file, line, actions, args: argumentTexts(event) };
+}
+
+/** Where a trace stopped, without a reason. */
+export const bareRejection = (event?: ResolvedEvent, lastMatched?: ResolvedEvent): Rejection => ({
+  states: 0,
+  enabled: [],
+  differences: [],
+  fits: [],
+  ...(event && { event: eventPlace(event) }),
+  ...(lastMatched && { lastMatched: eventPlace(lastMatched) }),
+});
+
+export const propertyOf = ({ name, source, expression }: Requirement): ViolatedProperty => ({
+  name,
+  source,
+  ...placeOf(spanOf(expression)),
+});

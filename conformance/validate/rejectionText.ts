@@ -1,5 +1,12 @@
 /** Why a trace was rejected, in words: where, what the spec could do there, and what differs. */
-import type { EventPlace, NamedCall, Rejection, VariableDiff } from './rejection.ts';
+import type {
+  Conjunct,
+  EventPlace,
+  FalseGuard,
+  NamedCall,
+  Rejection,
+  VariableDiff,
+} from './rejection.ts';
 import type { ValidatedTrace } from './validateTraces.ts';
 
 const valueCharsMax = 400;
@@ -48,22 +55,55 @@ export function rejectionLine({
 
 function callLines(title: string, calls: readonly NamedCall[]): string[] {
   if (calls.length === 0) return [];
-  const more = calls.length > callsMax ? [`and ${calls.length - callsMax} more`] : [];
-  return [`${title}: ${[...calls.slice(0, callsMax).map(callText), ...more].join(', ')}`];
+  // Each action appears once before any appears twice.
+  const rank = (call: NamedCall): number =>
+    calls.filter(({ action }) => action === call.action).indexOf(call);
+  const kept = new Set(calls.toSorted((a, b) => rank(a) - rank(b)).slice(0, callsMax));
+  const more = calls.length > callsMax ? ['and more'] : [];
+  return [
+    `${title}: ${[...calls.filter((call) => kept.has(call)).map(callText), ...more].join(', ')}`,
+  ];
 }
 
-function differenceLines({ variable, recorded, expected, parts }: VariableDiff): string[] {
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+function conjunctLines(title: string, conjunct: Conjunct | undefined): string[] {
+  if (conjunct === undefined) return [];
+  const { text, file, line, column, values = {} } = conjunct;
+  const shown = Object.entries(values).map(([name, value]) => `${name} = ${short(value)}`);
+  return [`${title}: ${text}`, ...indented([`${file}:${line}:${column}`, ...shown])];
+}
+
+function guardLines(guard: FalseGuard): string[] {
+  const { action, cause, nearest } = guard;
+  const similar = nearest
+    ? [`nearest element: ${short(nearest.expected)}`, ...indented(nearest.parts.map(short))]
+    : [];
+  return [
+    ...conjunctLines(`false guard of ${action}`, guard),
+    ...indented([...conjunctLines('because this is false', cause), ...similar]),
+  ];
+}
+
+function differenceLines({
+  variable,
+  recorded,
+  expected,
+  parts,
+  assignedBy,
+}: VariableDiff): string[] {
   const detail = parts.length > 0 && (parts[0] ?? '').startsWith(`${variable}:`) ? [] : parts;
   return [
     `${variable} differs`,
     `  recorded: ${short(recorded)}`,
     `  the spec: ${short(expected)}`,
     ...detail.map((part) => `  ${short(part)}`),
+    ...indented(conjunctLines('assigned by', assignedBy)),
   ];
 }
 
 export function rejectionLines(rejection: Rejection): string[] {
-  const { lastMatched, state, states, enabled, falseGuard, fits, tlc } = rejection;
+  const { lastMatched, state, states, enabled, falseGuard, fits, tlc, incomplete } = rejection;
   const reached =
     lastMatched === undefined
       ? 'last matched: nothing; it is the first event'
@@ -81,7 +121,9 @@ export function rejectionLines(rejection: Rejection): string[] {
     const skip = `if ${property.name} only bounds the model, leave it out with --skip-property ${property.name}`;
     return [
       rejectionLine(rejection),
-      ...(values.length === 0 ? [] : ['the state before this event:', ...values]),
+      ...(values.length === 0
+        ? []
+        : [rejection.event ? 'the state before this event:' : 'that state:', ...values]),
       ...(property.source === 'specification' ? [] : [skip]),
     ];
   }
@@ -90,18 +132,14 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...(rejection.event === undefined ? [] : [reached]),
     ...(state === undefined ? [] : [there]),
     ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${short(value)}`),
-    ...(rejection.event !== undefined && state !== undefined && enabled.length === 0
+    ...(rejection.event !== undefined && state && !incomplete && enabled.length === 0
       ? ['enabled there: nothing']
       : []),
     ...callLines('enabled there', enabled),
-    ...(falseGuard === undefined
-      ? []
-      : [
-          `false guard of ${falseGuard.action}: ${falseGuard.text}`,
-          `  ${falseGuard.file}:${falseGuard.line}:${falseGuard.column}`,
-        ]),
+    ...(falseGuard === undefined ? [] : guardLines(falseGuard)),
     ...rejection.differences.flatMap(differenceLines),
-    ...callLines('what was recorded would be a step of', fits),
+    ...callLines('nearest steps that would fit', fits),
+    ...(incomplete === undefined ? [] : [`the diagnosis is incomplete: ${incomplete}`]),
     ...(tlc === undefined ? [] : [`TLC: ${short(tlc.replace(/\s+/g, ' '))}`]),
   ];
 }

@@ -79,3 +79,9 @@ export function fitting(trace: PlannedTrace, events: readonly PlannedEvent[]): S
     ? { trace: inOrder(trace, events), isMoved, note: notes.fits }
     : { trace, isMoved };
 }
+
+/** One whose events fit in no order; this one gets furthest. */
+export const unfitting = (trace: PlannedTrace, events: readonly PlannedEvent[]): SettledTrace => ({
+  ...fitting(trace, events),
+  note: notes.none,
+});

@@ -121,13 +121,11 @@ export const silentNames = ({ rules }: TracePlan): string[] =>
   rules.silent.length > 0 ? ['BisimSilentStep'] : [];
 
 function silentLines(plan: TracePlan): string[] {
-  const { spec, rules } = plan;
+  const { rules } = plan;
   if (rules.silent.length === 0) return [];
-  const steps = rules.silent.map((name) => {
-    const index = spec.actions.findIndex((each) => each.name === name);
-    const open = spec.actions[index]!.params.map(() => '<<>>').join(', ');
-    return `\\/ BisimAct${index + 1}(<<${open}>>)`;
-  });
+  const steps = plan.silent.map(
+    ({ action, args }) => `\\/ BisimAct${action}(<<${args.map(() => '<<>>').join(', ')}>>)`,
+  );
   const others = ownVariables(plan).filter((name) => name !== 'bisimSilent');
   return [
     'BisimSilentStep ==',

@@ -2,8 +2,10 @@
  * Values of a recording as TLA+ text inside a generated module. What must hold: whatever the value
  * holds, its text is one expression that means this value; recordings are data, never TLA+.
  */
+import type { Pattern } from '../recording/pattern.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { formatString } from '../value/format.ts';
+import { ValueTable } from '../value/table.ts';
 
 const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 
@@ -103,4 +105,51 @@ export function plainStrings(printed: string): string {
         ),
     ),
   );
+}
+
+/** For reports. */
+export function patternText(pattern: Pattern): string {
+  switch (pattern.kind) {
+    case 'is':
+      return valueText(pattern.value);
+    case 'size':
+      return `(size ${pattern.size})`;
+    case 'has':
+      return `{${[...pattern.elements.map(patternText), '…'].join(', ')}}`;
+    case 'entries': {
+      const entries = pattern.entries.map(([key, each]) => {
+        const name = typeof key === 'string' && isFieldName(key) ? key : valueText(key);
+        return `${name} |-> ${patternText(each)}`;
+      });
+      return `[${[...entries, ...(pattern.isWhole ? [] : ['…'])].join(', ')}]`;
+    }
+  }
+}
+
+function valueText(value: TlaValue): string {
+  const text = tlaText(value);
+  // Formatting is slower, and needed only where the text uses the helpers of generated modules.
+  if (!/bisim/i.test(text)) return text;
+  const table = new ValueTable();
+  return table.format(table.intern(value));
+}
+
+/** The first operand of `BisimIs`; undefined matches any value. */
+export function encodedPattern(pattern: Pattern | undefined, spelling: Spelling): string {
+  if (pattern === undefined) return '<<>>';
+  const encoded = (each: Pattern): string => encodedPattern(each, spelling);
+  switch (pattern.kind) {
+    case 'is':
+      return `<<${tlaText(pattern.value, spelling)}>>`;
+    case 'size':
+      return `<<1, ${pattern.size}>>`;
+    case 'has':
+      return `<<2, <<${pattern.elements.map(encoded).join(', ')}>>>>`;
+    case 'entries': {
+      const entries = pattern.entries.map(
+        ([key, each]) => `<<${tlaText(key, spelling)}, ${encoded(each)}>>`,
+      );
+      return `<<${pattern.isWhole ? 4 : 3}, <<${entries.join(', ')}>>>>`;
+    }
+  }
 }

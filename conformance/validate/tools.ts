@@ -12,6 +12,7 @@ const text = `---- MODULE ${toolsName} ----
 LOCAL INSTANCE TLC
 LOCAL INSTANCE Integers
 LOCAL INSTANCE Sequences
+LOCAL INSTANCE FiniteSets
 CONSTANT ${noneName}
 BisimMinus(n) == -n
 BisimPlus(m, n) == m + n
@@ -23,9 +24,26 @@ BisimPrint(v) == PrintT(v)
 BisimViolated(t, n, k) == PrintT(<<"@bisim violated", t, n, k>>) /\\ FALSE
 BisimFunction(keys, values) ==
   [k \\in {keys[i] : i \\in DOMAIN keys} |-> values[CHOOSE i \\in DOMAIN keys : keys[i] = k]]
+\\* TLC has no test for the type of a value, but prints each type in its own way.
+BisimOpening(v) == SubSeq(ToString(v), 1, 1)
+BisimKeys(v) == IF BisimOpening(v) \\in {"<", "[", "("} THEN DOMAIN v ELSE v
+BisimMembers(v) == IF BisimOpening(v) = "<" THEN {v[i] : i \\in DOMAIN v} ELSE BisimKeys(v)
+\\* The second element of a pair is 1: a size, 2: some members, 3: some entries, 4: all entries.
+RECURSIVE BisimIs(_, _)
+BisimIs(given, v) ==
+  IF Len(given) = 0 THEN TRUE
+  ELSE IF Len(given) = 1 THEN given[1] = v
+  ELSE IF given[1] = 1 THEN Cardinality(BisimKeys(v)) = given[2]
+  ELSE IF given[1] = 2
+  THEN \\A i \\in DOMAIN given[2] : \\E e \\in BisimMembers(v) : BisimIs(given[2][i], e)
+  ELSE /\\ BisimOpening(v) \\in {"<", "[", "("}
+       /\\ given[1] = 4 => Cardinality(DOMAIN v) = Len(given[2])
+       /\\ \\A i \\in DOMAIN given[2] :
+            given[2][i][1] \\in DOMAIN v /\\ BisimIs(given[2][i][2], v[given[2][i][1]])
 BisimPick(given, S) ==
-  IF given = <<>> THEN S ELSE IF given[1] \\in S THEN {given[1]} ELSE {}
-BisimIs(given, v) == IF given = <<>> THEN TRUE ELSE given[1] = v
+  IF Len(given) = 0 THEN S
+  ELSE IF Len(given) > 1 THEN {v \\in S : BisimIs(given, v)}
+  ELSE IF given[1] \\in S THEN {given[1]} ELSE {}
 RECURSIVE BisimPut(_, _, _, _)
 BisimPut(old, path, kind, v) ==
   IF path = <<>>

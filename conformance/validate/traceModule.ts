@@ -8,11 +8,13 @@
  * compared, never the other way round: a wrong recorded value cannot derail the spec's own operators.
  */
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
+import type { RecordableAction } from '../spec/recordableActions.ts';
 import { SpecError } from '../spec/specError.ts';
 import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { withStringOrder } from '../tlc/stringOrder/internOrder.ts';
 import type { CheckedFormula } from './loadModel.ts';
+import { routeLines } from './routeText.ts';
 import {
   openName,
   ownNames,
@@ -99,7 +101,7 @@ export function traceModule(
     ...actionLines(plan),
     ...fitLines(plan),
     ...requirementLines(o.required, isAnyOrder),
-    ...initLines(plan, traces, isAnyOrder),
+    ...initLines(plan, traces, run, isAnyOrder),
     ...stepLines(plan, anyOrder?.stepsMax),
     ...definitions,
     `BisimNext == ${[...disjuncts, 'BisimStep', ...silentNames(plan)].join(' \\/ ')}`,
@@ -193,20 +195,29 @@ function callLines({ calls }: TracePlan): string[] {
 }
 
 /** `BisimAct3(g)`: the third action, where g holds the arguments that are known. */
-function actionLines({ spec, rules }: TracePlan): string[] {
-  const lines = spec.actions.map(({ name }, i) => {
-    const bodies = spec.disjuncts
-      .filter(({ action }) => action === name)
-      .map((disjunct) => `(${boundCall(disjunct)})`);
-    return `BisimAct${i + 1}(bisimG) == ${bodies.join('\n  \\/ ')}`;
-  });
+function definitionOf({ spec, model, calls }: TracePlan, action: RecordableAction): string[] {
+  const { name, number, routes } = action;
+  const disjuncts = spec.disjuncts.filter((each) => each.action === name);
+  const constant = spec.actions[number - 1]?.params.length;
+  const needsRoutes =
+    constant === undefined ||
+    routes.length > disjuncts.length ||
+    calls.flat().some((call) => call.action === number && call.args.slice(constant).some(Boolean));
+  if (needsRoutes) return routeLines(model, action);
+  const bodies = disjuncts.map((disjunct) => `(${boundCall(disjunct)})`);
+  return [`BisimAct${number}(bisimG) == ${bodies.join('\n  \\/ ')}`];
+}
+
+function actionLines(plan: TracePlan): string[] {
+  const { spec, rules, used } = plan;
+  const lines = [...used].flatMap((action) => definitionOf(plan, action));
   const variables = `<<${spec.declarations.variables.join(', ')}>>`;
-  const cases = spec.actions.map(({ name }, i) => {
-    const step = `BisimAct${i + 1}(bisimC[2])`;
+  const cases = [...used].map(({ name, number }) => {
+    const step = `BisimAct${number}(bisimC[2])`;
     const taken = rules.optional.includes(name)
       ? `(IF ENABLED ${step} THEN ${step} ELSE UNCHANGED ${variables})`
       : step;
-    return `  \\/ bisimC[1] = ${i + 1} /\\ ${taken}`;
+    return `  \\/ bisimC[1] = ${number} /\\ ${taken}`;
   });
   const none = `  \\/ bisimC[1] = ${stutter} /\\ UNCHANGED ${variables}`;
   const any = `  \\/ bisimC[1] = ${anyAction} /\\ (${spec.next} \\/ UNCHANGED ${variables})`;
@@ -214,7 +225,7 @@ function actionLines({ spec, rules }: TracePlan): string[] {
 }
 
 /** The disjunct as Next has it, each quantifier over what the recording leaves open. */
-export function boundCall(disjunct: Disjunct): string {
+function boundCall(disjunct: Disjunct): string {
   const { binders, args } = disjunct;
   const picked = new Map<string, number>();
   const single = new Set(
@@ -254,6 +265,7 @@ function fitLines(plan: TracePlan): string[] {
       if (kind === 'same') return [`${name}' = ${old(name, i)}`];
       value += 1;
       const recorded = `bisimE[3][${value}]`;
+      if (kind === 'like') return [`BisimIs(${recorded}, ${name}') = TRUE`];
       if (kind === 'is') return [`${name}' = ${recorded}`];
       return [`${name}' = BisimChanged(${old(name, i)}, ${recorded})`];
     });
@@ -262,7 +274,12 @@ function fitLines(plan: TracePlan): string[] {
   return [`BisimFits(bisimE) == CASE ${arms.join('\n  [] ')}`];
 }
 
-function initLines(plan: TracePlan, traces: readonly ModuleTrace[], isAnyOrder: boolean): string[] {
+function initLines(
+  plan: TracePlan,
+  traces: readonly ModuleTrace[],
+  { snapshot }: PlannedTrace,
+  isAnyOrder: boolean,
+): string[] {
   const starts = new Map<string, number[]>();
   for (const [i, { start }] of traces.entries()) {
     const text = start.join(' /\\ ');
@@ -273,7 +290,7 @@ function initLines(plan: TracePlan, traces: readonly ModuleTrace[], isAnyOrder: 
   const composed = plan.composes ? ['  /\\ bisimPart = 0 /\\ bisimBase = <<>>'] : [];
   const silent = plan.rules.silent.length > 0 ? ['  /\\ bisimSilent = 0'] : [];
   return [
-    `BisimSpecInit == ${plan.spec.init}`,
+    `BisimSpecInit == ${snapshot?.join(' /\\ ') ?? plan.spec.init}`,
     'BisimInit ==',
     '  /\\ BisimSpecInit',
     ...(isAnyOrder
@@ -282,6 +299,6 @@ function initLines(plan: TracePlan, traces: readonly ModuleTrace[], isAnyOrder: 
     ...composed,
     ...silent,
     ...start,
-    '  /\\ BisimInitialOk',
+    ...(snapshot ? [] : ['  /\\ BisimInitialOk']),
   ];
 }

@@ -4,12 +4,27 @@
  * another spec is refused at its first strange line.
  */
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
-import type { RecordedChange, RecordedEvent, Values } from '../recording/recording.ts';
+import {
+  entriesOf,
+  entriesPattern,
+  hasPattern,
+  patternOf,
+  type Pattern,
+} from '../recording/pattern.ts';
+import type {
+  RecordedStart,
+  RecordedChange,
+  RecordedEvent,
+  Values,
+} from '../recording/recording.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { SpecBehaviour } from '../spec/declarations.ts';
+import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { TlaValue } from '../value/value.ts';
+import type { LoadedModel } from './loadModel.ts';
 import { RecordedStrings } from './recordedStrings.ts';
-import { tlaText } from './tlaText.ts';
+import { encodedPattern, patternText, tlaText } from './tlaText.ts';
+import { noneName } from './tools.ts';
 
 /** What of a binding decides how recordings are read. */
 export interface TraceRules {
@@ -20,43 +35,65 @@ export interface TraceRules {
   readonly optional: readonly string[];
 }
 
-/** Numbers of actions are positions in `spec.actions`, from 1; these are the others. */
+/** The numbers of steps that are not a `RecordableAction`. */
 export const anyAction = 0;
 export const stutter = 1_000_001;
 const noAction = 1_000_002;
 
-export interface PlannedCall {
+export interface ResolvedCall {
   readonly action: number;
-  /** For each parameter: `<<value>>`, or `<<>>` where the recording does not tell. */
-  readonly given: string;
-  /** The same as values. */
-  readonly values: readonly (TlaValue | undefined)[];
+  /** By parameter; undefined where it was not recorded. */
+  readonly args: readonly (Pattern | undefined)[];
 }
 
-const nothingGiven = { given: '<<>>', values: [] };
+export interface PlannedCall extends ResolvedCall {
+  /** `args` as TLA+ text. */
+  readonly given: string;
+}
 
-/** How an event speaks of each variable of the view. */
-type ColumnShape = 'is' | 'parts' | 'same' | 'free';
+/** How an event constrains a variable: by a value, a pattern, partial updates, as unchanged, or not at all. */
+type ColumnShape = 'is' | 'like' | 'parts' | 'same' | 'free';
 
-export interface PlannedEvent {
-  readonly calls: number;
-  readonly shape: number;
-  /** Of the columns 'is' and 'parts', in order, as TLA+ text. */
-  readonly values: readonly string[];
-  /** Recorded arguments as TLA+ text, by parameter. */
-  readonly args: Readonly<Record<string, string>>;
+/** An event in the terms of the spec. */
+export interface ResolvedEvent {
   readonly event: RecordedEvent;
-  /** What `values` says is not what the event does. */
+  readonly steps: readonly ResolvedCall[];
+  /** One entry for each variable. */
+  readonly columns: readonly ColumnShape[];
+  /** Its column 'is' has a value that equals nothing. */
   readonly isSpoilt?: true;
 }
+
+/** The same with its row in the module generated for TLC. */
+export interface PlannedEvent extends ResolvedEvent {
+  readonly calls: number;
+  readonly shape: number;
+  /** The recorded changes in the order of the variables, as TLA+ text. */
+  readonly values: readonly string[];
+}
+
+/** Recorded arguments as text, by parameter. */
+export const argumentTexts = ({ args }: RecordedEvent): Record<string, string> =>
+  Object.fromEntries(
+    args.flatMap((each) => [...each].map(([name, value]) => [name, patternText(patternOf(value))])),
+  );
 
 export interface PlannedTrace {
   readonly trace: MergedTrace;
   readonly events: readonly PlannedEvent[];
   /** `variable = value` of the start, as TLA+ text. */
   readonly start: readonly string[];
+  /** The same for the variables of a snapshot, each once. */
+  readonly snapshot?: readonly string[] | undefined;
   /** The constants of its run as TLA+ text, by name; the cfg has the rest. */
   readonly constants: Readonly<Record<string, string>>;
+}
+
+interface NamedStep {
+  readonly name: string;
+  readonly args: Values;
+  /** Undefined for a stuttering step. */
+  readonly action: RecordableAction | undefined;
 }
 
 interface Stranger {
@@ -85,33 +122,56 @@ class Numbered<T> {
 
 export class TracePlan {
   readonly spec: SpecBehaviour;
-  readonly rules: TraceRules;
   readonly strings: RecordedStrings;
-  /** The variables that recordings speak of where they say nothing: unchanged. */
-  readonly view: readonly string[];
+  /** The actions that events or rules have named so far. */
+  readonly used = new Set<RecordableAction>();
+  readonly silent: readonly ResolvedCall[];
+  readonly #hidden: Set<string>;
   readonly #calls = new Numbered<readonly PlannedCall[]>();
   readonly #shapes = new Numbered<readonly ColumnShape[]>();
-  readonly #actions: ReadonlyMap<string, number>;
   readonly #variables: readonly string[];
   /** By what is strange: where it stands first, how often, and what the spec has instead. */
   readonly #strangers = new Map<string, Stranger>();
 
-  constructor(spec: SpecBehaviour, rules: TraceRules, stringOrder: readonly string[]) {
-    this.strings = new RecordedStrings(stringOrder);
-    this.spec = spec;
-    this.rules = rules;
-    this.#variables = spec.declarations.variables;
-    this.view = this.#variables.filter((name) => !rules.hidden.includes(name));
-    this.#actions = new Map(spec.actions.map(({ name }, i) => [name, i + 1]));
+  constructor(
+    readonly model: LoadedModel,
+    readonly rules: TraceRules,
+  ) {
+    this.strings = new RecordedStrings(model.stringOrder);
+    this.spec = model.spec;
+    this.#variables = model.spec.declarations.variables;
+    this.#hidden = new Set(rules.hidden);
     const composed = Object.values(rules.composed).flat();
     for (const name of [...rules.silent, ...rules.optional, ...composed]) {
-      if (this.#actions.has(name)) continue;
+      if (model.actions.named(name) !== undefined) continue;
       throw new UsageError(
         'unknown-action',
         `the binding's silent, optional or composed actions name ${name}, which the spec's Next lacks`,
-        `Its actions are: ${[...this.#actions.keys()].join(', ')}.`,
+        `Its actions are: ${this.#actionNames().join(', ')}.`,
       );
     }
+    this.silent = rules.silent.map((name) => this.#call(model.actions.named(name)!, new Map()));
+  }
+
+  /** The variables that may change although an event that lists its changes omits them. */
+  get hidden(): readonly string[] {
+    return [...this.#hidden];
+  }
+
+  /** Stops hiding these variables, and returns the columns of those that were hidden. */
+  observe(names: Iterable<string>): number[] {
+    return [...names]
+      .filter((name) => this.#hidden.delete(name))
+      .map((name) => this.#variables.indexOf(name));
+  }
+
+  /** The spec's actions, at the level of detail that the recordings use. */
+  listed(): RecordableAction[] {
+    return this.model.actions.listed(new Set([...this.used].map(({ name }) => name)));
+  }
+
+  #actionNames(): string[] {
+    return this.model.actions.listed(new Set()).map(({ name }) => name);
   }
 
   get calls(): readonly (readonly PlannedCall[])[] {
@@ -135,136 +195,163 @@ export class TracePlan {
     return planned;
   }
 
+  /** One event for the engine alone. The plan retains nothing of it. */
+  resolve(event: RecordedEvent): ResolvedEvent {
+    const resolved = this.#resolved(event);
+    if (this.#strangers.size > 0) this.#refuseStrangers();
+    return resolved;
+  }
+
+  /** Pairs of a variable and the conjunct that constrains it. */
+  #start(start: RecordedStart): (readonly [string, string])[] {
+    return [...start.values].map(([name, value]) => {
+      this.#assertVariable(name, start);
+      if (!hasPattern(value)) return [name, `${name} = ${tlaText(value, this.strings)}`];
+      if (start.isSnapshot) refusePattern(start, `${name} in a snapshot`);
+      return [name, `BisimIs(${encodedPattern(patternOf(value), this.strings)}, ${name})`];
+    });
+  }
+
   #trace(trace: MergedTrace): PlannedTrace {
-    const start = trace.starts.flatMap((each) =>
-      [...each.values].map(([name, value]) => {
-        this.#assertVariable(name, each);
-        return `${name} = ${tlaText(value, this.strings)}`;
-      }),
+    const start = trace.starts.flatMap((each) => this.#start(each)).map(([, text]) => text);
+    const trusted = new Map(
+      trace.starts.flatMap((each) => (each.isSnapshot ? this.#start(each) : [])),
     );
+    const snapshot = trusted.size === 0 ? undefined : [...trusted.values()];
     const constants = Object.fromEntries(
       [...trace.constants].map(([name, value]) => {
         this.#assertConstant(name, trace.name);
+        if (hasPattern(value)) refusePattern({ file: trace.name, line: 1 }, `the constant ${name}`);
         return [name, tlaText(value, this.strings)];
       }),
     );
-    return { trace, start, constants, events: trace.events.map((event) => this.#event(event)) };
+    const events = trace.events.map((event) => this.#planned(this.#resolved(event)));
+    return { trace, start, snapshot, constants, events };
   }
 
-  /** The event spoilt: like it, but the first variable of the view becomes what nothing can be. */
-  spoil({ calls, args, event }: PlannedEvent, none: string): PlannedEvent {
-    const [first] = this.view;
-    if (first === undefined) {
-      const call: PlannedCall = { action: noAction, ...nothingGiven };
-      return { calls: this.#call([call]), shape: this.#shape([]), values: [], args, event };
-    }
-    const shape = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
-    return { calls, shape: this.#shape(shape), values: [none], args, event, isSpoilt: true };
+  /** A copy that no step matches: its first observed variable gets a value that equals nothing. */
+  spoil({ steps, event }: ResolvedEvent): PlannedEvent {
+    const first = this.#variables.find((name) => !this.#hidden.has(name));
+    const columns = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
+    const taken = first === undefined ? [{ action: noAction, args: [] }] : steps;
+    return {
+      ...this.#planned({ event, steps: taken, columns }),
+      values: [noneName],
+      isSpoilt: true,
+    };
   }
 
-  #event(event: RecordedEvent): PlannedEvent {
+  #resolved(event: RecordedEvent): ResolvedEvent {
     const { changed, partial } = event;
     for (const name of changed?.keys() ?? []) this.#assertVariable(name, event);
-    const shape: ColumnShape[] = [];
-    const values: string[] = [];
-    for (const name of this.#variables) {
+    const columns = this.#variables.map((name): ColumnShape => {
       const change = changed?.get(name);
-      if (change !== undefined) {
-        shape.push(change.kind);
-        values.push(changeText(change, this.strings));
-      } else {
-        const known = changed !== undefined && !partial && this.view.includes(name);
-        shape.push(known ? 'same' : 'free');
-      }
-    }
-    const args = Object.fromEntries(
-      event.args.flatMap((each) => [...each].map(([name, value]) => [name, tlaText(value)])),
-    );
-    return { calls: this.#callsOf(event), shape: this.#shape(shape), values, args, event };
-  }
-
-  #shape(shape: readonly ColumnShape[]): number {
-    return this.#shapes.number(shape.join(' '), shape);
-  }
-
-  #call(calls: readonly PlannedCall[]): number {
-    const key = calls.map(({ action, given }) => `${action} ${given}`).join('\n');
-    return this.#calls.number(key, calls);
-  }
-
-  #callsOf(event: RecordedEvent): number {
-    const perAction = event.args.length > 1;
-    const steps = event.actions.flatMap((action, i) => {
-      const { composed } = this.rules;
-      const isComposed = !this.#actions.has(action) && Object.hasOwn(composed, action);
-      const names = isComposed ? composed[action]! : [action];
-      const args: Values = event.args[perAction ? i : 0] ?? new Map();
-      return names.map((name) => ({ name, args }));
+      if (change === undefined)
+        return changed && !partial && !this.#hidden.has(name) ? 'same' : 'free';
+      if (change.kind === 'is') return hasPattern(change.value) ? 'like' : 'is';
+      if (change.parts.some(({ path, value }) => hasPattern(path) || hasPattern(value)))
+        refusePattern(event, `a #change of ${name}`);
+      return 'parts';
     });
-    if (steps.length === 0) return this.#call([{ action: anyAction, ...nothingGiven }]);
-    const used = new Set<string>();
-    const calls = steps.map(({ name, args }): PlannedCall => {
-      const number = this.#actions.get(name);
-      if (number === undefined) {
-        if (name === 'stutter') return { action: stutter, ...nothingGiven };
-        this.#strange(event, `${name} is no action of the spec`, [...this.#actions.keys()]);
-        return { action: noAction, ...nothingGiven };
-      }
-      const params = this.spec.actions[number - 1]!.params;
-      const values = params.map((param) => args.get(param));
-      const given = values.map((value) =>
-        value === undefined ? '<<>>' : `<<${tlaText(value, this.strings)}>>`,
-      );
-      for (const each of args) if (params.includes(each[0])) used.add(argumentText(each));
-      return { action: number, given: `<<${given.join(', ')}>>`, values };
+    return { event, steps: this.#stepsOf(event), columns };
+  }
+
+  #planned({ event, steps, columns }: ResolvedEvent): PlannedEvent {
+    const values = this.#variables.flatMap((name) => {
+      const change = event.changed?.get(name);
+      return change === undefined ? [] : changeText(change, this.strings);
     });
-    this.#assertArguments(
+    const own = steps.map(({ action, args }) => {
+      const given = `<<${args.map((each) => encodedPattern(each, this.strings)).join(', ')}>>`;
+      return { action, args, given };
+    });
+    const key = own.map(({ action, given }) => `${action} ${given}`).join('\n');
+    const calls = this.#calls.number(key, own);
+    const shape = this.#shapes.number(columns.join(' '), columns);
+    // Equal events share these arrays.
+    return {
       event,
-      steps.map(({ name }) => name),
-      used,
-    );
-    return this.#call(calls);
+      steps: this.calls[calls - 1]!,
+      columns: this.shapes[shape - 1]!,
+      calls,
+      shape,
+      values,
+    };
   }
 
-  #assertArguments(
-    event: RecordedEvent,
-    named: readonly string[],
-    used: ReadonlySet<string>,
-  ): void {
-    if (named.some((name) => name !== 'stutter' && !this.#actions.has(name))) return;
-    for (const [i, args] of event.args.entries()) {
-      const strange = [...args].filter((each) => !used.has(argumentText(each)));
-      const whose = event.args.length > 1 ? [event.actions[i]!] : named;
-      for (const [name] of strange) this.#strangeArgument(event, whose, name);
-    }
-  }
-
-  #strangeArgument(event: RecordedEvent, named: readonly string[], argument: string): void {
-    const params = named.flatMap((name) => {
-      const number = this.#actions.get(name);
-      return number === undefined ? [] : this.spec.actions[number - 1]!.params;
+  #stepsOf(event: RecordedEvent): readonly ResolvedCall[] {
+    const { composed } = this.rules;
+    const named = event.actions.flatMap((action, i) => {
+      const isComposed =
+        Object.hasOwn(composed, action) && !this.spec.actions.some(({ name }) => name === action);
+      const args: Values = event.args[event.args.length > 1 ? i : 0] ?? new Map();
+      return (isComposed ? composed[action]! : [action]).map((name) => ({
+        name,
+        args,
+        action: this.model.actions.named(name),
+      }));
     });
-    this.#strange(event, `${named.join(' and ')} has no parameter ${argument}`, params);
+    if (named.length === 0) return [{ action: anyAction, args: [] }];
+    const unknown = named.filter(({ name, action }) => action === undefined && name !== 'stutter');
+    for (const { name } of unknown)
+      this.#strange(event, `${name} is no action of the spec`, () => this.#actionNames());
+    if (unknown.length > 0) return [{ action: noAction, args: [] }];
+    return this.#takingAllArguments(event, named).map(({ action, args }) =>
+      action === undefined ? { action: stutter, args: [] } : this.#call(action, args),
+    );
+  }
+
+  /** An argument that is not a parameter may be a name that the action binds itself. */
+  #takingAllArguments(event: RecordedEvent, named: readonly NamedStep[]): readonly NamedStep[] {
+    if (named.every(({ args }) => spareIn(args, named).length === 0)) return named;
+    const steps = named.map((step) => {
+      const wider = step.action && this.model.actions.withBoundNames(step.action);
+      const isNeeded = spareIn(step.args, named).some((name) => wider?.params.includes(name));
+      return isNeeded ? { ...step, action: wider } : step;
+    });
+    for (const args of event.hasSpareArgs ? [] : event.args) {
+      const own = steps.filter((step) => step.args === args);
+      const whose = own.map(({ name }) => name).join(' and ');
+      for (const name of spareIn(args, steps))
+        this.#strange(event, `${whose} has no parameter ${name}`, () =>
+          own.flatMap(({ action }) => action?.params ?? []),
+        );
+    }
+    return steps;
+  }
+
+  #call(action: RecordableAction, values: Values): ResolvedCall {
+    this.used.add(action);
+    const args = action.params.map((param) => {
+      const value = values.get(param);
+      if (value === undefined) return undefined;
+      // Logs seldom hold whole messages.
+      return action.picked.has(param) && isPlainRecord(value)
+        ? entriesPattern(value, false)
+        : patternOf(value);
+    });
+    return { action: action.number, args };
   }
 
   #assertVariable(name: string, at: { readonly file: string; readonly line: number }): void {
     if (this.#variables.includes(name)) return;
-    this.#strange(at, `${name} is no variable of the spec`, this.#variables);
+    this.#strange(at, `${name} is no variable of the spec`, () => this.#variables);
   }
 
   #assertConstant(name: string, file: string): void {
     const { constants } = this.spec.declarations;
     if (constants.includes(name)) return;
-    this.#strange({ file, line: 1 }, `${name} is no constant of the spec`, constants);
+    this.#strange({ file, line: 1 }, `${name} is no constant of the spec`, () => constants);
   }
 
   #strange(
     { file, line }: { readonly file: string; readonly line: number },
     what: string,
-    known: readonly string[],
+    known: () => readonly string[],
   ): void {
     const seen = this.#strangers.get(what);
-    if (seen === undefined) this.#strangers.set(what, { at: `${file}:${line}`, known, count: 1 });
+    if (seen === undefined)
+      this.#strangers.set(what, { at: `${file}:${line}`, known: known(), count: 1 });
     else seen.count += 1;
   }
 
@@ -286,12 +373,29 @@ export class TracePlan {
   }
 }
 
-/** With its value: what one action of an event was given and lacks is checked only if another took the same. */
-const argumentText = ([name, value]: readonly [string, TlaValue]): string =>
-  `${name} = ${tlaText(value)}`;
+/** The arguments that no step of an event takes with the same value. */
+function spareIn(args: Values, steps: readonly NamedStep[]): string[] {
+  const takes = ({ action, args: own }: NamedStep, name: string): boolean =>
+    action?.params.includes(name) === true &&
+    (own === args || (own.has(name) && tlaText(own.get(name)!) === tlaText(args.get(name)!)));
+  return [...args.keys()].filter((name) => !steps.some((step) => takes(step, name)));
+}
+
+function isPlainRecord(value: TlaValue): boolean {
+  const key = value instanceof Map ? undefined : entriesOf(value)?.[0]?.[0];
+  return typeof key === 'string' && !key.startsWith('#');
+}
+
+function refusePattern({ file, line }: Pick<RecordedEvent, 'file' | 'line'>, what: string): never {
+  const next = 'Record the whole value there, without #partial, #size or #has.';
+  throw new UsageError('bad-trace', `${file}:${line}: ${what} cannot be a pattern`, next);
+}
 
 function changeText(change: RecordedChange, strings: RecordedStrings): string {
-  if (change.kind === 'is') return tlaText(change.value, strings);
+  if (change.kind === 'is') {
+    const { value } = change;
+    return hasPattern(value) ? encodedPattern(patternOf(value), strings) : tlaText(value, strings);
+  }
   const parts = change.parts.map(
     ({ path, kind, value }) =>
       `<<${tlaText(path, strings)}, "${kind}", ${tlaText(value, strings)}>>`,

@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { cacheKey, type Cache } from '../sources/cache.ts';
 import type { RecordedSpec } from '../binding/recordedSpec.ts';
+import type { Allowance } from '../engine/value/budget.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../model/specFiles.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
@@ -14,26 +15,17 @@ import { hashRooms } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Unsupported } from '../spec/requirements.ts';
 import type { JarOptions } from '../tlc/jar.ts';
-import { limitAdvice } from '../tlc/limitAdvice.ts';
 import type { TlcLimits } from './batch.ts';
-import {
-  batchesOf,
-  eventCount,
-  knownBadOf,
-  placeOf,
-  runBatch,
-  type BatchRun,
-  type Place,
-} from './batchRuns.ts';
-import { diagnose } from './diagnose.ts';
+import { knownBadOf } from './batchRuns.ts';
+import { TlcJudge } from './judgedByTlc.ts';
 import { InNode } from './judgedInNode.ts';
 import { isLasting, loadModel, type LoadedModel } from './loadModel.ts';
-import { readTraces, type ReadTraces } from './readTraces.ts';
+import { readTraces } from './readTraces.ts';
 import type { Rejection } from './rejection.ts';
-import { settleOrders, stepsMaxDefault } from './settleOrders.ts';
-import { verdictOf } from './verdict.ts';
-import { TracePlan, type PlannedTrace, type TraceRules } from './tracePlan.ts';
-import { violatedProperty } from './violatedProperty.ts';
+import { stepsMaxDefault } from './settleOrders.ts';
+import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
+import { argumentTexts, TracePlan, type TraceRules } from './tracePlan.ts';
+import { specUsageError, vacuousText, verdictOf, type Judgement } from './verdict.ts';
 
 /** Options for {@link validateTraces}. */
 export interface ValidateOptions {
@@ -48,7 +40,7 @@ export interface ValidateOptions {
   readonly map?: string;
   /** Step limit for each search for a valid interleaving of one run's recordings. */
   readonly orderStepsMax?: number;
-  /** Set to false to skip the extra run that diagnoses a rejected trace. */
+  /** Set to false to skip the diagnosis of a rejected trace. */
   readonly explain?: boolean;
   /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
   readonly skipProperties?: boolean | readonly string[];
@@ -87,6 +79,8 @@ export interface ValidateOutcome {
   readonly cfg: string;
   readonly traces: readonly ValidatedTrace[];
   readonly matchedSteps: readonly MatchedStep[];
+  /** How much of the spec the matched events constrained. */
+  readonly coverage?: TraceCoverage;
   /** The invariants and properties whose safety conjuncts were checked on each run. */
   readonly properties?: readonly string[];
   /** Temporal properties that a finite run might violate, and that were not checked. */
@@ -102,11 +96,10 @@ export interface ValidateOutcome {
 }
 
 /** Changes with the meaning of what is cached. */
-const form = 'validate-outcome-7';
+const form = 'validate-outcome-8';
 const timeoutMsDefault = 600_000;
 /** The figure the benchmark holds: 10,000 events in 1 GB, this process and TLC together. */
 const memoryMbDefault = 768;
-const diagnosedMax = 5;
 
 /** A binding's model, or a spec alone: recordings then name things as it does. */
 export type HeldTo = BoundModel | BoundModel<RecordedSpec> | UnboundModel;
@@ -121,7 +114,7 @@ export interface UnboundModel {
 /** Of a spec alone what no recording ever names is not observed. */
 function unboundRules(
   { silent = [] }: UnboundModel,
-  { traces }: ReadTraces,
+  traces: readonly MergedTrace[],
   all: readonly string[],
 ): TraceRules {
   const named = new Set(
@@ -142,31 +135,51 @@ function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
   return { hidden, silent, silentMax, composed, optional };
 }
 
+export const rulesFor = (
+  bound: HeldTo,
+  { spec }: LoadedModel,
+  traces: readonly MergedTrace[],
+): TraceRules =>
+  bound.binding === undefined
+    ? unboundRules(bound, traces, spec.declarations.variables)
+    : rulesOf(bound.binding);
+
+const sourceOf = (bound: HeldTo, o: ValidateOptions): Parameters<typeof loadModel>[0] => ({
+  ...bound.files,
+  skipProperties: bound.binding?.skipProperties,
+  ...o,
+});
+
+export async function modelFor(bound: HeldTo, o: ValidateOptions): Promise<LoadedModel> {
+  const model = await loadModel(sourceOf(bound, o));
+  const actions = new Set(model.spec.actions.map(({ name }) => name));
+  const { variables } = model.spec.declarations;
+  if (bound.binding !== undefined && 'actions' in bound.binding)
+    checkBinding(bound.binding, { actions, variables });
+  return model;
+}
+
+export const limitsOf = (bound: HeldTo, o: ValidateOptions): TlcLimits & Allowance => ({
+  ...bound.files,
+  ...(o.jar && { jar: o.jar }),
+  ...(o.signal && { signal: o.signal }),
+  timeoutMs: o.timeoutMs ?? timeoutMsDefault,
+  memoryMb: o.memoryMb ?? memoryMbDefault,
+});
+
 /** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
 export async function validateTraces(
   bound: HeldTo,
   paths: readonly string[],
   o: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
-  const source = { ...bound.files, skipProperties: bound.binding?.skipProperties, ...o };
-  let model = await loadModel(source);
-  const actions = new Set(model.spec.actions.map(({ name }) => name));
-  const { variables } = model.spec.declarations;
-  if (bound.binding !== undefined && 'actions' in bound.binding)
-    checkBinding(bound.binding, { actions, variables });
+  const model = await modelFor(bound, o);
   const files = (await bound.binding?.lower?.(absolute(paths, o.from))) ?? paths;
   const read = await readTraces(files, { ...o, modelValues: model.modelValues });
-  const named = [
-    ...new Set(read.traces.flatMap(({ events }) => events.flatMap((each) => each.actions))),
-  ];
-  // Next is taken apart as the recordings name its actions.
-  if (bound.binding === undefined && named.some((name) => !actions.has(name)))
-    model = await loadModel({ ...source, bound: named.sort() });
-  const rules =
-    bound.binding === undefined ? unboundRules(bound, read, variables) : rulesOf(bound.binding);
+  const rules = rulesFor(bound, model, read.traces);
   const key = cacheKey([
     form,
-    hashRooms('validate', 'recording', 'engine'),
+    hashRooms('validate', 'recording', 'engine', 'spec'),
     model.key,
     JSON.stringify(rules),
     `${o.explain}`,
@@ -174,9 +187,10 @@ export async function validateTraces(
   ]);
   const kept = (await o.cache?.getJson(key)) as ValidateOutcome | undefined;
   if (kept !== undefined) return { ...kept, cached: true };
-  const outcome = await validated({ bound, model, rules, read, o });
-  const isFinished = outcome.verdict === 'ok' || outcome.verdict === 'violation';
-  if (o.cache && isFinished && (await isLasting(source, model)))
+  const outcome = await validated(bound, new TracePlan(model, rules), read.traces, o);
+  const isFinished =
+    outcome.verdict !== 'error' && outcome.traces.every(({ verdict }) => verdict !== 'unknown');
+  if (o.cache && isFinished && (await isLasting(sourceOf(bound, o), model)))
     await o.cache.putJson(key, outcome);
   return outcome;
 }
@@ -187,158 +201,133 @@ const absolute = (paths: readonly string[], from = process.cwd()): string[] =>
     return requireFile(file, 'recording', 'Give a file that the program recorded.');
   });
 
-interface Setting {
-  readonly bound: HeldTo;
-  readonly model: LoadedModel;
-  readonly rules: TraceRules;
-  readonly read: ReadTraces;
-  readonly o: ValidateOptions;
-}
-
-async function validated(setting: Setting): Promise<ValidateOutcome> {
-  const { bound, model, read, rules, o } = setting;
-  const plan = new TracePlan(model.spec, rules, model.stringOrder);
-  const given = plan.plan(read.traces);
-  const limits: TlcLimits = {
-    ...bound.files,
-    ...(o.jar && { jar: o.jar }),
-    ...(o.signal && { signal: o.signal }),
-    timeoutMs: o.timeoutMs ?? timeoutMsDefault,
-    memoryMb: o.memoryMb ?? memoryMbDefault,
-  };
-  const stepsMax = o.orderStepsMax ?? stepsMaxDefault;
-  const engine = new InNode({ plan, model, limits, stepsMax });
-  const inNode = await engine.judge(given);
-  const left = given.filter((trace) => !inNode.settled.has(trace));
-  const runs: BatchRun[] = [inNode.run];
-  const spoiltBefore = inNode.run.spoilt.length;
-  const run = async (traces: readonly PlannedTrace[]): Promise<void> => {
-    for (const batch of batchesOf(traces)) {
-      o.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
-      runs.push(await runBatch(batch, { plan, model, limits, spoiltBefore }));
-      if (runs.at(-1)!.reached.cut !== undefined) break;
-    }
-  };
-  await run(left.filter(({ events }) => events.length > 0));
-  const rejectedAt = (trace: PlannedTrace): number | undefined => {
-    const { matched = -1, cut } = placeOf(runs, trace) ?? {};
-    const isRejected = matched >= 0 && matched < trace.events.length && cut === undefined;
-    return isRejected ? matched : undefined;
-  };
-  const byTlc = await settleOrders(left, {
+async function validated(
+  bound: HeldTo,
+  plan: TracePlan,
+  recorded: readonly MergedTrace[],
+  o: ValidateOptions,
+): Promise<ValidateOutcome> {
+  const { model } = plan;
+  const given = plan.plan(recorded);
+  const setting = {
+    ...o,
     plan,
     model,
-    limits,
-    rejectedAt,
-    stepsMax,
-    ...(o.onProgress && { onProgress: o.onProgress }),
+    limits: limitsOf(bound, o),
+    stepsMax: o.orderStepsMax ?? stepsMaxDefault,
+  };
+  const engine = await new InNode(setting).judge(given);
+  const left = given.filter((trace) => !engine.settled.has(trace));
+  const tlc = new TlcJudge({
+    ...setting,
+    errors: engine.errors,
+    spoiltBefore: engine.knownBad.total,
   });
-  await run(byTlc.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));
-  const settled = given.map((trace) => inNode.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
-  const traces: ValidatedTrace[] = [];
-  let toDiagnose = o.explain === false ? 0 : diagnosedMax;
-  const essential = model.unsupported.filter(({ isEssential }) => isEssential);
-  const problems = essential.map(unsupportedText);
-  for (const [i, { trace, open, note }] of settled.entries()) {
-    const place = placeOf(runs, trace);
-    const reached = open && place ? { ...place, cut: { kind: 'orders', message: open } } : place;
-    const isRejected =
-      reached !== undefined && reached.matched < trace.events.length && reached.cut === undefined;
-    const { rejection, undecided } = isRejected
-      ? await explained(trace, reached, { ask: toDiagnose-- > 0, plan, model, limits })
-      : {};
-    const judged = validatedTrace(noted(trace.trace, note), reached, rejection);
-    const isAccepted = judged.verdict === 'accepted';
-    const doubt =
-      isAccepted && engine.rejected.has(given[i]!) ? disagreementText(judged.name) : undecided;
-    if (doubt !== undefined) problems.push(doubt);
-    const isOpen = doubt !== undefined || (isAccepted && essential.length > 0);
-    const judgedBy = inNode.run.batch.includes(trace) ? 'engine' : 'tlc';
-    traces.push({ ...judged, ...(isOpen && { verdict: 'unknown' }), ...(reached && { judgedBy }) });
-  }
-  const planned = settled.map(({ trace }) => trace);
-  const outcome = outcomeOf(setting, planned, runs, traces);
-  const open = settled.flatMap((each) => each.open ?? []);
-  const doubts = read.traces.flatMap((each) => each.doubts ?? []);
-  return { ...outcome, problems: [...outcome.problems, ...problems, ...open, ...doubts] };
+  const byTlc = await tlc.judge(left);
+  const judgements = given.map((trace) => engine.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
+  const specErrors = judgements.flatMap(({ specError }) => specError ?? []);
+  // A rejection of another trace is still reported.
+  if (specErrors.length > 0 && !judgements.some(({ rejection }) => rejection))
+    throw specUsageError(specErrors);
+  const doubts = judgements.map((each) => doubtsAbout(plan, each));
+  const traces = judgements.map((each, i) => validatedTrace(each, doubts[i]!.length > 0));
+  const { rejected, total } = knownBadOf(tlc.runs);
+  const knownBad = {
+    rejected: rejected + engine.knownBad.rejected,
+    total: total + engine.knownBad.total,
+  };
+  const cut = judgements.some(({ judgedBy }) => judgedBy)
+    ? undefined
+    : judgements.find(({ open }) => open)?.open;
+  const { verdict, problems } = verdictOf({ traces, knownBad, cut });
+  return {
+    verdict,
+    problems: [...new Set([...problems, ...doubts.flat()])],
+    ...modelFacts(bound, plan),
+    traces,
+    ...matchedIn(plan, judgements),
+    knownBad,
+    cached: false,
+    seconds: tlc.runs.reduce((sum, { reached }) => sum + reached.seconds, 0),
+    tlc: tlc.runs.find(({ reached }) => reached.version !== '')?.reached.version ?? '',
+  };
 }
 
-async function explained(
-  trace: PlannedTrace,
-  place: Place,
-  o: { ask: boolean; plan: TracePlan; model: LoadedModel; limits: TlcLimits },
-): Promise<{ readonly rejection?: Rejection; readonly undecided?: string }> {
-  const advice = limitAdvice(place.failure ?? '');
-  if (advice !== undefined)
-    return {
-      undecided: `${trace.trace.name}: TLC cannot evaluate the spec on this run: ${place.failure}\n${advice}`,
-    };
-  const { property, undecided } = await violatedProperty(trace, place, o);
-  if (undecided !== undefined) return { undecided };
-  const rejection = await diagnose({ trace, ...place, ...o });
-  return { rejection: { ...rejection, ...(property && { property }) } };
+/** Why the trace cannot be accepted even if all of its events match. */
+function doubtsAbout(
+  plan: TracePlan,
+  { trace: { trace, events }, open, specError }: Judgement,
+): string[] {
+  const { name, doubts = [] } = trace;
+  const isVacuous = events.length > 0 && !events.some((event) => constrainsSpec(plan, event));
+  return [
+    ...modelDoubts(plan.model),
+    ...[open, specError].filter((each) => each !== undefined),
+    ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
+  ];
 }
 
-const disagreementText = (trace: string): string =>
-  `${trace}: TLC accepts this run and the engine rejects it, so one of them evaluates the spec incorrectly. Run bisim check on the model to find the expression, or try TLC 1.8 with --jar.`;
+export const modelDoubts = ({ unsupported }: LoadedModel): string[] =>
+  unsupported.filter(({ isEssential }) => isEssential).map(unsupportedText);
 
 function unsupportedText({ source, name, span }: Unsupported): string {
   const skip = source === 'specification' ? '' : `, or leave it out with --skip-property ${name}`;
   return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skip}.`;
 }
 
-const noted = (trace: MergedTrace, note: string | undefined): MergedTrace =>
-  note === undefined ? trace : { ...trace, notes: [...trace.notes, note] };
-
-function validatedTrace(
-  { name, events, notes, doubts = [] }: MergedTrace,
-  reached: Place | undefined,
-  rejection: Rejection | undefined,
-): ValidatedTrace {
-  const matched = Math.max(0, reached?.matched ?? 0);
-  const facts = { name, events: events.length, matched, notes };
-  // Nothing was checked of it: never a pass.
-  if (events.length === 0) return { ...facts, verdict: 'rejected' };
-  if (reached?.matched === events.length) {
-    return { ...facts, verdict: doubts.length === 0 ? 'accepted' : 'unknown' };
-  }
-  if (reached === undefined || reached.cut !== undefined) return { ...facts, verdict: 'unknown' };
-  return { ...facts, verdict: 'rejected', ...(rejection === undefined ? {} : { rejection }) };
-}
-
-function outcomeOf(
-  { bound, model, rules }: Setting,
-  planned: readonly PlannedTrace[],
-  runs: readonly BatchRun[],
-  traces: readonly ValidatedTrace[],
-): ValidateOutcome {
-  const knownBad = knownBadOf(runs);
-  const cut = runs.map(({ reached }) => reached.cut?.message).find((each) => each !== undefined);
+function validatedTrace(judgement: Judgement, isDoubtful: boolean): ValidatedTrace {
+  const { trace, matched, note, rejection, judgedBy } = judgement;
+  const { name, events, notes, starts } = trace.trace;
+  // A trace without events was not checked, and never passes.
+  const isRejected = rejection !== undefined || events.length === 0;
+  const isAccepted = matched === events.length && !isDoubtful;
   return {
-    ...verdictOf({ traces, knownBad, cut }),
-    spec: model.spec.declarations.module,
-    cfg: bound.files.name,
-    traces,
-    matchedSteps: matchedSteps(planned, traces),
-    properties: [...new Set(model.required.map(({ name }) => name))],
-    uncheckedProperties: [...new Set(model.unsupported.map(({ name }) => name))],
-    hidden: rules.hidden,
-    knownBad,
-    cached: false,
-    seconds: runs.reduce((sum, { reached }) => sum + reached.seconds, 0),
-    tlc: runs.find(({ reached }) => reached.version !== '')?.reached.version ?? '',
+    name,
+    verdict: isRejected ? 'rejected' : isAccepted ? 'accepted' : 'unknown',
+    events: events.length,
+    matched: Math.max(0, matched),
+    notes: [...notes, ...snapshotNotes(starts), ...(note === undefined ? [] : [note])],
+    ...(rejection && { rejection }),
+    ...(judgedBy && { judgedBy }),
   };
 }
 
-function matchedSteps(
-  planned: readonly PlannedTrace[],
-  traces: readonly ValidatedTrace[],
-): MatchedStep[] {
-  return planned.flatMap(({ events }, i) => {
-    const { name, matched } = traces[i]!;
-    return events.slice(0, matched).map(({ event, args }) => {
-      const { file, line, actions } = event;
-      return { trace: name, file, line, actions, args };
-    });
-  });
+export const snapshotNotes = (starts: MergedTrace['starts']): string[] =>
+  starts.some(({ isSnapshot }) => isSnapshot)
+    ? ['it starts from a snapshot, which is not checked against the initial predicate']
+    : [];
+
+export function modelFacts(
+  bound: HeldTo,
+  { model, hidden }: TracePlan,
+): Pick<ValidateOutcome, 'spec' | 'cfg' | 'properties' | 'uncheckedProperties' | 'hidden'> {
+  return {
+    spec: model.spec.declarations.module,
+    cfg: bound.files.name,
+    properties: [...new Set(model.required.map(({ name }) => name))],
+    uncheckedProperties: [...new Set(model.unsupported.map(({ name }) => name))],
+    hidden,
+  };
+}
+
+function matchedIn(
+  plan: TracePlan,
+  judgements: readonly Judgement[],
+): Pick<ValidateOutcome, 'matchedSteps' | 'coverage'> {
+  const counter = new CoverageCounter(plan);
+  const matchedSteps: MatchedStep[] = [];
+  for (const { trace, matched } of judgements) {
+    for (const each of trace.events.slice(0, Math.max(0, matched))) {
+      const { file, line, actions } = each.event;
+      matchedSteps.push({
+        trace: trace.trace.name,
+        file,
+        line,
+        actions,
+        args: argumentTexts(each.event),
+      });
+      counter.add(each);
+    }
+  }
+  return { matchedSteps, coverage: counter.coverage() };
 }

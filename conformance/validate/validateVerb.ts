@@ -12,6 +12,7 @@ import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ReportPage, ShownBehaviour } from '../report/reportPage.ts';
 import type { ValidateReport } from '../report/schemas/validateReport.ts';
 import { rejectionLine, rejectionLines, traceLines } from './rejectionText.ts';
+import { coverageLines } from './traceCoverage.ts';
 import {
   validateTraces,
   type HeldTo,
@@ -108,6 +109,7 @@ function verbOutcome(outcome: ValidateOutcome, { binding }: HeldTo): Outcome {
     ...(report.uncheckedProperties?.length
       ? [`temporal properties not checked: ${report.uncheckedProperties.join(', ')}`]
       : []),
+    ...coverageLines(outcome.coverage),
     closingLine(report),
   ];
   return {

@@ -2,6 +2,43 @@
  * What a validation comes to. What must hold: `ok` only if something was checked, all of it was
  * accepted, and every spoilt copy that ran beside it was rejected.
  */
+import type { RecordedEvent } from '../recording/recording.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { Rejection } from './rejection.ts';
+import type { PlannedTrace } from './tracePlan.ts';
+
+/** What the engine or TLC found out about one trace. */
+export interface Judgement {
+  /** Its events are in the order that got furthest. */
+  readonly trace: PlannedTrace;
+  /** -1 if no initial state fits. */
+  readonly matched: number;
+  readonly judgedBy?: 'engine' | 'tlc';
+  readonly note?: string;
+  readonly rejection?: Rejection;
+  /** Why there is no verdict. */
+  readonly open?: string;
+  /** The same, where the spec is at fault. */
+  readonly specError?: string;
+}
+
+export const specErrorText = (
+  trace: string,
+  event: RecordedEvent | undefined,
+  why: string,
+): string =>
+  `error in the spec while checking ${event ? `${event.file}:${event.line}` : trace}: ${why}`;
+
+export const specUsageError = (errors: readonly string[]): UsageError =>
+  new UsageError(
+    'spec',
+    errors.slice(0, 5).join('\n'),
+    'Correct the spec. The run was neither accepted nor rejected.',
+  );
+
+export const vacuousText = (trace: string): string =>
+  `${trace}: no event names an action or a value of the spec: nothing was checked`;
+
 interface VerdictFacts {
   readonly traces: readonly {
     readonly name: string;

@@ -1,11 +1,10 @@
 // Decides whether a trace stopped because of an invariant or property, rather than because an event is
 // not a step of the spec.
 
-import { placeOf, spanOf } from '../spec/syntax.ts';
 import type { TlcLimits } from './batch.ts';
 import { runBatch, type Place } from './batchRuns.ts';
 import type { LoadedModel } from './loadModel.ts';
-import type { ViolatedProperty } from './rejection.ts';
+import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 
 interface Setting {
@@ -46,6 +45,5 @@ export async function violatedProperty(
       undecided: `${trace.trace.name}: an invariant or property cannot be evaluated on this run (--skip-property NAME leaves one out): ${failure}`,
     };
   }
-  const { name, source, expression } = required[violated.requirement]!;
-  return { property: { name, source, ...placeOf(spanOf(expression)) } };
+  return { property: propertyOf(required[violated.requirement]!) };
 }

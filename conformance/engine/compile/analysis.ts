@@ -55,7 +55,7 @@ const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 /** They evaluate their operands in other states. */
 const temporal = new Set(['[]', '<>', '~>']);
 /** They evaluate their first operand, and perhaps no other. */
-const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>']);
+const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>', '$Accepts']);
 const truths = new Set([
   'TRUE',
   'FALSE',

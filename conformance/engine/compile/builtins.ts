@@ -171,6 +171,11 @@ function inEachState(c: Compiler, operand: Term, scope: Scope): string {
 }
 
 export const builtins: Readonly<Record<string, Write>> = {
+  // Not TLA+: these call an `ArgumentFilter` of routeSteps.ts.
+  $Narrowed: (c, [filter, set], scope) =>
+    `${c.value(filter!, scope)}.narrow(${c.value(set!, scope)})`,
+  $Accepts: (c, [filter, operand, isFinal], scope) =>
+    `${c.value(filter!, scope)}.accepts(${c.later(() => c.value(operand!, scope))}, ${c.value(isFinal!, scope)})`,
   TRUE: () => 'true',
   FALSE: () => 'false',
   BOOLEAN: () => 'booleans',

@@ -10,6 +10,7 @@ import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
 import type { Guards } from './guards.ts';
 import { levelOf, speaksOfNext } from './level.ts';
+import type { Probes } from './probes.ts';
 import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
 
@@ -58,12 +59,14 @@ export class Steps {
   readonly #isInner: boolean;
   readonly #isInOrder: boolean;
   readonly #guards: Guards | undefined;
+  readonly #probes: Probes | undefined;
 
   /** Variables that have no next value yet, for certain. */
   #open: ReadonlySet<number>;
 
   /** Steps within an expression end in a line of their own there. */
-  constructor(c: Compiler, inner?: string, guards?: Guards) {
+  constructor(c: Compiler, inner?: string, guards?: Guards, probes?: Probes) {
+    this.#probes = probes;
     this.#c = c;
     this.#guards = guards;
     this.#found = () => c.code.add(inner ?? 'found();');
@@ -82,6 +85,11 @@ export class Steps {
   /** Writes what calls `found` once for each way. An initial predicate speaks of the next state alone. */
   all(term: Term, scope: Scope): void {
     this.#take(term, scope, this.#found);
+  }
+
+  /** Like `all`, where some variables may have their values already. */
+  completions(term: Term, scope: Scope): void {
+    this.#with(new Set(), () => this.all(term, scope));
   }
 
   /** The variable that a term names, in the state that is looked for. */
@@ -110,6 +118,11 @@ export class Steps {
   }
 
   #take(term: Term, scope: Scope, then: Then): void {
+    if (this.#probes === undefined) return this.#search(term, scope, then);
+    this.#probes.around(this.#c, (...part) => this.#search(...part), [term, scope], then);
+  }
+
+  #search(term: Term, scope: Scope, then: Then): void {
     const { places, code } = this.#c;
     if (places !== undefined) code.add(`near = ${places.push(term.span) - 1};`);
     if (term.kind === 'call') return this.#call(term, scope, then);
@@ -383,6 +396,7 @@ export class Steps {
     if (
       then !== this.#found ||
       this.#isInner ||
+      this.#probes !== undefined ||
       !isWhole ||
       analysis.needsOfOperator(operator).free.size > 0
     ) {

@@ -14,6 +14,30 @@ const event = z.object({
   args: values,
 });
 
+const conjunct = z.object({
+  text: z.string(),
+  file: z.string(),
+  line: count,
+  column: count,
+  /** The values of its subexpressions, by their text. */
+  values: values.optional(),
+});
+
+const difference = z.object({
+  variable: z.string(),
+  recorded: z.string(),
+  expected: z.string(),
+  parts: z.array(z.string()),
+  assignedBy: conjunct.optional(),
+});
+
+const coverage = z.object({
+  actions: z.array(z.object({ action: z.string(), matched: count })).readonly(),
+  /** The numbers of events that compared all of a variable, and only a part of it. */
+  variables: z.array(z.object({ variable: z.string(), whole: count, partly: count })).readonly(),
+  arguments: z.object({ recorded: count, total: count }),
+});
+
 const rejection = z.object({
   /** Present where Init and Next allow the run, but this formula does not. */
   property: z
@@ -33,24 +57,19 @@ const rejection = z.object({
   state: values.optional(),
   states: count,
   enabled: z.array(call),
-  falseGuard: z
-    .object({
+  falseGuard: conjunct
+    .extend({
       action: z.string(),
-      text: z.string(),
-      file: z.string(),
-      line: count,
-      column: count,
+      /** The innermost false conjunct, if the guard is a call or a universal quantifier. */
+      cause: conjunct.optional(),
+      /** If no element of a set matches a recorded argument: how the most similar one differs. */
+      nearest: difference.optional(),
     })
     .optional(),
-  differences: z.array(
-    z.object({
-      variable: z.string(),
-      recorded: z.string(),
-      expected: z.string(),
-      parts: z.array(z.string()),
-    }),
-  ),
-  /** Other actions of which what was recorded would be a step. */
+  differences: z.array(difference),
+  /** Why the diagnosis stopped early. */
+  incomplete: z.string().optional(),
+  /** The nearest other steps that would have the recorded effect. */
   fits: z.array(call),
   /** What TLC said, where it could not evaluate the step. */
   tlc: z.string().optional(),
@@ -64,7 +83,7 @@ const trace = z.object({
   notes: z.array(z.string()),
   /** Of the first rejected traces. */
   rejection: rejection.optional(),
-  /** The engine accepts runs, and TLC says of all others what they are. */
+  /** TLC gets the runs that the engine cannot decide. */
   judgedBy: z.enum(['engine', 'tlc']).optional(),
 });
 
@@ -80,6 +99,8 @@ export const validateReportSchema = z.object({
   events: count,
   /** By action of the recordings: how many of its events were matched. */
   actions: z.array(z.object({ action: z.string(), matched: count })),
+  /** How much of the spec the matched events constrained. */
+  coverage: coverage.optional(),
   /** The invariants and properties whose safety conjuncts were checked on each run. */
   properties: z.array(z.string()).optional(),
   /** Temporal properties that a finite run might violate, and that were not checked. */

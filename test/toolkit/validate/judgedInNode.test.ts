@@ -35,12 +35,13 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
   const files = await specFiles({ spec: recordings.path('Wide.tla'), from: recordings.folder });
   const model = await loadModel(files);
   const rules = { hidden: ['hidden'], silent: [], silentMax: 2, composed: {}, optional: [] };
-  const plan = new TracePlan(model.spec, rules, model.stringOrder);
+  const plan = new TracePlan(model, rules);
   return async ({ timeoutMs, stepsMax }, ...runs) => {
     const paths = runs.map((values, i) => run(`run${i}`, values));
     const { traces } = await readTraces(paths, { modelValues: model.modelValues });
     const limits = { ...files, timeoutMs, memoryMb: 512 };
-    const judged = await new InNode({ plan, model, limits, stepsMax }).judge(plan.plan(traces));
+    const judged = await new InNode({ plan, limits, stepsMax }).judge(plan.plan(traces));
+    expect(judged.knownBad).toEqual({ rejected: 1, total: 1 });
     return judged.settled.size;
   };
 }
@@ -48,19 +49,19 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
 const short = [1, 2];
 const wrong = [1, 2, 3, 4, 5, 6, 7, 8, 9, 99];
 
-it.skipIf(!hasJava)('is one time for all runs, so that TLC is asked in the end', async () => {
+it.skipIf(!hasJava)('shares its time, so a hard run does not starve the others', async () => {
   const accepted = await accepting();
   // A clock of looks at it: 100 of them are all the time there is.
   let looks = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => ++looks);
   const limits = { timeoutMs: 200, stepsMax: 1_000_000 };
   expect(await accepted(limits, short, wrong)).toBe(1);
-  expect(await accepted(limits, wrong, short)).toBe(0);
+  expect(await accepted(limits, wrong, short)).toBe(1);
 });
 
-it.skipIf(!hasJava)('accepts nothing where it cannot reject a spoilt copy in time', async () => {
+it.skipIf(!hasJava)('shortens a spoilt copy that it cannot reject in time', async () => {
   const accepted = await accepting();
   // The run fits at once; of its copy all that may be hidden is to be looked at.
   expect(await accepted({ timeoutMs: 60_000, stepsMax: 1_000 }, short)).toBe(1);
-  expect(await accepted({ timeoutMs: 60_000, stepsMax: 10 }, short)).toBe(0);
+  expect(await accepted({ timeoutMs: 60_000, stepsMax: 10 }, short)).toBe(1);
 });

@@ -143,7 +143,7 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     expect(strange).toMatchObject({ verdict: 'rejected', matched: 4 });
     expect(strange!.rejection).toMatchObject({
       event: { file: 'strange-ann', line: 3 },
-      tlc: expect.stringContaining('Attempted to check equality') as string,
+      differences: [{ variable: 'written', recorded: '"once"', expected: '2' }],
     });
   });
 

@@ -11,7 +11,7 @@ import {
   type ValidateOutcome,
 } from '../../../conformance/validate/validateTraces.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava } from '../tlcPresent.ts';
 
 const { folder, specIn } = writtenSpecs();
 const plain = 'INIT Init NEXT Next';
@@ -217,10 +217,9 @@ VARIABLE n
 Init == n = 1
 Set == n' = SubSeq([[i \in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]
 Next == Set`;
-    const { rolling } = await presentJar();
     expect(verdicts(await validated('Window', [body, plain], [sets(9), sets(0)]))).toEqual([
       'accepted',
-      rolling ? 'rejected' : 'unknown',
+      'rejected',
     ]);
   });
 });

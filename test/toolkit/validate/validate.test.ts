@@ -61,11 +61,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(outcome.verdict).toBe('violation');
     const [accepted, ...rejected] = outcome.traces;
     expect(accepted).toMatchObject({ verdict: 'accepted', events: 7, matched: 7 });
-    // No run is rejected but by TLC.
-    expect(outcome.traces.map(({ judgedBy }) => judgedBy)).toEqual([
-      'engine',
-      ...rejected.map(() => 'tlc'),
-    ]);
+    expect(outcome.tlc).toBe('');
     expect(rejected.map(({ name, matched }) => [name, matched])).toEqual([
       ['wrongValue', 5],
       ['wrongArgument', 1],
@@ -105,7 +101,6 @@ describe.skipIf(!hasJava)('validate', () => {
       ['rejected', 5],
     ]);
     expect(outcome.traces[0]!.rejection).toMatchObject({
-      tlc: expect.stringContaining('Attempted to check equality') as string,
       differences: [{ variable: 'chosen', recorded: '"two"', expected: '2' }],
     });
   });

@@ -1,0 +1,152 @@
+// Instruments the search for steps so that it reports each conjunct that holds or fails, with the
+// values in it. Only the diagnosis of a rejected event compiles actions this way.
+
+import type { Span } from '../../spec/syntax.ts';
+import { builtin, isGivenId } from '../actionSteps.ts';
+import type { Term } from '../term.ts';
+import type { Value } from '../value/value.ts';
+import { each } from './bindings.ts';
+import type { Compiler } from './compiler.ts';
+import type { Scope } from './scope.ts';
+
+export interface Probe {
+  readonly span: Span;
+  /** The subexpressions whose values are reported. */
+  readonly shown: readonly Span[];
+  /** The parameter, where the probe compares a recorded argument. */
+  readonly param?: string;
+}
+
+export interface ProbeListener {
+  /** The search continues past a conjunct, until `leave`. `next` holds the variables assigned so far. */
+  enter(probe: number, next: readonly (Value | undefined)[]): void;
+  leave(): void;
+  /** `lookInside` searches the definition of the conjunct, and reports to this listener too. */
+  fail(probe: number, values: readonly (() => Value)[], lookInside?: () => void): void;
+}
+
+type Then = () => void;
+type Search = (term: Term, scope: Scope, then: Then) => void;
+type Operand = readonly [Term, Scope];
+
+const conjunctions = new Set(['$ConjList', '\\land']);
+const branching = new Set(['=>', '$IfThenElse', '$Case', '$BoundedForall']);
+const disjunctions = new Set(['$DisjList', '\\lor', '$SquareAct']);
+const selections = new Set(['$FcnApply', '$RcdSelect', 'DOMAIN', "'", '$Except']);
+const shownMax = 10;
+
+const nameOf = (term: Term): string =>
+  term.kind === 'builtin' || term.kind === 'binding' ? term.name : '';
+
+function hasDefinition(c: Compiler, term: Term): boolean {
+  if (term.kind !== 'call') return false;
+  return !c.calls.isStandard(term.operator) && !c.analysis.isRecursive(term.operator);
+}
+
+/** The expression that a parameter or a LET definition stands for. */
+function meaningOf(term: Term, { names }: Scope): Operand | undefined {
+  const id = term.kind === 'call' ? term.operator.id : term.kind === 'parameter' ? term.id : '';
+  const named = names.get(id);
+  if (named === undefined || named.kind === 'operator') return undefined;
+  return named.of && [named.of.term, named.of.scope];
+}
+
+function partsOf(term: Term): readonly Term[] {
+  const domains = term.kind === 'binding' ? term.binders.flatMap(({ domain }) => domain ?? []) : [];
+  return 'args' in term ? [...domains, ...term.args] : [];
+}
+
+/** The subexpressions whose values explain a conjunct, outermost first. */
+function operandsOf(c: Compiler, conjunct: Term, scope: Scope): readonly Term[] {
+  const found: Term[] = [];
+  const queue = [...partsOf(conjunct)];
+  for (const term of queue) {
+    const free = [...c.analysis.needs(term).free];
+    const isInScope = free.every((id) => scope.names.has(id) && !isGivenId(id));
+    const isSelection = selections.has(nameOf(term));
+    const isNamed = ['variable', 'parameter', 'constant', 'call'].includes(term.kind);
+    if (isInScope && (isNamed || isSelection)) found.push(term);
+    if (nameOf(term) !== '$Except' && !(isInScope && isSelection)) queue.push(...partsOf(term));
+  }
+  return found.slice(0, shownMax);
+}
+
+export class Probes {
+  readonly all: Probe[] = [];
+
+  /** Writes the search of `term`. `search` writes it without a probe, but with probes on its parts. */
+  around(c: Compiler, search: Search, [term, scope]: Operand, then: Then): void {
+    const name = nameOf(term);
+    if (term.kind === 'binding' && name === '$BoundedExists')
+      return this.#exists(c, search, [term, scope], then);
+    if (conjunctions.has(name) || term.kind === 'let' || term.kind === 'instance')
+      return search(term, scope, then);
+    const isAction = c.level(term, scope).mayPrime;
+    const isCompound = hasDefinition(c, term) || branching.has(name);
+    if (isAction && (isCompound || disjunctions.has(name))) return search(term, scope, then);
+    const write = (next: Then): void =>
+      isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
+    const meaning = meaningOf(term, scope);
+    const inside = (): void => {
+      const visit = (...part: Operand): void => this.around(c, search, part, () => undefined);
+      if (meaning !== undefined) visit(...meaning);
+      else if (term.kind !== 'binding') search(term, scope, () => undefined);
+      else each(c, term.binders, scope, (inner) => visit(term.args[0]!, inner));
+    };
+    const canLookInside = !isAction && (isCompound || meaning !== undefined);
+    this.#probed(c, [term, scope], { write, then, ...(canLookInside && { inside }) });
+  }
+
+  /** A quantifier fails by itself only if its set has no suitable element. */
+  #exists(
+    c: Compiler,
+    search: Search,
+    [term, scope]: readonly [Extract<Term, { kind: 'binding' }>, Scope],
+    then: Then,
+  ): void {
+    const [binder, ...others] = term.binders;
+    if (binder === undefined) return this.around(c, search, [term.args[0]!, scope], then);
+    const { params, isTuple } = binder;
+    const domain = binder.domain!;
+    const names = params.map(({ name }) => name).join(', ');
+    const span = {
+      ...domain.span,
+      parts: [isTuple ? `<<${names}>>` : names, ' \\in ', domain.span],
+    };
+    const operands = nameOf(domain) === '$Narrowed' ? partsOf(domain) : [domain];
+    let inner = scope;
+    this.#probed(c, [builtin('\\in', operands, span), scope], {
+      write: (next) =>
+        each(c, [binder], scope, (bound) => {
+          inner = bound;
+          next();
+        }),
+      then: () => this.#exists(c, search, [{ ...term, binders: others }, inner], then),
+    });
+  }
+
+  #probed(
+    c: Compiler,
+    [term, scope]: Operand,
+    o: { readonly write: (then: Then) => void; readonly then: Then; readonly inside?: Then },
+  ): void {
+    const { code } = c;
+    const [first] = partsOf(term);
+    const param = first?.kind === 'parameter' && isGivenId(first.id) ? first.name : undefined;
+    const isArgument = nameOf(term) === '$Accepts';
+    const span = isArgument ? { ...term.span, parts: [`${param} = `, term.span] } : term.span;
+    const shown = operandsOf(c, term, scope);
+    const probe = { span, shown: shown.map((operand) => operand.span), ...(param && { param }) };
+    const number = this.all.push(probe) - 1;
+    const held = code.fresh('q');
+    code.add(`let ${held} = false;`);
+    o.write(() => {
+      code.add(`${held} = true; listener.enter(${number}, assigned());`);
+      o.then();
+      code.add('listener.leave();');
+    });
+    const values = shown.map((operand) => c.later(() => c.value(operand, scope)));
+    const inside = o.inside ? `, () => {\n${code.apart(o.inside).lines}\n}` : '';
+    code.add(`if (!${held}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
+  }
+}

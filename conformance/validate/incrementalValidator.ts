@@ -1,0 +1,239 @@
+// Validates one run event by event, in the order given. It keeps only the states that the spec can
+// be in now, so its memory does not grow with the length of the run.
+
+import type { State } from '../engine/actionProgram.ts';
+import { LimitReached } from '../engine/refused.ts';
+import type { Limits } from '../engine/turns.ts';
+import { withinLate } from '../engine/value/budget.ts';
+import type { MergedTrace } from '../recording/mergeRecordings.ts';
+import type { RecordedEvent } from '../recording/recording.ts';
+import type { TlcLimits } from './batch.ts';
+import { distinct, EventSearch } from './eventSearch.ts';
+import { explainEvent, explainStart, type Stuck } from './explain.ts';
+import { isUndecided } from './judgedInNode.ts';
+import { loadSteps } from './loadSteps.ts';
+import { isSame } from './matching.ts';
+import { ActionError, type RecordedSteps } from './recordedSteps.ts';
+import type { Rejection } from './rejection.ts';
+import { constrainsSpec, CoverageCounter } from './traceCoverage.ts';
+import { TracePlan, type ResolvedEvent } from './tracePlan.ts';
+import {
+  limitsOf,
+  modelDoubts,
+  modelFacts,
+  modelFor,
+  rulesFor,
+  snapshotNotes,
+  type HeldTo,
+  type ValidatedTrace,
+  type ValidateOptions,
+  type ValidateOutcome,
+} from './validateTraces.ts';
+import { specErrorText, specUsageError, vacuousText, verdictOf } from './verdict.ts';
+
+/**
+ * A step that changed a variable before any event named it, although its event listed all changes.
+ * If the variable is named later, it was observed all along, and that step did not match.
+ */
+interface UnrecordedChange extends Stuck {
+  readonly column: number;
+  readonly matched: number;
+}
+
+interface Candidate {
+  readonly state: State;
+  /** The first such step for each variable. */
+  readonly unrecorded: readonly UnrecordedChange[];
+}
+
+const candidatesMax = 100_000;
+
+const rowOf = ({ state, unrecorded }: Candidate): State => [
+  ...state,
+  ...unrecorded.map(({ column }) => column).sort((a, b) => a - b),
+];
+
+export class IncrementalValidator {
+  readonly modelValues: ReadonlySet<string>;
+  readonly #limits: TlcLimits & Limits;
+  readonly #coverage: CoverageCounter;
+  readonly #knownBad = { rejected: 0, total: 0 };
+  #steps!: RecordedSteps;
+  #name = '';
+  #notes: readonly string[] = [];
+  #candidates: readonly Candidate[] = [];
+  #lastMatched: ResolvedEvent | undefined;
+  #events = 0;
+  #matched = 0;
+  #isConstrained = false;
+  #rejection: Rejection | undefined;
+  #undecided: string | undefined;
+
+  constructor(
+    private readonly bound: HeldTo,
+    private readonly plan: TracePlan,
+    o: ValidateOptions,
+  ) {
+    this.modelValues = plan.model.modelValues;
+    this.#limits = { signal: new AbortController().signal, ...limitsOf(bound, o) };
+    this.#coverage = new CoverageCounter(plan);
+  }
+
+  get #isOpen(): boolean {
+    return this.#rejection === undefined && this.#undecided === undefined;
+  }
+
+  /** Returns false if the verdict is already final. */
+  async start({
+    name,
+    constants,
+    starts,
+  }: Pick<MergedTrace, 'name' | 'constants' | 'starts'>): Promise<boolean> {
+    this.#name = name;
+    this.#notes = snapshotNotes(starts);
+    this.plan.plan([{ name, constants, starts, events: [], notes: [] }]);
+    for (const { values } of starts) this.#observe(values.keys());
+    try {
+      const steps = (this.#steps = await loadSteps(this.plan, constants, this.#limits));
+      const states = withinLate(this.#limits, () => steps.starts(starts));
+      this.#candidates = states.map((state) => ({ state, unrecorded: [] }));
+      if (states.length === 0) this.#rejection = explainStart(steps, starts);
+    } catch (error) {
+      this.#giveUp(error);
+    }
+    return this.#isOpen;
+  }
+
+  /** Returns false once the verdict is final. The limits of time and memory apply to each event. */
+  push(recorded: RecordedEvent): boolean {
+    if (!this.#isOpen) return false;
+    this.#events += 1;
+    try {
+      this.#observe(recorded.changed?.keys() ?? []);
+      if (this.#rejection === undefined)
+        withinLate(this.#limits, () => this.#advance(this.plan.resolve(recorded)));
+    } catch (error) {
+      this.#giveUp(error, recorded);
+    }
+    return this.#isOpen;
+  }
+
+  #advance(event: ResolvedEvent): void {
+    const search = new EventSearch(this.#steps);
+    const before = this.#candidates;
+    const states = before.map(({ state }) => state);
+    if (this.#knownBad.total === 0) {
+      this.#knownBad.rejected = Number(search.through(this.plan.spoil(event), states).length === 0);
+      this.#knownBad.total = 1;
+    }
+    const after = before.flatMap((from) =>
+      search
+        .through(event, [from.state])
+        .map(({ base, state }) => this.#successor(from, event, base!, state)),
+    );
+    if (after.length === 0) {
+      this.#rejection = explainEvent(this.#steps, {
+        event,
+        lastMatched: this.#lastMatched,
+        states,
+      });
+      return;
+    }
+    this.#candidates = distinct(after, rowOf);
+    if (this.#candidates.length > candidatesMax)
+      throw new LimitReached(
+        `more than ${candidatesMax} states match; record more arguments or variables`,
+      );
+    this.#lastMatched = event;
+    this.#matched += 1;
+    this.#coverage.add(event);
+    this.#isConstrained ||= constrainsSpec(this.plan, event);
+  }
+
+  #successor(from: Candidate, event: ResolvedEvent, base: State, state: State): Candidate {
+    let { unrecorded } = from;
+    const { changed, partial } = event.event;
+    if (this.bound.binding !== undefined || changed === undefined || partial)
+      return { state, unrecorded };
+    for (const [column, kind] of event.columns.entries()) {
+      if (kind !== 'free' || unrecorded.some((each) => each.column === column)) continue;
+      if (isSame(state[column]!, base[column]!)) continue;
+      const stuck = { event, lastMatched: this.#lastMatched, states: [from.state] };
+      unrecorded = [...unrecorded, { ...stuck, column, matched: this.#matched }];
+    }
+    return { state, unrecorded };
+  }
+
+  /** Without a binding, a variable is observed if any event of the run names it. */
+  #observe(names: Iterable<string>): void {
+    if (this.bound.binding !== undefined) return;
+    const columns = this.plan.observe(names);
+    if (columns.length === 0 || this.#candidates.length === 0) return;
+    const faults = this.#candidates.map(({ unrecorded }) =>
+      unrecorded.find(({ column }) => columns.includes(column)),
+    );
+    this.#candidates = this.#candidates.filter((_, i) => faults[i] === undefined);
+    if (this.#candidates.length > 0) return;
+    const latest = faults.reduce((a, b) => (b!.matched > a!.matched ? b : a))!;
+    this.#matched = latest.matched;
+    this.#rejection = explainEvent(this.#steps, {
+      ...latest,
+      event: this.plan.resolve(latest.event.event),
+    });
+  }
+
+  #giveUp(error: unknown, event?: RecordedEvent): void {
+    if (error instanceof ActionError)
+      throw specUsageError([specErrorText(this.#name, event, error.message)]);
+    if (!isUndecided(error)) throw error;
+    const place = event === undefined ? this.#name : `${event.file}:${event.line}`;
+    this.#undecided = `${place}: ${error.message}. Validate the finished file instead, which can also use TLC.`;
+  }
+
+  /** The outcome if the run ended here. */
+  outcome({
+    notes = [],
+    doubts = [],
+  }: Partial<Pick<MergedTrace, 'notes' | 'doubts'>> = {}): ValidateOutcome {
+    const [name, events, rejection] = [this.#name, this.#events, this.#rejection];
+    const isVacuous = this.#isOpen && events > 0 && !this.#isConstrained;
+    const open = [
+      ...(this.#undecided === undefined ? [] : [this.#undecided]),
+      ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
+      ...modelDoubts(this.plan.model),
+    ];
+    const isRejected = rejection !== undefined || (this.#isOpen && events === 0);
+    const trace: ValidatedTrace = {
+      name,
+      verdict: isRejected ? 'rejected' : open.length > 0 ? 'unknown' : 'accepted',
+      events,
+      matched: this.#matched,
+      notes: [...notes, ...this.#notes],
+      ...(rejection && { rejection }),
+      judgedBy: 'engine',
+    };
+    const facts = { traces: [trace], knownBad: { ...this.#knownBad } };
+    const { verdict, problems } = this.#isOpen
+      ? verdictOf({ ...facts, cut: undefined })
+      : ({ verdict: isRejected ? 'violation' : 'unknown', problems: [] } as const);
+    return {
+      verdict,
+      ...modelFacts(this.bound, this.plan),
+      ...facts,
+      problems: [...problems, ...open],
+      matchedSteps: [],
+      coverage: this.#coverage.coverage(),
+      cached: false,
+      seconds: 0,
+      tlc: '',
+    };
+  }
+}
+
+export async function createIncrementalValidator(
+  bound: HeldTo,
+  o: ValidateOptions = {},
+): Promise<IncrementalValidator> {
+  const model = await modelFor(bound, o);
+  return new IncrementalValidator(bound, new TracePlan(model, rulesFor(bound, model, [])), o);
+}
