@@ -27,7 +27,7 @@ import type { FloorOptions } from './truncationFloor.ts';
 import { applies } from './items.ts';
 import { besideOf, ItemsSource } from './copying/itemsSource.ts';
 import type { Beside } from './copying/itemsSource.ts';
-import { behindSlots } from './joining.ts';
+import { needsCopy } from './joining.ts';
 import { usualLimits } from './limits.ts';
 import { isLease, LeaseShares } from './leaseShares.ts';
 import type { LeaseRound, Lasting } from './leaseShares.ts';
@@ -233,7 +233,8 @@ export class Replica {
       case 'epoch':
         return this.#news.install(message, node);
       case 'copyAsk':
-        return this.#news.copy(message, node);
+        this.#news.copy(message, node);
+        return this.#invite(node, message.have);
       case 'copy':
       case 'takeUp':
       case 'items':
@@ -286,9 +287,7 @@ export class Replica {
       const [name, action] = received[message.type];
       if (message.type === 'promise') this.#shared.receives(message);
       this.#act(name, action as Action<object>, { message, nowMs });
-      const { commit } = this.state;
-      if (message.type === 'prepare' && message.commit > commit + behindSlots)
-        this.#catchUp.behind(node);
+      if (message.type === 'prepare' && needsCopy(this.state, message)) this.#catchUp.behind(node);
       if (message.type === 'accepted' && this.#resending.continues(this.state, message.from))
         this.#resend();
     }
@@ -299,6 +298,15 @@ export class Replica {
     if (message === undefined) this.#catchUp.behind(node);
     else if (this.#act('Join', received.join[1], { message, nowMs: this.#o.nowMs() }))
       this.#catchUp.taken();
+  }
+
+  /** A member that has copied all chosen slots is asked to join before it falls behind again. */
+  #invite(node: string, copied: number): void {
+    const { group, acked, commit } = this.lasting;
+    if (!this.#leads || copied < commit) return;
+    const member = group.members.find((each) => this.#o.nodeOf(each) === node);
+    if (member !== undefined && (acked[member] ?? 0) === 0)
+      this.#act('Resend', actions.Resend, { slotsMax: 0 });
   }
 
   #resend(): void {

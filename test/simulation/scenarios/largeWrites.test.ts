@@ -1,0 +1,38 @@
+/** Replication of large items, where a few slots are many bytes. */
+import { expect, it } from 'vitest';
+import { inCalmRegion } from '../calmRegion.ts';
+
+const value = 'x'.repeat(300_000);
+
+it('brings a follower that missed a few large writes into the next ballot', () =>
+  inCalmRegion(async ({ region, seconds }) => {
+    const { client } = region.clientOn('c0', 10_000);
+    const replicaOn = (node: string) => region.machine(node).node!.replicas.get(1)!;
+    await client.put('key', 'first');
+    await seconds(1);
+    const { leader } = region;
+    const follower = leader === 'n3' ? 'n2' : 'n3';
+    region.kill(follower);
+    for (let i = 0; i < 10; i += 1) await client.put('key', value);
+    replicaOn(leader).relinquish();
+    await client.put('key', 'last');
+    region.start(follower);
+    await seconds(4);
+    const { commit } = replicaOn(region.leader).lasting;
+    expect(replicaOn(follower).lasting).toMatchObject({ epoch: 1, commit });
+  }));
+
+it('resumes writes when such a follower is needed for the quorum', () =>
+  inCalmRegion(async ({ region, seconds }) => {
+    const { client } = region.clientOn('c0', 10_000);
+    await client.put('key', 'first');
+    await seconds(1);
+    const { leader } = region;
+    const follower = leader === 'n3' ? 'n2' : 'n3';
+    region.kill(follower);
+    for (let i = 0; i < 10; i += 1) await client.put('key', value);
+    region.kill(leader);
+    region.start(follower);
+    await client.put('key', 'last');
+    expect(region.machine(region.leader).node!.replicas.get(1)!.serving).toBe(true);
+  }));
