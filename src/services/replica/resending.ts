@@ -15,18 +15,30 @@ type Held = Pick<State, 'acked' | 'commit' | 'log' | 'group'>;
 /** To one member at a time. */
 const slotsMax = 4_096;
 const bytesMax = 4 << 20;
-/**
- * A batch of this size is not repeated for `largeBatchTicks` ticks. A slow member needs more than one tick
- * for it, and a copy on every tick would queue up faster than the member can discard them.
- */
-const largeBatchBytes = 1 << 20;
-const largeBatchTicks = 10;
+/** A member is given one tick for each so many bytes that it lacks, up to a limit. */
+const bytesPerTick = 100 << 10;
+const patienceTicksMax = 10;
+/** What a member that has not joined lacks is unknown, and is estimated by this many of the last slots. */
+const joinSlots = 16;
 /** For so many leases a member that answers may take nothing. */
 const inVainLeases = 5;
 
+/**
+ * Whether a member has had enough ticks to acknowledge what it lacks. A busy member needs several for large
+ * items, and a copy on every tick would queue up, ahead of lease renewals, faster than it can discard them.
+ */
+function isOverdue(log: State['log'], held: number, ticks: number): boolean {
+  if (ticks >= patienceTicksMax) return true;
+  let slot = Math.max(log.base, held > 0 ? held : log.length - joinSlots);
+  let bytesLeft = ticks * bytesPerTick;
+  while (slot < log.length && bytesLeft >= 0) bytesLeft -= sizeOf(log.at((slot += 1)));
+  return bytesLeft >= 0;
+}
+
 export class Resending {
   #lost = false;
-  #largeBatch = { through: 0, ticksLeft: 0 };
+  /** By member: ticks without progress since it was last found overdue. */
+  readonly #stalledTicks = new Map<string, number>();
   readonly #heldBefore = new Map<string, number>();
   /** Of the members that lack much: what the last sending ends with. */
   readonly #sentThrough = new Map<string, number>();
@@ -50,14 +62,16 @@ export class Resending {
   isDue({ acked, log, group }: Held): boolean {
     let [stuck, changed, whole] = [this.#lost, false, true];
     this.#lost = false;
-    const inFlightThrough = this.#largeBatch.ticksLeft > 0 ? this.#largeBatch.through : 0;
-    if (inFlightThrough > 0) this.#largeBatch.ticksLeft -= 1;
     for (const member of group.members) {
       if (member === group.id) continue;
       const held = acked[member] ?? 0;
       whole &&= held >= log.length;
-      if (held !== this.#heldBefore.get(member)) changed = true;
-      else if (held === 0 || held >= inFlightThrough) stuck ||= held < log.length;
+      const hasMoved = held !== this.#heldBefore.get(member);
+      const ticks = hasMoved || held >= log.length ? 0 : (this.#stalledTicks.get(member) ?? 0) + 1;
+      const overdue = ticks > 0 && isOverdue(log, held, ticks);
+      changed ||= hasMoved;
+      stuck ||= overdue;
+      this.#stalledTicks.set(member, overdue ? 0 : ticks);
       this.#heldBefore.set(member, held);
     }
     return stuck || (whole && changed);
@@ -103,7 +117,6 @@ export class Resending {
       bytes += sizeOf(log.at(last));
     }
     const slots = Math.max(1, last - first);
-    this.#largeBatch = { through: last, ticksLeft: bytes >= largeBatchBytes ? largeBatchTicks : 0 };
     this.#sentThrough.clear();
     for (const [member, held] of Object.entries(acked)) {
       if (held > 0 && held + slots < log.length) this.#sentThrough.set(member, held + slots);

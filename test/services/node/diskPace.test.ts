@@ -43,6 +43,13 @@ describe('a disk', () => {
     expect([pace.slow, pace.holdBackMs]).toEqual([false, 0]);
   });
 
+  it('is slow under a lagging event loop only if an append takes many turns', () => {
+    const pace = new DiskPace({ lookMs, holdBackMs });
+    pace.append();
+    const becameSlow = Array.from({ length: 30 }, (_, turn) => pace.look(turn * 2 * lookMs));
+    expect(becameSlow.indexOf(true)).toBe(20);
+  });
+
   it('is not slow where the process itself got no time, nor where nothing is written', () => {
     const pace = new DiskPace({ lookMs, holdBackMs });
     pace.look(0);

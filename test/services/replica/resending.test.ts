@@ -40,6 +40,13 @@ describe('sending again', () => {
     expect(resending.continues(lacking(30), 'b')).toBe(false);
   });
 
+  it('gives a member several ticks for a single large item', () => {
+    const command = { kind: 'write', call: 'c', key: 'k', value: 'x'.repeat(300_000) } as const;
+    const state = { ...at(1, 1), log: CommandLog.of([noop, command]) };
+    const resending = new Resending();
+    expect(Array.from({ length: 10 }, () => resending.isDue(state)).indexOf(true)).toBe(6);
+  });
+
   describe('after a large batch', () => {
     const command = { kind: 'write', call: 'c', key: 'k', value: 'x'.repeat(1 << 20) } as const;
     const log = CommandLog.of(Array.from({ length: 30 }, () => command));
@@ -51,10 +58,10 @@ describe('sending again', () => {
       return resending;
     }
 
-    it('waits ten ticks before repeating it', () => {
+    it('repeats it on the tenth tick', () => {
       const resending = afterBatch(lacking(30));
       const due = Array.from({ length: 11 }, () => resending.isDue(lacking(30)));
-      expect(due.indexOf(true)).toBe(10);
+      expect(due.indexOf(true)).toBe(9);
     });
 
     it('repeats it at once on a new connection', () => {
@@ -63,8 +70,15 @@ describe('sending again', () => {
       expect(resending.isDue(lacking(30))).toBe(true);
     });
 
-    it.each([0, 29])('does not delay another member that is stuck at slot %i', (slot) => {
-      expect(afterBatch(lacking(slot)).isDue(lacking(slot))).toBe(true);
+    it('does not delay another member that lacks little', () => {
+      const state = { ...lacking(30), log: CommandLog.of([...log.slice(1), noop]) };
+      expect(afterBatch(state).isDue(state)).toBe(true);
+    });
+
+    it.each([0, 29])('does not repeat it on every tick for another member at slot %i', (slot) => {
+      const resending = afterBatch(lacking(slot));
+      const due = Array.from({ length: 30 }, () => resending.isDue(lacking(slot)));
+      expect(due.filter(Boolean)).toHaveLength(3);
     });
   });
 

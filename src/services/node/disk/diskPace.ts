@@ -11,6 +11,12 @@ export const slowMs = 500;
 export const restMs = 10_000;
 /** However slow its disk is, a node stands for election after so long where nobody else does. */
 const holdBackMsMax = 30_000;
+/**
+ * An append takes several turns of the event loop, so a process that is short of CPU waits long for a fast
+ * disk. A look that is late by this factor counts only in part, which still detects a disk that has stalled.
+ */
+const lateFactor = 1.25;
+const lateShare = 1 / 4;
 
 interface DiskPaceOptions {
   /** Between two looks: of a longer time no more than this counts as waiting for the disk. */
@@ -63,13 +69,15 @@ export class DiskPace {
 
   /** To be called every `lookMs`; true where the disk has become slow since the last look. */
   look(nowMs: number): boolean {
-    const passedMs = Math.min(nowMs - (this.#lookedMs ?? nowMs), this.#o.lookMs);
+    const { lookMs } = this.#o;
+    const elapsedMs = nowMs - (this.#lookedMs ?? nowMs);
+    const passedMs = Math.min(elapsedMs, lookMs);
     this.#lookedMs = nowMs;
     if (this.#kept >= this.#mark) {
       this.#mark = this.#appended;
       this.#waitedMs = 0;
     } else {
-      this.#waitedMs += passedMs;
+      this.#waitedMs += elapsedMs > lateFactor * lookMs ? lateShare * passedMs : passedMs;
     }
     this.#fastMs = 2 * this.#waitedMs >= slowMs ? 0 : this.#fastMs + passedMs;
     if (this.#fastMs >= restMs) {
