@@ -9,6 +9,7 @@ import {
   alignmentBytes,
   bodySumAt,
   checksum,
+  hadHeaderSum,
   headerBytes,
   noGroup,
   readHeader,
@@ -42,9 +43,9 @@ const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<Scanned> 
 
 /**
  * Of a record with a damaged header. Its checksum field may have survived, or its body, whose length the padding
- * leaves open.
+ * leaves open. `headerSum` is the checksum of the original header, according to the next record.
  */
-function headerless(record: Buffer, salt: number): Remains | undefined {
+function headerless(record: Buffer, salt: number, headerSum: number): Remains | undefined {
   // A valid header in the wrong place is a misdirected write: it describes another record.
   if (record.length <= headerBytes || readHeader(record, 0, salt) !== 'bad') return undefined;
   const field = record.readUInt32LE(bodySumAt);
@@ -52,7 +53,10 @@ function headerless(record: Buffer, salt: number): Remains | undefined {
     record.subarray(headerBytes, record.length - padding),
   );
   const sums = bodies.map(checksum);
-  return { bytes: record.length, sums: [field, ...sums], body: bodies[sums.indexOf(field)] };
+  const body = bodies[sums.indexOf(field)];
+  // A record from another segment has another salt, so it also looks like an intact body behind a bad header.
+  if (body !== undefined && !hadHeaderSum(record, salt, headerSum)) return undefined;
+  return { bytes: record.length, sums: [field, ...sums], body };
 }
 
 function remainsOf(bytes: Buffer, salt: number, one: Scanned, next?: Scanned): Remains | undefined {
@@ -66,7 +70,8 @@ function remainsOf(bytes: Buffer, salt: number, one: Scanned, next?: Scanned): R
   }
   // Without a header, `end` is where the record begins, and only the next one shows where it ends.
   if (next?.header === undefined) return undefined;
-  return headerless(bytes.subarray(end, next.end - recordBytes(next.header.bodyLength)), salt);
+  const record = bytes.subarray(end, next.end - recordBytes(next.header.bodyLength));
+  return headerless(record, salt, next.header.previous);
 }
 
 export class LogSalvage {

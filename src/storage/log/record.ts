@@ -136,6 +136,11 @@ export function readHeader(source: Buffer, offset: number, salt: number): Header
   return isMeant(header) ? header : 'bad';
 }
 
+/** Whether a damaged header is the one that had this checksum: it still stores it, or its other fields yield it. */
+export function hadHeaderSum(header: Buffer, salt: number, sum: number): boolean {
+  return header.readUInt32LE(sumAt) === sum || crc32(header.subarray(0, sumAt), salt) === sum;
+}
+
 /** Is what fills a record up to its end as it was written? */
 export function isPadded(source: Buffer, offset: number, { bodyLength }: RecordHeader): boolean {
   const end = offset + recordBytes(bodyLength);
