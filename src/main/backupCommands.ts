@@ -63,6 +63,9 @@ function missingText(missing: readonly string[]): string {
         'writes and stays unavailable: see triad status.';
 }
 
+/** A script must not mistake a partial restore for a whole one, nor for one that wrote nothing. */
+const partialCode = 3;
+
 interface RestoreFlags {
   readonly from: string;
   readonly data: string;
@@ -105,6 +108,7 @@ async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
       'triad restore: warning: this restore is partial, so items may be missing and transactions ' +
         `incomplete. The archive lacks:\n${listText(missing)}`,
     );
+    process.exitCode = partialCode;
   }
   const all = groups.length === 1 ? '1 group' : `${groups.length} groups`;
   const what = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? all : `group ${group}`}`;
@@ -163,7 +167,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
       },
       allowPartial: {
         kind: 'boolean',
-        brief: 'Restore what an incomplete archive has instead of refusing (requires --to)',
+        brief: 'Restore what an incomplete archive has, and exit with 3 (requires --to)',
         optional: true,
         withNegated: false,
       },

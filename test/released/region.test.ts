@@ -83,6 +83,20 @@ it('is restored from its archive alone, with a warning of what cannot be proved'
   expect(items).toEqual(kept);
 });
 
+it('exits with 2 if its archive lacks a segment, and with 3 after a partial restore', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'triad-released-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const [from, data] = [join(root, 'from'), join(root, 'data')];
+  cpSync(released, from, { recursive: true, filter: (path) => !path.endsWith('06.segment') });
+  const args = [main, 'restore', '--from', from, '--data', data, '--to', 'latest'];
+  const run = promisify(execFile);
+  await expect(run(process.execPath, args)).rejects.toMatchObject({ code: 2 });
+  await expect(run(process.execPath, [...args, '--allow-partial'])).rejects.toMatchObject({
+    code: 3,
+    stdout: expect.stringContaining('Restored part of') as string,
+  });
+});
+
 it('has copies and an archive that agree', async () => {
   const args = [main, 'scrub', '--data', region.folder, '--json'];
   const { stdout } = await promisify(execFile)(process.execPath, args);
