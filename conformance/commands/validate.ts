@@ -19,7 +19,7 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
       'an order consistent with their messages and timestamps. A truncated last line is ' +
       'skipped and reported. For a rejected trace, the report shows the last matched event, ' +
       'the enabled actions, the false guard and the state differences. The recording format ' +
-      'is described in docs/bisim/recordings.md.\n\n' +
+      'is described in docs/bisim/recordings.md, and other logs in docs/bisim/logs.md.\n\n' +
       'Example: bisim validate specs/TwoPhase.tla runs/*.ndjson --config specs/TwoPhase-5RM.cfg',
   },
   parameters: {
@@ -66,6 +66,12 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
         kind: 'parsed',
         parse: plainText,
         brief: 'TypeScript or JavaScript file whose default export maps a log line to events',
+        optional: true,
+      },
+      follow: {
+        kind: 'boolean',
+        brief:
+          'Check one log as it grows, until a rejection, Ctrl-C or an explicit --timeout. Implied by - (standard input)',
         optional: true,
       },
       merge: {

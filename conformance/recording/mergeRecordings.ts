@@ -55,13 +55,13 @@ function merged(recordings: readonly Recording[]): MergedTrace {
 }
 
 /** An event without an action and without changes is a step of every spec. */
-export const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =>
+const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =>
   actions.length > 0 || (changed !== undefined && (changed.size > 0 || !partial));
 
-export const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
+const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
   actions.length === 0 && (args[0]?.size ?? 0) > 0;
 
-export function nothingSaid(events: readonly RecordedEvent[]): string[] {
+function nothingSaid(events: readonly RecordedEvent[]): string[] {
   const [first] = events;
   if (first === undefined || events.some(constrainsStep)) return [];
   return [`${first.file}: no event names an action or a change: nothing was checked`];

@@ -28,8 +28,11 @@ export interface Progress {
 
 const clearLine = '\r\u001b[2K';
 
+export const isLive = ({ sink, environment }: Omit<ProgressOptions, 'total'>): boolean =>
+  sink.isTTY === true && !environment['CI'] && environment['TERM'] !== 'dumb';
+
 export function makeProgress({ sink, environment, total }: ProgressOptions): Progress {
-  const live = sink.isTTY === true && !environment['CI'] && environment['TERM'] !== 'dumb';
+  const live = isLive({ sink, environment });
   const colour = live && environment['NO_COLOR'] === undefined;
   const running = new Map<string, string>();
   let done = 0;

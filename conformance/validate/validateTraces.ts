@@ -175,7 +175,8 @@ export async function validateTraces(
 ): Promise<ValidateOutcome> {
   const model = await modelFor(bound, o);
   const files = (await bound.binding?.lower?.(absolute(paths, o.from))) ?? paths;
-  const read = await readTraces(files, { ...o, modelValues: model.modelValues });
+  const { constants } = model.spec.declarations;
+  const read = await readTraces(files, { ...o, constants, modelValues: model.modelValues });
   const rules = rulesFor(bound, model, read.traces);
   const key = cacheKey([
     form,

@@ -9,14 +9,18 @@ import { recordedFiles } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
 import { exitCodes, type ExitCode } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
+import type { ProgressSink } from '../report/progress.ts';
 import type { ReportPage, ShownBehaviour } from '../report/reportPage.ts';
 import type { ValidateReport } from '../report/schemas/validateReport.ts';
+import { followProgress } from './followProgress.ts';
+import { followTrace } from './followTrace.ts';
 import { rejectionLine, rejectionLines, traceLines } from './rejectionText.ts';
 import { coverageLines } from './traceCoverage.ts';
 import {
   validateTraces,
   type HeldTo,
   type ValidatedTrace,
+  type ValidateOptions,
   type ValidateOutcome,
 } from './validateTraces.ts';
 
@@ -29,6 +33,7 @@ export interface ValidateFlags {
   readonly properties?: boolean;
   readonly merge: boolean;
   readonly map?: string;
+  readonly follow?: boolean;
   readonly cache: boolean;
   readonly timeout?: number;
   readonly memory?: number;
@@ -38,7 +43,8 @@ export interface ValidateFlags {
 interface Context {
   readonly signal: AbortSignal;
   readonly cwd: string;
-  readonly progress: { write(text: string): unknown };
+  readonly progress: ProgressSink;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
 const exits: Readonly<Record<ValidateOutcome['verdict'], ExitCode>> = {
@@ -52,11 +58,12 @@ export async function validateVerb(
   path: string,
   files: readonly string[],
   flags: ValidateFlags,
-  { signal, cwd, progress }: Context,
+  context: Context,
 ): Promise<Outcome> {
+  const { signal, cwd, progress } = context;
   const { timeout, memory, jar, merge } = flags;
   const bound = await heldTo(path, flags, cwd);
-  const outcome = await validateTraces(bound, files, {
+  const options: ValidateOptions = {
     merge,
     from: cwd,
     ...(flags.map !== undefined && { map: flags.map }),
@@ -68,10 +75,33 @@ export async function validateVerb(
     ...(jar !== undefined && { jar: { jar } }),
     ...(flags.cache && { cache: new Cache() }),
     onProgress: (text) => progress.write(`validating ${text}\n`),
-  });
+  };
+  if (flags.follow === true || files.includes('-')) return follow(bound, files, options, context);
+  const outcome = await validateTraces(bound, files, options);
   // What a signal cut short is no verdict: the verb's frame says interrupted.
   signal.throwIfAborted();
   return verbOutcome(outcome, bound);
+}
+
+/** Ctrl-C is the usual way to stop following, so it still produces a report. */
+async function follow(
+  bound: HeldTo,
+  [log, ...others]: readonly string[],
+  options: ValidateOptions,
+  { signal, progress: sink, environment = {} }: Context,
+): Promise<Outcome> {
+  if (log === undefined || others.length > 0) {
+    const next = 'Name one file, or - for standard input. To merge files, omit --follow.';
+    throw new UsageError('follow', 'exactly one log can be followed', next);
+  }
+  const progress = followProgress(log === '-' ? 'stdin' : log, { sink, environment });
+  try {
+    const outcome = await followTrace(bound, log, { ...options, ...progress });
+    const isInterrupted = signal.aborted && outcome.verdict === 'unknown';
+    return verbOutcome(outcome, bound, isInterrupted ? exitCodes.interrupted : undefined);
+  } finally {
+    progress.end();
+  }
 }
 
 async function heldTo(path: string, flags: ValidateFlags, from: string): Promise<HeldTo> {
@@ -97,8 +127,12 @@ async function heldTo(path: string, flags: ValidateFlags, from: string): Promise
   return { ...bound, files: { ...files, libraryPaths: [...named, ...files.libraryPaths] } };
 }
 
-function verbOutcome(outcome: ValidateOutcome, { binding }: HeldTo): Outcome {
-  const report = reportOf(outcome);
+function verbOutcome(
+  outcome: ValidateOutcome,
+  { binding }: HeldTo,
+  exitCode = exits[outcome.verdict],
+): Outcome {
+  const report = reportOf(outcome, exitCode);
   const name = binding?.name ?? outcome.spec;
   const isUnseen = binding === undefined && outcome.hidden.length > 0;
   const lines = [
@@ -121,16 +155,19 @@ function verbOutcome(outcome: ValidateOutcome, { binding }: HeldTo): Outcome {
   };
 }
 
-function reportOf(outcome: ValidateOutcome): ValidateReport {
+function reportOf(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport {
   const { matchedSteps, verdict, traces, ...rest } = outcome;
   const matched = new Map<string, number>();
   for (const { actions } of matchedSteps) {
     for (const action of actions) matched.set(action, (matched.get(action) ?? 0) + 1);
   }
+  // A followed log keeps counts instead of steps.
+  const counts = matchedSteps.length === 0 ? (outcome.coverage?.actions ?? []) : [];
+  for (const each of counts) if (each.matched > 0) matched.set(each.action, each.matched);
   return {
     schema: 'bisim.validate.1',
     verdict,
-    exitCode: exits[verdict],
+    exitCode,
     ...rest,
     problems: [...rest.problems],
     hidden: [...rest.hidden],

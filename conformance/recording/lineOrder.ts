@@ -1,0 +1,35 @@
+/** Tracks, in constant memory, how the order of a log's lines relates to its events' times. */
+import type { RecordedEvent } from './recording.ts';
+
+export class LineOrder {
+  #latestBegin = -Infinity;
+  #latestEnd = -Infinity;
+  #process: string | undefined;
+  #isOnlyOrder = true;
+
+  /** False if the times allow another order of the added events. */
+  get isOnlyOrder(): boolean {
+    return this.#isOnlyOrder;
+  }
+
+  /** Whether the event ended before an added one began, which rules out the order of the lines. */
+  mustPrecede({ span }: RecordedEvent): boolean {
+    return span !== undefined && span.end < this.#latestBegin;
+  }
+
+  /** Whether the event could have taken effect before an added one. */
+  mayPrecede({ span, process }: RecordedEvent): boolean {
+    if (span === undefined) return false;
+    return span.begin === this.#latestEnd
+      ? process !== this.#process
+      : span.begin < this.#latestEnd;
+  }
+
+  add(event: RecordedEvent): void {
+    if (event.span === undefined) return;
+    if (this.mayPrecede(event)) this.#isOnlyOrder = false;
+    this.#latestBegin = Math.max(this.#latestBegin, event.span.begin);
+    this.#latestEnd = Math.max(this.#latestEnd, event.span.end);
+    this.#process = event.process;
+  }
+}

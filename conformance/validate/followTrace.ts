@@ -1,0 +1,249 @@
+/**
+ * `bisim validate --follow`: checks one log as it is written, keeping no history of events. The
+ * verdict is ok only if the input ended and every event was accepted.
+ */
+import { statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { requireFile } from '../model/specFiles.ts';
+import type { EventReader } from '../recording/eventReader.ts';
+import { followFile, followStream, openPipe, type LogChunk } from '../recording/followLog.ts';
+import { LineOrder } from '../recording/lineOrder.ts';
+import { LineSplitter } from '../recording/lineSplitter.ts';
+import { unreadArguments } from '../recording/mergeRecordings.ts';
+import { createReader } from '../recording/readRecording.ts';
+import type { RecordedEvent } from '../recording/recording.ts';
+import { unreadForm } from '../sources/savedText.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
+import { mappingPath, traceFormat } from './readTraces.ts';
+import type { HeldTo, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
+
+export interface FollowOptions extends ValidateOptions {
+  /** Called after each batch of lines, with the number of events accepted so far. */
+  readonly onAccepted?: (events: number) => void;
+  /** Receives notes as they arise, since the report may be a long time away. */
+  readonly onNote?: (text: string) => void;
+}
+
+/** How long a rejection waits for events that were in progress and might explain it. */
+const graceMs = 1000;
+/** Signals and timers are handled at least this often. */
+const sliceMs = 50;
+const shownNotesMax = 100;
+const withoutFollow = 'Validate the finished file without --follow.';
+
+/** `path` is `-` for standard input. Aborting `o.signal` returns the result so far. */
+export async function followTrace(
+  bound: HeldTo,
+  path: string,
+  o: FollowOptions = {},
+): Promise<ValidateOutcome> {
+  if (bound.binding?.lower !== undefined)
+    throw new UsageError('follow', 'a binding with `lower` needs complete files', withoutFollow);
+  const { from = process.cwd() } = o;
+  const name = path === '-' ? 'stdin' : relative(from, resolve(from, path));
+  const open = sourceOf(path, from);
+  const map = mappingPath(o.map, from);
+  const validator = await createIncrementalValidator(bound, o);
+  const reader = await createReader({ name, map, modelValues: validator.modelValues });
+  return new Follower(name, reader, validator, o).follow(open);
+}
+
+type LogSource = (signal: AbortSignal) => AsyncIterable<LogChunk>;
+
+function sourceOf(path: string, from: string): LogSource {
+  if (path === '-') return (signal) => followStream(process.stdin, signal);
+  const file = resolve(from, path);
+  if (statSync(file, { throwIfNoEntry: false })?.isFIFO())
+    return (signal) => followStream(openPipe(file), signal);
+  requireFile(file, 'log', 'Create the file first, or give - to read standard input.');
+  return (signal) => followFile(file, signal);
+}
+
+class Follower {
+  readonly #name: string;
+  readonly #reader: EventReader;
+  readonly #validator: IncrementalValidator;
+  readonly #o: FollowOptions;
+  readonly #order = new LineOrder();
+  readonly #reading = new AbortController();
+  readonly #timers: NodeJS.Timeout[] = [];
+  readonly #shownNotes = new Set<string>();
+  #argumentsNote: string | undefined;
+  #phase: 'waiting' | 'checking' | 'decided' = 'waiting';
+  #accepted = 0;
+  /** Why reading stopped before the end of the input, unless the validator stopped it. */
+  #unfinished: string | undefined;
+  #hasOtherOrder = false;
+
+  constructor(
+    name: string,
+    reader: EventReader,
+    validator: IncrementalValidator,
+    o: FollowOptions,
+  ) {
+    this.#name = name;
+    this.#reader = reader;
+    this.#validator = validator;
+    this.#o = o;
+  }
+
+  async follow(open: LogSource): Promise<ValidateOutcome> {
+    const { signal, timeoutMs } = this.#o;
+    const interrupt = (): void => this.#stop(`${this.#name}: interrupted before the log ended`);
+    signal?.throwIfAborted();
+    signal?.addEventListener('abort', interrupt);
+    if (timeoutMs !== undefined)
+      this.#stopAfter(timeoutMs, `${this.#name}: the time limit passed before the log ended`);
+    try {
+      this.#o.onAccepted?.(0);
+      await this.#read(open(this.#reading.signal));
+      if (this.#phase === 'waiting')
+        await this.#validator.start({ name: this.#name, constants: new Map(), starts: [] });
+      return this.#outcome();
+    } finally {
+      signal?.removeEventListener('abort', interrupt);
+      for (const timer of this.#timers) clearTimeout(timer);
+    }
+  }
+
+  get #isStopped(): boolean {
+    return this.#reading.signal.aborted;
+  }
+
+  #stop(reason?: string): void {
+    if (this.#phase !== 'decided') this.#unfinished ??= reason;
+    this.#reading.abort();
+  }
+
+  #stopAfter(ms: number, reason?: string): void {
+    this.#timers.push(setTimeout(() => this.#stop(reason), Math.min(ms, 2 ** 31 - 1)));
+  }
+
+  async #read(chunks: AsyncIterable<LogChunk>): Promise<void> {
+    const name = this.#name;
+    let splitter: LineSplitter | undefined;
+    for await (const chunk of chunks) {
+      if (chunk === 'truncated') {
+        this.#stop(
+          `${name} was truncated or overwritten, so events may be missing. Rotate logs by renaming them.`,
+        );
+      } else if (chunk === 'rotated') {
+        await this.#checkLines([splitter?.rest ?? '']);
+        if (this.#isStopped) return;
+        splitter = undefined;
+        this.#reader.restartLineNumbers(1);
+        this.#reader.note(
+          `${name}: rotated after event ${this.#reader.count}; line numbers restart`,
+        );
+      } else {
+        if (splitter === undefined) requirePlainLines(chunk, name);
+        splitter ??= new LineSplitter(name);
+        await this.#checkLines(splitter.lines(chunk));
+      }
+      if (this.#isStopped) return;
+      this.#showProgress();
+    }
+    if (this.#isStopped) return;
+    const rest = splitter?.rest;
+    if (rest !== undefined) this.#reader.last(rest);
+    this.#reader.end();
+    await this.#checkEvents();
+  }
+
+  async #checkLines(lines: Iterable<string>): Promise<void> {
+    let sliceEnd = performance.now() + sliceMs;
+    for (const line of lines) {
+      this.#reader.line(line);
+      await this.#checkEvents();
+      if (performance.now() > sliceEnd) {
+        await setImmediate();
+        sliceEnd = performance.now() + sliceMs;
+      }
+      if (this.#isStopped) return;
+    }
+  }
+
+  async #checkEvents(): Promise<void> {
+    for (const event of this.#reader.drain()) {
+      if (this.#phase === 'waiting') await this.#start();
+      if (this.#isStopped) return;
+      if (this.#phase === 'checking') this.#check(event);
+      else if (this.#order.mayPrecede(event)) {
+        this.#hasOtherOrder = true;
+        this.#stop();
+      }
+    }
+  }
+
+  /** Deferred until the first event, because a mapping can add header fields until then. */
+  async #start(): Promise<void> {
+    const { constants, start } = this.#reader.recording();
+    const fits = await this.#validator.start({
+      name: this.#name,
+      constants,
+      starts: start ? [start] : [],
+    });
+    this.#phase = fits ? 'checking' : 'decided';
+    if (!fits) this.#stop();
+  }
+
+  #check(event: RecordedEvent): void {
+    const { file, line } = event;
+    if (this.#order.mustPrecede(event))
+      return this.#stop(
+        `${file}:${line}: this event ended before an earlier line began. ${withoutFollow}`,
+      );
+    this.#order.add(event);
+    this.#argumentsNote ??= unreadArguments([event])[0];
+    if (this.#validator.push(event)) {
+      this.#accepted += 1;
+      return;
+    }
+    this.#phase = 'decided';
+    this.#hasOtherOrder = !this.#order.isOnlyOrder;
+    if (event.span === undefined || this.#hasOtherOrder) this.#stop();
+    else this.#stopAfter(graceMs);
+  }
+
+  #showProgress(): void {
+    for (const note of this.#reader.notes) {
+      if (this.#shownNotes.has(note) || this.#shownNotes.size >= shownNotesMax) continue;
+      this.#shownNotes.add(note);
+      this.#o.onNote?.(note);
+    }
+    this.#o.onAccepted?.(this.#accepted);
+  }
+
+  #outcome(): ValidateOutcome {
+    const recording = this.#phase === 'waiting' ? undefined : this.#reader.recording();
+    const notes = recording?.notes ?? this.#reader.notes;
+    const outcome = this.#validator.outcome({
+      notes: notes.concat(this.#argumentsNote ?? []),
+      doubts: recording?.doubts ?? [],
+    });
+    const problem = this.#hasOtherOrder
+      ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollow}`
+      : this.#unfinished;
+    if (problem === undefined) return outcome;
+    return {
+      ...outcome,
+      verdict: 'unknown',
+      traces: outcome.traces.map((trace) => ({ ...trace, verdict: 'unknown' })),
+      problems: [...outcome.problems, problem],
+    };
+  }
+}
+
+function requirePlainLines(head: Buffer, name: string): void {
+  const isBinary = unreadForm(head) !== undefined || head.subarray(0, 2).includes(0);
+  if (isBinary)
+    throw new UsageError(
+      'follow',
+      `${name} is compressed or not UTF-8`,
+      'Pipe it through zcat or iconv, or validate the file without --follow.',
+    );
+  if (traceFormat(head.toString('utf8', 0, 4096), name, true) !== 'lines')
+    throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollow);
+}

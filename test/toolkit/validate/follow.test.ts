@@ -1,0 +1,187 @@
+/** Validation of logs that are still being written. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { afterAll, describe, expect, it } from 'vitest';
+import { exampleFiles } from '../../../conformance/commands/init/exampleFiles.ts';
+import { specFiles } from '../../../conformance/model/specFiles.ts';
+import { followFile } from '../../../conformance/recording/followLog.ts';
+import { LineSplitter } from '../../../conformance/recording/lineSplitter.ts';
+import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
+import { Cache } from '../../../conformance/sources/cache.ts';
+import { followTrace, type FollowOptions } from '../../../conformance/validate/followTrace.ts';
+import type { ValidateOutcome } from '../../../conformance/validate/validateTraces.ts';
+import { commandHere } from '../commandHere.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { ended, ToyProject } from '../toyProject.ts';
+
+const toy = new ToyProject(
+  Object.fromEntries(
+    Object.entries(exampleFiles).filter(([path]) => path.startsWith('specs/Lock')),
+  ),
+);
+afterAll(() => toy.remove());
+const spec = 'specs/Lock.tla';
+const log = join(toy.root, 'log');
+
+const lines = (...all: object[]): string => all.map((each) => `${JSON.stringify(each)}\n`).join('');
+const header = { bisim: 'trace', version: 1, process: 'p' };
+const ask = { action: 'Ask', args: { c: 'ann' } };
+const grant = { action: 'Grant' };
+const during = (event: object, begin: number, end: number): object => ({ ...event, begin, end });
+
+async function follow(path: string, o: FollowOptions = {}): Promise<ValidateOutcome> {
+  const files = await specFiles({ spec, from: toy.root });
+  return followTrace({ files }, path, {
+    from: toy.root,
+    cache: new Cache({ folder: toy.cache }),
+    ...o,
+  });
+}
+
+/** Calls `change` once the first event of `text` has been accepted. */
+function followChanging(text: string, change: () => void): Promise<ValidateOutcome> {
+  writeFileSync(log, text);
+  const pending = [change];
+  return follow(log, { onAccepted: (events) => events > 0 && pending.pop()?.() });
+}
+
+let pipes = 0;
+async function followPipe(content: string | Buffer): Promise<ValidateOutcome> {
+  const path = join(toy.root, `pipe${++pipes}`);
+  execFileSync('mkfifo', [path]);
+  return (await Promise.all([follow(path), writeFile(path, content)]))[0];
+}
+
+it('splits the same lines wherever a chunk ends', () => {
+  const bytes = Buffer.from('\ufeffé\r\n\n😀x\nrest');
+  for (let cut = 0; cut <= bytes.length; cut++) {
+    const splitter = new LineSplitter('log');
+    const split = [
+      ...splitter.lines(bytes.subarray(0, cut)),
+      ...splitter.lines(bytes.subarray(cut)),
+    ];
+    expect([...split, splitter.rest]).toEqual(['é', '', '😀x', 'rest']);
+  }
+});
+
+it('reads every rotated file to its end, even when it lags', async () => {
+  writeFileSync(log, 'a');
+  const chunks: string[] = [];
+  for await (const chunk of followFile(log, new AbortController().signal)) {
+    const count = chunks.push(String(chunk));
+    if (count === 6) break;
+    if (count > 2) continue;
+    renameSync(log, `${log}.${count}`);
+    appendFileSync(`${log}.${count}`, '+');
+    writeFileSync(log, String(count));
+  }
+  expect(chunks).toEqual(['a', '+', 'rotated', '1+', 'rotated', '2']);
+});
+
+describe.skipIf(!hasJava)('following a log', () => {
+  it('waits for the rest of a partial line, and stops at a rejection', async () => {
+    const text = lines(header, ask, grant, grant);
+    const outcome = await followChanging(text.slice(0, -25), () =>
+      appendFileSync(log, text.slice(-25)),
+    );
+    expect(outcome).toMatchObject({
+      verdict: 'violation',
+      traces: [
+        {
+          matched: 2,
+          notes: [],
+          rejection: { event: { line: 4 }, falseGuard: { text: 'holder = Nobody' } },
+        },
+      ],
+    });
+  });
+
+  it('keeps the state across a rotation', async () => {
+    const outcome = await followChanging(lines(header, ask) + JSON.stringify(grant), () => {
+      renameSync(log, `${log}.old`);
+      writeFileSync(log, lines(ask));
+    });
+    expect(outcome.traces).toMatchObject([{ matched: 2, rejection: { event: { line: 1 } } }]);
+  });
+
+  it.each(['', lines(header, grant, grant, grant)])(
+    'is inconclusive after truncation (%#)',
+    async (text) => {
+      expect(
+        await followChanging(lines(header, ask), () => writeFileSync(log, text)),
+      ).toMatchObject({ verdict: 'unknown', problems: [expect.stringContaining('truncated')] });
+    },
+  );
+
+  it('is inconclusive at the time limit', async () => {
+    writeFileSync(log, '');
+    const { verdict, problems } = await follow(log, { timeoutMs: 300 });
+    expect(verdict).toBe('unknown');
+    expect(problems.join()).toContain('the time limit passed');
+  });
+
+  it.each([
+    ['valid events', 'ok', [ask, grant]],
+    ['no events', 'violation', []],
+    ['events that constrain nothing', 'unknown', [{}]],
+    ['a recorder that failed', 'unknown', [ask, { bisim: 'stopped', reason: 'disk full' }]],
+    ['overlapping events that fit', 'ok', [during(ask, 1, 5), during(grant, 2, 6)]],
+    ['lines that contradict their times', 'unknown', [during(ask, 5, 6), during(grant, 1, 2)]],
+    ['events that fit in another order', 'unknown', [during(grant, 2, 3), during(ask, 1, 4)]],
+    ['invalid sequential events', 'violation', [during(grant, 1, 2), during(ask, 3, 4)]],
+  ])('through a pipe with %s gives %s', async (_, verdict, events) => {
+    expect((await followPipe(lines(header, ...events))).verdict).toBe(verdict);
+  });
+
+  it('checks the initial state and an unterminated last line', async () => {
+    const start = await followPipe(lines({ ...header, state: { holder: 'bob' } }, ask));
+    expect(start).toMatchObject({ verdict: 'violation', problems: [] });
+    expect((await followPipe(lines(header, ask, ask).trim())).verdict).toBe('violation');
+  });
+
+  it.each([
+    [':3: not one JSON value', `${lines(header, ask)}oops\n`],
+    ['compressed', gzipSync(lines(header, ask))],
+    ['a trace of states', '{"vars":[],"states":[]}'],
+  ])('refuses bad input with "%s"', async (message, content) => {
+    await expect(followPipe(content)).rejects.toThrow(message);
+  });
+
+  it('reports on standard input after Ctrl-C', async () => {
+    const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
+    const child = spawn(process.execPath, [cli, 'validate', spec, '-', '--json'], {
+      cwd: toy.root,
+    });
+    const result = ended(child);
+    child.stdin.write(lines(header, { ...ask, extra: 1 }));
+    while (!String(await once(child.stderr, 'data')).includes('`extra`'));
+    child.kill('SIGINT');
+    const { exitCode, stdout } = await result;
+    expect(exitCode).toBe(130);
+    expect(validateReportSchema.parse(JSON.parse(stdout))).toMatchObject({
+      verdict: 'unknown',
+      exitCode,
+      matched: 1,
+      actions: [{ action: 'Ask', matched: 1 }],
+    });
+  });
+
+  it('runs the mapping in the manual', async () => {
+    const page = readFileSync(new URL('../../../docs/bisim/logs.md', import.meta.url), 'utf8');
+    const block = (language: string): string =>
+      page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
+    const command = block('sh').trim().split(' ').slice(1);
+    toy.write({ 'server.log': block('text'), 'map.ts': block('ts') });
+    expect((await commandHere(toy, command)).stdout).toContain('accepted server.log: 2 events');
+    toy.write({ 'server.log': block('text').replace('ann acquired', 'bob acquired') });
+    const { exitCode, stdout } = await commandHere(toy, [...command, '--follow']);
+    expect(exitCode).toBe(1);
+    expect(stdout).toContain('server.log:3: Grant');
+    expect((await commandHere(toy, [...command, 'other.log', '--follow'])).exitCode).toBe(2);
+  });
+});
