@@ -1,20 +1,5 @@
+// Rules that need types are in .oxlintrc.json: Oxlint checks them in a fraction of the time.
 import tseslint from 'typescript-eslint';
-
-/** What only types can see. A promise that nobody awaits loses the fsync that failed in it. */
-const typed = {
-  '@typescript-eslint/await-thenable': 'error',
-  '@typescript-eslint/no-floating-promises': 'error',
-  '@typescript-eslint/no-misused-promises': 'error',
-  '@typescript-eslint/no-unnecessary-type-assertion': 'error',
-  '@typescript-eslint/only-throw-error': 'error',
-  // What somebody's code threw is passed on as it is.
-  '@typescript-eslint/prefer-promise-reject-errors': ['error', { allowThrowingUnknown: true }],
-  '@typescript-eslint/return-await': ['error', 'in-try-catch'],
-  '@typescript-eslint/switch-exhaustiveness-check': [
-    'error',
-    { considerDefaultExhaustiveForUnions: true },
-  ],
-};
 
 const noOpSpread = {
   selector: 'ObjectExpression > SpreadElement > ObjectExpression, SpreadElement > ArrayExpression',
@@ -85,11 +70,7 @@ export default tseslint.config(
   ...tseslint.configs.recommended,
   {
     files: ['**/*.ts'],
-    languageOptions: {
-      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
-    },
     rules: {
-      ...typed,
       '@typescript-eslint/no-unused-vars': [
         'error',
         { argsIgnorePattern: '^_', varsIgnorePattern: '^_' },
@@ -100,11 +81,6 @@ export default tseslint.config(
       eqeqeq: 'error',
       'no-console': 'error',
     },
-  },
-  {
-    // In the database `void` hides no promise either: each says what becomes of a failure.
-    files: ['src/**/*.ts'],
-    rules: { '@typescript-eslint/no-floating-promises': ['error', { ignoreVoid: false }] },
   },
   {
     files: ['{src,conformance}/**/*.ts'],
@@ -126,10 +102,5 @@ export default tseslint.config(
   {
     files: ['test/**/*.ts', 'bench/**/*.ts'],
     rules: { 'max-lines-per-function': 'off', 'no-console': 'off' },
-  },
-  {
-    // The root install omits these libraries, and without their types any assertion looks unnecessary.
-    files: ['test/case-studies/npm/**/*.ts'],
-    rules: { '@typescript-eslint/no-unnecessary-type-assertion': 'off' },
   },
 );
