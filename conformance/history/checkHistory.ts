@@ -4,7 +4,7 @@
  */
 import type { Columns } from './columns.ts';
 import { operationsOf } from './columns.ts';
-import type { Consistency } from './consistency.ts';
+import type { Consistency, IsolationLevel } from './consistency.ts';
 import { checkStore } from './checkStore.ts';
 import type { CheckOptions, HistoryResult } from './linearizability.ts';
 import type { Model } from './model.ts';
@@ -44,23 +44,52 @@ export async function checkHistory(
     }
     case 'staleness':
       return staleness(columns, consistency.bound, init);
-    case 'transactions': {
-      const { checkTransactions } = await import('./transactions/transactions.ts');
-      const { verdict, operations, reason, operationsInvolved, anomalies, order } =
-        checkTransactions(
-          operationsOf(columns),
-          consistency.level,
-          options.limitMs === undefined ? {} : { limitMs: options.limitMs },
-        );
-      const told = reason === undefined ? {} : { reason };
-      const involved = operationsInvolved === undefined ? {} : { operationsInvolved };
-      const [first, ...others] = anomalies;
-      const named = first === undefined ? {} : { anomaly: first.anomaly };
-      const notes = others.map((each) => `also ${each.reason}`);
-      const found = options.order === true && order !== undefined ? { order } : {};
-      return { verdict, operations, steps: 0, ...told, ...involved, ...named, ...found, notes };
-    }
+    case 'transactions':
+      return transactions(
+        columns,
+        consistency.level,
+        model.name === 'transactions' ? init : null,
+        options,
+      );
   }
+}
+
+async function transactions(
+  columns: Columns,
+  level: IsolationLevel,
+  init: unknown,
+  options: HistoryCheckOptions,
+): Promise<HistoryResult> {
+  try {
+    return await byDependencies(columns, level, init, options);
+  } catch (error) {
+    const { RepeatedWrite } = await import('./transactions/transactionEdges.ts');
+    const canSearch = level === 'strict-serializable' && !columns.eventual.includes(1);
+    if (!(error instanceof RepeatedWrite && canSearch)) throw error;
+    const { multiRegister } = await import('./models/multiRegister.ts');
+    return checkStore(columns, multiRegister(init), { limitMs: 10_000, ...options });
+  }
+}
+
+async function byDependencies(
+  columns: Columns,
+  level: IsolationLevel,
+  init: unknown,
+  options: HistoryCheckOptions,
+): Promise<HistoryResult> {
+  const { checkTransactions } = await import('./transactions/transactions.ts');
+  const { verdict, operations, reason, operationsInvolved, anomalies, order } = checkTransactions(
+    operationsOf(columns),
+    level,
+    { ...options, init },
+  );
+  const told = reason === undefined ? {} : { reason };
+  const involved = operationsInvolved === undefined ? {} : { operationsInvolved };
+  const [first, ...others] = anomalies;
+  const named = first === undefined ? {} : { anomaly: first.anomaly };
+  const notes = others.map((each) => `also ${each.reason}`);
+  const found = options.order === true && order !== undefined ? { order } : {};
+  return { verdict, operations, steps: 0, ...told, ...involved, ...named, ...found, notes };
 }
 
 async function staleness(columns: Columns, bound: number, init: unknown): Promise<HistoryResult> {

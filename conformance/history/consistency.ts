@@ -20,7 +20,10 @@ const causalLevels = ['causal', 'causal-convergence', 'causal-memory'] as const;
 export type CausalLevel = (typeof causalLevels)[number];
 
 export const isolationLevels = [
+  'read-uncommitted',
   'read-committed',
+  'read-atomic',
+  'strong-session-read-atomic',
   'repeatable-read',
   'snapshot-isolation',
   'strong-session-snapshot-isolation',
@@ -32,7 +35,7 @@ export const isolationLevels = [
 ] as const;
 
 /** A transaction isolation level that {@link checkTransactions} supports. */
-export type IsolationLevel = (typeof isolationLevels)[number];
+export type IsolationLevel = (typeof isolationLevels)[number] | 'causal';
 
 /** A consistency model with its parameters. See {@link consistencyNamed}. */
 export type Consistency =
@@ -72,7 +75,9 @@ export function consistencyNamed(text: string): Consistency {
 
 /** True where it matters which operations are of one process. */
 export function asksWho(asked: Consistency): boolean {
-  if (asked.kind === 'transactions') return asked.level.startsWith('strong-session');
+  if (asked.kind === 'transactions') {
+    return asked.level === 'causal' || asked.level.startsWith('strong-session');
+  }
   return asked.kind !== 'linearizable' && asked.kind !== 'staleness';
 }
 

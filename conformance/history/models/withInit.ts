@@ -16,7 +16,6 @@ export function withInit(model: Model, init: unknown, columns: Columns): Model {
       return bankModel(stateLike({}, init, model) as Readonly<Record<string, number>>);
     case 'numbers':
       return { ...model, init: init === null ? null : stateLike(0, init, model) };
-    case 'transactions':
     case 'etcd':
       throw new HistoryError(`histories of ${model.name} always start empty: remove --init`);
     default:

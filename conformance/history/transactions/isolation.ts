@@ -10,6 +10,7 @@
  * reads by a predicate alone, and histories have none.
  */
 import type { IsolationLevel } from '../consistency.ts';
+import { isAtomicVisibility } from './atomicVisibility.ts';
 import { cycleWithOne, shortestCycle } from './transactionCycles.ts';
 import type { Arc } from './transactionCycles.ts';
 import type { Edge } from './transactionEdges.ts';
@@ -47,9 +48,10 @@ export function forbiddenCycle(
 ): Edge[] | undefined {
   const without = (...kinds: Edge['kind'][]): Edge[] =>
     edges.filter(({ kind }) => !kinds.includes(kind));
+  if (level === 'read-uncommitted') return shortestCycle(size, without('wr', 'rw'));
   const calm = without('rw');
   const dirty = shortestCycle(size, without('wr', 'rw')) ?? shortestCycle(size, calm);
-  if (dirty !== undefined || level === 'read-committed') return dirty;
+  if (dirty !== undefined || level === 'read-committed' || isAtomicVisibility(level)) return dirty;
   const tense = edges.filter(({ kind }) => kind === 'rw');
   const single = cycleWithOne(size, tense, calm);
   if (single !== undefined) return single;

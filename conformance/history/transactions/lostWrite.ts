@@ -36,7 +36,7 @@ export function lostWrite(
       const deleted = lastDelete((each) => begins(each) <= ends(reader));
       if (put === undefined || (deleted !== undefined && ends(deleted) >= begins(put))) continue;
       const reason =
-        `${operationText(reader)} read null at ${showValue(key)} after ${operationText(put)} ` +
+        `${operationText(reader)} read the initial value of ${showValue(key)} after ${operationText(put)} ` +
         'had ended, and no delete can be ordered between them';
       return { reason, operations: [put, reader] };
     }

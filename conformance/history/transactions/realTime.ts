@@ -16,6 +16,8 @@ export function timeEdges(transactions: readonly Operation[], level: IsolationLe
       return frontierEdges(transactions, [...transactions.keys()]);
     case 'serializable-and-per-item-linearizable':
       return itemEdges(transactions);
+    case 'causal':
+    case 'strong-session-read-atomic':
     case 'strong-session-serializable':
     case 'strong-session-snapshot-isolation':
       return sessionEdges(transactions);
@@ -45,6 +47,18 @@ function sessionEdges(transactions: readonly Operation[]): Edge[] {
     if (end !== null) last.set(process, to);
   }
   return edges;
+}
+
+/** Groups the indexes of transactions by process, in call order. */
+export function sessionsOf(transactions: readonly Operation[]): number[][] {
+  const sessions = new Map<ProcessName, number[]>();
+  transactions.forEach(({ process }, index) => {
+    if (!sessions.has(process)) sessions.set(process, []);
+    sessions.get(process)!.push(index);
+  });
+  const byCall = (a: number, b: number): number =>
+    transactions[a]!.invoke - transactions[b]!.invoke;
+  return [...sessions.values()].map((session) => session.sort(byCall));
 }
 
 /** Only between transactions that touch a common key. */

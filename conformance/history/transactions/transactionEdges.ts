@@ -6,10 +6,12 @@
  */
 import { AppendedLists, misplaced, withoutOwn } from './appendedLists.ts';
 import type { ListFault } from './appendedLists.ts';
-import { Interner, showValue } from '../interner.ts';
+import { uncommittedWrites } from './dirtyReads.ts';
+import { printable } from '../printable.ts';
+import { Interner, sameValue, showValue } from '../interner.ts';
 import { keyWriters, pushTo } from './keyWriters.ts';
 import type { Access, KeyWriters, Write } from './keyWriters.ts';
-import { OperationError } from '../operation.ts';
+import { HistoryError, OperationError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
 /** What orders two transactions: versions, or that one was over before the other began. */
@@ -45,6 +47,15 @@ export interface Dependencies {
 
 type Part = readonly [kind: 'r' | 'w' | 'append', key: unknown, value: unknown];
 
+/** A register is given the same value twice, so a read does not identify its writer. */
+export class RepeatedWrite extends OperationError {}
+
+interface ReaderOptions {
+  /** The initial value of every key. */
+  readonly init: unknown;
+  readonly allowsDirtyReads: boolean;
+}
+
 export class DependencyReader {
   readonly #table = new Interner();
   readonly #accesses: Access[] = [];
@@ -61,9 +72,22 @@ export class DependencyReader {
   #ambiguous = false;
   /** Where transactions append: then every key is a list. */
   #lists: AppendedLists | undefined;
+  readonly #options: ReaderOptions;
+  /** The interned initial value of registers. */
+  #init = 0;
+  /** Set if dirty reads are allowed. */
+  #isUncommitted: ((key: unknown, value: unknown) => boolean) | undefined;
+
+  constructor(options: ReaderOptions = { init: null, allowsDirtyReads: false }) {
+    this.#options = options;
+  }
 
   read(history: readonly Operation[]): Dependencies {
-    if (holdsLists(history)) this.#lists = new AppendedLists();
+    const { init, allowsDirtyReads } = this.#options;
+    if (!holdsLists(history)) this.#init = this.#table.intern(init);
+    else if (sameValue(init ?? [], [])) this.#lists = new AppendedLists();
+    else throw new HistoryError('lists always start empty: remove --init');
+    if (allowsDirtyReads) this.#isUncommitted = uncommittedWrites(history);
     history.forEach((operation, at) => this.#accesses.push(this.#access(operation, at)));
     for (const access of this.#accesses) this.#publish(access);
     const committed = this.#committed();
@@ -90,6 +114,15 @@ export class DependencyReader {
     return { transactions, edges, direct: this.#direct, keys, whole };
   }
 
+  /** Converts between value IDs and versions. Version 0 is the initial one, so it swaps with null. */
+  #swap(id: number): number {
+    return id === this.#init ? 0 : id === 0 ? this.#init : id;
+  }
+
+  #show(version: number): string {
+    return showValue(this.#table.value(this.#swap(version)));
+  }
+
   #access(operation: Operation, at: number): Access {
     if (operation.op !== 'txn' || !Array.isArray(operation.value)) {
       throw new OperationError(at, 'expected txn with a list of reads and writes');
@@ -110,7 +143,7 @@ export class DependencyReader {
         throw new OperationError(at, `appends null to ${showValue(name)}`, next);
       }
       if (kind !== 'r') {
-        access.writes.set(key, [...(written ?? []), this.#table.intern(value)]);
+        access.writes.set(key, [...(written ?? []), this.#swap(this.#table.intern(value))]);
         continue;
       }
       const result = results[read];
@@ -118,7 +151,7 @@ export class DependencyReader {
       if (operation.status !== 'ok') continue;
       const seen =
         this.#lists === undefined
-          ? this.#table.intern(result)
+          ? this.#swap(this.#table.intern(result))
           : this.#listVersion(access, key, result, this.#lists);
       const own = this.#lists === undefined ? written?.at(-1) : undefined;
       if (own !== undefined) {
@@ -130,7 +163,7 @@ export class DependencyReader {
       first.set(key, seen);
       access.reads.push([key, seen]);
       if (before === undefined) continue;
-      const what = `saw ${showValue(this.#table.value(before))} first and then`;
+      const what = `saw ${this.#show(before)} first and then`;
       this.#tell('internal', what, key, seen, [access], true);
     }
     return access;
@@ -139,7 +172,8 @@ export class DependencyReader {
   /** The version that a list shows: its last element before those of the transaction itself. */
   #listVersion(access: Access, key: number, result: unknown, lists: AppendedLists): number {
     const elements = Array.isArray(result) ? result : [];
-    const list = elements.map((element) => this.#table.intern(element));
+    const all = elements.map((element) => this.#table.intern(element));
+    const list = this.#options.allowsDirtyReads ? this.#committedPart(access, key, all) : all;
     const before = withoutOwn(list, access.writes.get(key) ?? []);
     const seen = this.#table.intern(result);
     if (seen !== 0 && !Array.isArray(result)) {
@@ -157,6 +191,23 @@ export class DependencyReader {
       this.#tell(fault, what, key, seen, [access]);
     }
     return before.at(-1) ?? 0;
+  }
+
+  /** Drops the elements of a dirty read that may have been rolled back. */
+  #committedPart(access: Access, key: number, list: readonly number[]): readonly number[] {
+    // Duplicates are an anomaly regardless of who wrote them.
+    if (new Set(list).size < list.length) return list;
+    const name = this.#table.value(key);
+    // Stronger levels find a future read inside a list as a cycle through a wr edge.
+    const future = (access.operation.value as Part[])
+      .filter(([kind, on]) => kind === 'append' && this.#table.intern(on) === key)
+      .slice(access.writes.get(key)?.length)
+      .map(([, , element]) => this.#table.intern(element))
+      .find((element) => list.includes(element));
+    if (future !== undefined) {
+      this.#tell('future-read', 'read its own later write:', key, future, [access]);
+    }
+    return list.filter((element) => !this.#isUncommitted!(name, this.#table.value(element)));
   }
 
   /** The order of versions that the lists show: who wrote after whom, and over what was read. */
@@ -217,8 +268,9 @@ export class DependencyReader {
   }
 
   #refuseTwice(key: number, value: number, first: Access, again: Access): never {
-    const [wrote, on] = [value, key].map((id) => showValue(this.#table.value(id)));
-    throw new OperationError(again.at, `${wrote} is written twice to ${on}`, {
+    const [wrote, on] = [this.#swap(value), key].map((id) => showValue(this.#table.value(id)));
+    const Kind = this.#lists === undefined ? RepeatedWrite : OperationError;
+    throw new Kind(again.at, `${wrote} is written twice to ${on}`, {
       earlier: first.at,
       next: 'values must be unique for each key',
     });
@@ -322,7 +374,7 @@ export class DependencyReader {
       if (write.access === reader) {
         return this.#tell('future-read', 'read its own later write:', key, value, [reader]);
       }
-      if (!write.final) {
+      if (!write.final && !this.#options.allowsDirtyReads) {
         return this.#tell('G1b', 'read an intermediate write:', key, value, both);
       }
       this.#edges.push({ from: write.access.at, to: reader.at, kind: 'wr', key: name });
@@ -355,9 +407,9 @@ export class DependencyReader {
     committed = false,
   ): void {
     const { process, invoke } = (accesses.at(-1) as Access).operation;
-    const version = `${showValue(this.#table.value(key))} = ${showValue(this.#table.value(value))}`;
+    const version = `${showValue(this.#table.value(key))} = ${this.#show(value)}`;
     const operations = accesses.map(({ operation }) => operation);
-    const reason = `${anomaly}: the transaction by ${process} at ${invoke} ${what} ${version}`;
+    const reason = `${anomaly}: the transaction by ${printable(String(process))} at ${invoke} ${what} ${version}`;
     this.#direct.push({ anomaly, committed, reason, operations });
   }
 }

@@ -9,6 +9,7 @@ import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
+import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
 import { forbiddenCycle, isSnapshot } from './isolation.ts';
 import { isInTimeOnKeys, timeEdges } from './realTime.ts';
 import { anyOrder, foundOrder } from './foundOrder.ts';
@@ -25,7 +26,13 @@ type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item';
 /** Only time forbids the cycle: that of one process, or everybody's. */
 type Timed = `${CycleName}-process` | `${CycleName}-realtime`;
 
-export type AnomalyName = DirectAnomaly['anomaly'] | CycleName | Timed | 'no-version-order';
+export type AnomalyName =
+  | DirectAnomaly['anomaly']
+  | CycleName
+  | Timed
+  | 'fractured-read'
+  | 'causality-violation'
+  | 'no-version-order';
 
 /** An isolation anomaly, named as in Adya's thesis and Elle, and the transactions involved. */
 export interface FoundAnomaly {
@@ -43,7 +50,8 @@ export interface TransactionResult {
   readonly operationsInvolved?: readonly Operation[];
   readonly anomalies: readonly FoundAnomaly[];
   /**
-   * On `ok`, except at read committed: a valid commit order of the transactions that took effect.
+   * On `ok`, at repeatable read, snapshot isolation and above:
+   * a valid commit order of the transactions that took effect.
    */
   readonly order?: readonly Operation[];
 }
@@ -51,6 +59,8 @@ export interface TransactionResult {
 export interface TransactionOptions {
   /** Wall time for orders of versions that the reads leave open. Default 10 s. */
   readonly limitMs?: number;
+  /** The initial value of every key. Default: null. */
+  readonly init?: unknown;
 }
 
 /**
@@ -61,13 +71,14 @@ export interface TransactionOptions {
 export function checkTransactions(
   history: readonly Operation[],
   level: IsolationLevel = 'strict-serializable',
-  { limitMs = 10_000 }: TransactionOptions = {},
+  { limitMs = 10_000, init = null }: TransactionOptions = {},
 ): TransactionResult {
   const untilMs = performance.now() + limitMs;
-  const dependencies = new DependencyReader().read(history.map(withoutEnd));
+  const reader = new DependencyReader({ init, allowsDirtyReads: level === 'read-uncommitted' });
+  const dependencies = reader.read(history.map(withoutEnd));
   const { transactions, edges, direct } = dependencies;
   const anomalies = direct.flatMap(({ committed, ...told }): FoundAnomaly[] =>
-    committed && level === 'read-committed' ? [] : [told],
+    isAllowed(told.anomaly, committed, level) ? [] : [told],
   );
   const time = timeEdges(transactions, level);
   const cycle = gravest(transactions.length, edges, time, level);
@@ -76,8 +87,11 @@ export function checkTransactions(
   const [first] = anomalies;
   if (first !== undefined) return { verdict: 'violation', ...counts, ...shown(first) };
   // Read committed has no more to it: any order that extends ww and wr is one of the versions.
-  if (level === 'read-committed') return { verdict: 'ok', ...counts };
-  const left = remaining({ dependencies, time, level, untilMs });
+  if (level === 'read-committed' || level === 'read-uncommitted')
+    return { verdict: 'ok', ...counts };
+  const search = { dependencies, time, level, untilMs };
+  const left = isAtomicVisibility(level) ? new AtomicVisibility(search).check() : remaining(search);
+  if (left === 'ok') return { verdict: 'ok', ...counts };
   if (left !== 'unknown') {
     if ('order' in left) return { verdict: 'ok', ...counts, ...left };
     return { verdict: 'violation', ...counts, ...shown(left), anomalies: [left] };
@@ -85,6 +99,13 @@ export function checkTransactions(
   const reason =
     'neither an anomaly nor a valid order was found: the reads do not determine the version order';
   return { verdict: 'unknown', ...counts, reason };
+}
+
+function isAllowed(anomaly: AnomalyName, atReadCommitted: boolean, level: IsolationLevel): boolean {
+  if (level === 'read-uncommitted')
+    return atReadCommitted || anomaly === 'G1a' || anomaly === 'G1b';
+  if (level === 'read-committed') return atReadCommitted;
+  return isAtomicVisibility(level) && anomaly === 'lost-update';
 }
 
 /** What has no known outcome may take effect at any later time, whenever its client gave up. */

@@ -92,6 +92,35 @@ export function transactionHistories(
   });
 }
 
+const someKeys = fc.subarray(['x', 'y', 'z']);
+
+/** Each read sees an arbitrary subset of the earlier transactions, which separates the weak levels. */
+export const replicatedTransactions: fc.Arbitrary<Operation[]> = fc
+  .array(
+    fc.record({
+      timing,
+      reads: someKeys,
+      writes: someKeys,
+      misses: fc.array(fc.nat(5), { maxLength: 3 }),
+      isTorn: oneIn(3),
+    }),
+    { minLength: 4, maxLength: 6 },
+  )
+  .map((plans) => {
+    const schedule = scheduler();
+    const writes = plans.map((plan, index) => plan.writes.map((on): Part => ['w', on, index]));
+    return plans.map(({ timing: when, reads, misses, isTorn }, index): Operation => {
+      const earlier = writes.slice(0, index);
+      const received = earlier.filter((_, other) => !misses.includes(other));
+      const result = reads.map((on) =>
+        valueAfter((isTorn && on === 'x' ? earlier : received).flat(), on),
+      );
+      const value = [...reads.map((on): Part => ['r', on, null]), ...writes[index]!];
+      const status = when.status === 'fail' ? 'ok' : when.status;
+      return { ...schedule({ ...when, status }), op: 'txn', value, result };
+    });
+  });
+
 export interface RegisterWorkload {
   /** Values are written more than once, and null is written too. */
   readonly repeats?: boolean;

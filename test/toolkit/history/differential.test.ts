@@ -12,7 +12,13 @@ import {
 } from '../../../conformance/history.ts';
 import type { Operation } from '../../../conformance/history.ts';
 import { isolationLevels, sessionGuarantees } from '../../../conformance/history/consistency.ts';
-import { registerHistories, transactionHistories, workloads } from './arbitraryHistories.ts';
+import { multiRegister } from '../../../conformance/history/models/multiRegister.ts';
+import {
+  registerHistories,
+  replicatedTransactions,
+  transactionHistories,
+  workloads,
+} from './arbitraryHistories.ts';
 import { causalityHolds } from './causalOracle.ts';
 import { sequentialOrderExists } from './consistencyOracle.ts';
 import { isolationHolds } from './isolationOracle.ts';
@@ -45,13 +51,45 @@ const byKey = (history: Operation[]): Operation[][] =>
   ['x', 'y'].map((key) => withoutFailed(history).filter((each) => each.key === key));
 
 describe.each(workloads)('transactions on %s', (workload) => {
-  it.each(isolationLevels)('%s', (level) => {
+  it.each([...isolationLevels, 'causal'] as const)('%s', (level) => {
     expectAgreement(
       transactionHistories(workload),
       (history) => checkTransactions(history, level),
       (history) => isolationHolds(history, level),
     );
   });
+});
+
+it.each([...isolationLevels, 'causal'] as const)('%s from an initial value of 0', (level) => {
+  const withZeros = (transaction: Operation): Operation => ({
+    ...transaction,
+    value: (transaction.value as unknown[][]).map(([kind, key, value]) => [kind, key, value ?? 0]),
+    result: (transaction.result as unknown[] | null)?.map((value) => value ?? 0),
+  });
+  expectAgreement(
+    transactionHistories('registers with deletes'),
+    (history) => checkTransactions(history.map(withZeros), level, { init: 0 }),
+    (history) => isolationHolds(history, level),
+  );
+});
+
+it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
+  '%s with partial replication',
+  (level) => {
+    expectAgreement(
+      replicatedTransactions,
+      (history) => checkTransactions(history, level),
+      (history) => isolationHolds(history, level),
+    );
+  },
+);
+
+it('transactions as steps on a map of registers', () => {
+  expectAgreement(
+    transactionHistories('registers with deletes'),
+    (history) => checkLinearizable(history, multiRegister(null), { explainMs: 0 }),
+    (history) => isolationHolds(history, 'strict-serializable'),
+  );
 });
 
 it.each(['causal', 'causal-convergence', 'causal-memory'] as const)('%s', (level) => {

@@ -21,6 +21,9 @@ export function valueAfter(parts: readonly Part[], key: string): unknown {
 
 /** The transactions of each process must appear in `history` in program order. */
 export function isolationHolds(history: readonly Operation[], level: IsolationLevel): boolean {
+  if (level === 'read-uncommitted') return writesAreOrdered(history, []);
+  if (level === 'causal' || level.endsWith('read-atomic'))
+    return viewsExist(history, level, new Map());
   const extend = (log: readonly Operation[], rest: readonly Operation[]): boolean =>
     rest.every(({ status }) => status === 'info') ||
     rest.some((next) => {
@@ -32,6 +35,80 @@ export function isolationHolds(history: readonly Operation[], level: IsolationLe
     });
   const candidates = history.filter(({ status }) => status !== 'fail');
   return extend([], candidates);
+}
+
+interface Read {
+  readonly key: string;
+  readonly result: unknown;
+  /** The transaction's own writes to the key before this read. */
+  readonly own: readonly Part[];
+}
+
+function readsOf(transaction: Operation): Read[] {
+  if (transaction.status !== 'ok') return [];
+  const results = [...(transaction.result as unknown[])];
+  return partsOf(transaction).flatMap(([kind, key], index, parts) => {
+    const own = parts.slice(0, index).filter((part) => part[0] !== 'r' && part[1] === key);
+    return kind === 'r' ? [{ key, own, result: results.shift() }] : [];
+  });
+}
+
+const returns = ({ key, own, result }: Read, parts: readonly Part[]): boolean =>
+  JSON.stringify(valueAfter([...parts, ...own], key)) === JSON.stringify(result);
+
+const prefixes = <T>(all: readonly T[]): T[][] => [[], ...all.map((_, at) => all.slice(0, at + 1))];
+
+/** Read uncommitted: writes are serial, and a read sees any moment before its own next write. */
+function writesAreOrdered(history: readonly Operation[], log: readonly Operation[]): boolean {
+  const rest = history.filter((each) => each.status === 'ok' && !log.includes(each));
+  if (rest.length > 0) return rest.some((next) => writesAreOrdered(history, [...log, next]));
+  const aborted = history.filter(({ status }) => status !== 'ok').flatMap(writesOf);
+  return log.every((transaction, index) =>
+    readsOf(transaction).every(({ key, own, result }) => {
+      const isDirty = (value: unknown): boolean =>
+        aborted.some((part) => part[1] === key && part[2] === value);
+      if (own.length === 0 && isDirty(result)) return true;
+      if (Array.isArray(result) && new Set(result).size < result.length) return false;
+      const kept = Array.isArray(result) ? result.filter((each) => !isDirty(each)) : undefined;
+      const read = { key, own, result: kept?.length === 0 ? null : (kept ?? result) };
+      const writesKey = writesOf(transaction).some((part) => part[1] === key);
+      const writes = (writesKey ? log.slice(0, index) : log).flatMap(writesOf);
+      return (own.length > 0 ? [writes] : prefixes(writes)).some((parts) => returns(read, parts));
+    }),
+  );
+}
+
+/**
+ * Read atomic and causal: each transaction reads from a view, a subset of the earlier commits. Causal
+ * views are transitive. `views` lists the committed transactions in order.
+ */
+function viewsExist(
+  history: readonly Operation[],
+  level: IsolationLevel,
+  views: ReadonlyMap<Operation, readonly Operation[]>,
+): boolean {
+  const log = [...views.keys()];
+  const rest = history.filter((each) => each.status !== 'fail' && !views.has(each));
+  if (rest.every(({ status }) => status === 'info')) return true;
+  const subsets = Array.from({ length: 2 ** log.length }, (_, bits) =>
+    log.filter((_each, at) => (bits >> at) % 2 === 1),
+  );
+  const includes = (view: readonly Operation[], part: readonly Operation[]): boolean =>
+    part.every((each) => view.includes(each));
+  return rest.some((next) => {
+    if (!canCommit(next, log, 0, 'read-committed')) return false;
+    const valid = subsets.filter(
+      (view) =>
+        includes(view, predecessors(history, next, level)) &&
+        (level !== 'causal' || view.every((each) => includes(view, views.get(each)!))) &&
+        readsOf(next).every((read) => returns(read, view.flatMap(partsOf))),
+    );
+    // A larger view only constrains later transactions further.
+    const minimal = valid.filter(
+      (view) => !valid.some((each) => each !== view && includes(view, each)),
+    );
+    return minimal.some((view) => viewsExist(history, level, new Map(views).set(next, view)));
+  });
 }
 
 /** The transactions whose effects `later` must see. */
@@ -49,6 +126,8 @@ function predecessors(
         return endedBefore;
       case 'serializable-and-per-item-linearizable':
         return endedBefore && shareKey(partsOf(earlier), partsOf(later));
+      case 'causal':
+      case 'strong-session-read-atomic':
       case 'strong-session-serializable':
       case 'strong-session-snapshot-isolation':
         return earlier.process === later.process && index < history.indexOf(later);

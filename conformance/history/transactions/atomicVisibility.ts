@@ -1,0 +1,172 @@
+/**
+ * Read atomic and transactional causal consistency. Both require a commit order in which every read
+ * returns the latest write visible to its transaction; they differ in what is visible. Visibility
+ * does not depend on the commit order, so each read forces edges, and the level holds if they form
+ * no cycle. Only reads of null on deleted keys need a search, because their source is ambiguous.
+ */
+import type { IsolationLevel } from '../consistency.ts';
+import { showValue } from '../interner.ts';
+import type { Operation } from '../operation.ts';
+import { operationText } from '../why/operationText.ts';
+import type { Search } from './foundOrder.ts';
+import { sessionsOf } from './realTime.ts';
+import { adjacency, pathBetween, shortestCycle } from './transactionCycles.ts';
+import type { Edge } from './transactionEdges.ts';
+import type { FoundAnomaly } from './transactions.ts';
+import { causallyVisible, directlyVisible } from './visibleWrites.ts';
+import type { Read, VisibleWrite } from './visibleWrites.ts';
+
+/** An edge of the commit order; `cause` is set if a read forces it. */
+interface CommitEdge extends Edge {
+  readonly cause?: VisibleWrite;
+}
+
+/** Maps ambiguous reads to the deletes that they are assumed to have read. */
+type Sources = ReadonlyMap<Read, number>;
+
+type Attempt =
+  | { readonly kind: 'unknown' }
+  | { readonly kind: 'conflict'; readonly explain?: () => FoundAnomaly }
+  /** `unresolved` holds the ambiguous reads that the initial value does not explain. */
+  | { readonly kind: 'consistent'; readonly unresolved: readonly Read[] };
+
+export function isAtomicVisibility(level: IsolationLevel): boolean {
+  return level === 'causal' || level.endsWith('read-atomic');
+}
+
+/** Expects a history that is read committed and whose reads are repeatable. */
+export class AtomicVisibility {
+  readonly #search: Search;
+  readonly #reads: Read[][];
+  readonly #writtenKeys: Set<number>[];
+  readonly #observed: Edge[];
+
+  constructor(search: Search) {
+    const { transactions, keys } = search.dependencies;
+    this.#search = search;
+    this.#reads = transactions.map(() => []);
+    this.#writtenKeys = transactions.map(() => new Set());
+    this.#observed = [...search.time];
+    keys.forEach(({ writers, readers, initial, sawNothing, told: listOrder }, key) => {
+      const addReads = (all: readonly number[], source: Read['source']): void => {
+        for (const reader of all) this.#reads[reader]!.push({ reader, key, source });
+      };
+      addReads(initial, 'initial');
+      addReads(sawNothing, 'undecided');
+      writers.forEach((writer, index) => {
+        this.#writtenKeys[writer]!.add(key);
+        addReads(readers[index]!, writer);
+        for (const to of readers[index]!) {
+          // A list also reveals the writers of its earlier elements.
+          const earlier = listOrder.slice(0, listOrder.indexOf(writer));
+          for (const from of [...earlier, writer]) this.#observed.push({ from, to, kind: 'wr' });
+        }
+      });
+    });
+  }
+
+  check(): FoundAnomaly | 'ok' | 'unknown' {
+    const first = this.#attempt(new Map());
+    if (first.kind === 'unknown') return 'unknown';
+    if (first.kind === 'conflict') return first.explain!();
+    if (first.unresolved.length === 0) return 'ok';
+    const verdict = this.#searchSources(first.unresolved);
+    if (verdict !== 'violation') return verdict;
+    const readers = [...new Set(first.unresolved.map(({ reader }) => reader))].slice(0, 50);
+    const reason =
+      'no-version-order: no choice of deletes explains the reads that found no value, ' +
+      `such as that of ${this.#text(readers[0]!)}`;
+    return { anomaly: 'no-version-order', reason, operations: this.#operations(readers) };
+  }
+
+  /** Backtracks over the sources. Choosing one only adds constraints, so a conflict is final. */
+  #searchSources(unresolved: readonly Read[]): 'ok' | 'violation' | 'unknown' {
+    const sources = new Map<Read, number>();
+    const stack = [{ read: unresolved[0]!, untried: this.#deletesFor(unresolved[0]!) }];
+    for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
+      if (performance.now() > this.#search.untilMs) return 'unknown';
+      const source = top.untried.shift();
+      if (source === undefined) {
+        sources.delete(top.read);
+        stack.pop();
+        continue;
+      }
+      const attempt = this.#attempt(sources.set(top.read, source));
+      if (attempt.kind === 'unknown') return 'unknown';
+      if (attempt.kind === 'conflict') continue;
+      const [read] = attempt.unresolved;
+      if (read === undefined) return 'ok';
+      stack.push({ read, untried: this.#deletesFor(read) });
+    }
+    return 'violation';
+  }
+
+  /** The likeliest come first: the latest of those that were called before the reader. */
+  #deletesFor({ reader, key }: Read): number[] {
+    const { transactions, keys } = this.#search.dependencies;
+    const age = (at: number): number => transactions[reader]!.invoke - transactions[at]!.invoke;
+    return keys[key]!.emptied.filter((writer) => writer !== reader).sort(
+      (a, b) => Number(age(a) < 0) - Number(age(b) < 0) || Math.abs(age(a)) - Math.abs(age(b)),
+    );
+  }
+
+  #attempt(sources: Sources): Attempt {
+    const { dependencies, level, untilMs } = this.#search;
+    const size = this.#reads.length;
+    const edges = [...this.#observed];
+    for (const [{ reader }, from] of sources) edges.push({ from, to: reader, kind: 'wr' });
+    if (sources.size > 0 && shortestCycle(size, edges) !== undefined) return { kind: 'conflict' };
+    const reads = this.#reads.map((own) =>
+      own.map((read) => (sources.has(read) ? { ...read, source: sources.get(read)! } : read)),
+    );
+    const observations = { reads, edges, writtenKeys: this.#writtenKeys };
+    const visible =
+      level === 'causal'
+        ? causallyVisible(observations, untilMs)
+        : directlyVisible(observations, sessionsOf(dependencies.transactions));
+    if (visible === undefined) return { kind: 'unknown' };
+    const order: CommitEdge[] = edges.concat(
+      dependencies.edges.filter(({ kind }) => kind === 'ww'),
+    );
+    const unresolved: Read[] = [];
+    for (const cause of visible) {
+      const { source } = cause.read;
+      if (source === 'initial') {
+        return { kind: 'conflict', explain: () => this.#anomaly([cause], []) };
+      }
+      if (source === 'undecided') unresolved.push(cause.read);
+      else order.push({ from: cause.writer, to: source, kind: 'ww', cause });
+    }
+    const cycle = shortestCycle(size, order);
+    if (cycle === undefined) return { kind: 'consistent', unresolved };
+    const causes = cycle.flatMap(({ cause }) => cause ?? []);
+    return { kind: 'conflict', explain: () => this.#anomaly(causes, cycle) };
+  }
+
+  #anomaly(causes: readonly VisibleWrite[], cycle: readonly CommitEdge[]): FoundAnomaly {
+    const outgoing = adjacency(this.#reads.length, this.#observed);
+    const paths = causes.map(({ writer, read }) =>
+      pathBetween(writer, (each) => each === read.reader, outgoing)!,
+    );
+    const isDirect = paths.every((path) => path.length === 1 && path[0]!.kind === 'wr');
+    const anomaly = isDirect ? 'fractured-read' : 'causality-violation';
+    const sentences = causes.map(({ writer, read: { reader, key, source } }) => {
+      const name = showValue(this.#search.dependencies.keys[key]!.key);
+      const version =
+        typeof source === 'number' ? `that of ${this.#text(source)}` : 'the initial value';
+      return `${this.#text(reader)} depends on ${this.#text(writer)}, but instead of its write to ${name} read ${version}`;
+    });
+    if (cycle.length > 0) sentences.push('no commit order makes the version read the newer one');
+    const involved = [...cycle, ...paths.flat()].flatMap(({ from, to }) => [from, to]);
+    const operations = this.#operations([...new Set(involved)].sort((a, b) => a - b));
+    return { anomaly, reason: `${anomaly}: ${sentences.join('; ')}`, operations };
+  }
+
+  #operations(indexes: readonly number[]): Operation[] {
+    return indexes.map((index) => this.#search.dependencies.transactions[index]!);
+  }
+
+  #text(index: number): string {
+    return operationText(this.#search.dependencies.transactions[index]!);
+  }
+}
