@@ -48,6 +48,8 @@ export interface Columns {
   readonly suggested?: Suggested;
   /** Maps "op field" to the first line on which that operation omits that field. */
   readonly absent?: ReadonlyMap<string, number>;
+  /** Fields of the file that the reader ignored. */
+  readonly unread?: readonly string[];
   /** Processes, keys, values and results by their id. */
   readonly table: Interner;
 }

@@ -11,6 +11,8 @@ import type { Model } from './model.ts';
 import { FAIL, operationsOf } from './columns.ts';
 import type { Columns, Suggested } from './columns.ts';
 import { HistoryFileError } from './file/lineReader.ts';
+import { printable } from './printable.ts';
+import { showValue } from './interner.ts';
 import { nowMs } from './turns.ts';
 import { HistoryError, OperationError } from './operation.ts';
 import type { TimelineOptions, Band } from './why/timeline.ts';
@@ -141,7 +143,7 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
     throw placed(cause, name, columns);
   });
   const timed = result.verdict === 'ok' ? [] : originNote(columns);
-  const notes = [...tornNote(columns), ...timed, ...(result.notes ?? [])];
+  const notes = [...tornNote(columns), ...unreadNote(columns), ...timed, ...(result.notes ?? [])];
   const seconds = (nowMs() - begin) / 1000;
   const checked = {
     file,
@@ -245,6 +247,12 @@ function originNote({ origin }: Columns): string[] {
   return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
 }
 
+function unreadNote({ unread = [] }: Columns): string[] {
+  if (unread.length === 0) return [];
+  const names = unread.slice(0, 12).map(showValue).join(', ');
+  return [`fields that were not read: ${names}${unread.length > 12 ? ', …' : ''}`];
+}
+
 function tornNote({ torn }: Columns): string[] {
   if (torn === undefined) return [];
   return [`line ${torn} is truncated and was skipped; pending operations have an unknown outcome`];
@@ -270,8 +278,11 @@ function overTransactions(asked: Consistency, { name }: Model, isTimeless: boole
   if (asked.kind === 'linearizable' || asked.kind === 'sequential') {
     return { kind: 'transactions', level: 'strong-session-serializable' };
   }
+  if (asked.kind === 'causal' && asked.level !== 'causal-memory') {
+    return { kind: 'transactions', level: 'causal' };
+  }
   throw new HistoryError(
-    `transactions must be checked against one of ${isolationLevels.join(', ')}`,
+    `transactions must be checked against one of causal, ${isolationLevels.join(', ')}`,
   );
 }
 
@@ -316,5 +327,5 @@ export function headText({
   const lines = [`${file}: ${verdict} (${operations} operations, ${seconds.toFixed(3)} s)`];
   if (reason !== undefined) lines.push(`  ${reason}`);
   for (const note of notes ?? []) lines.push(`  ${note}`);
-  return `${lines.join('\n')}\n`;
+  return `${lines.map(printable).join('\n')}\n`;
 }

@@ -3,6 +3,7 @@
  * invoke and return events. Everything else in this room reads these. An operation whose outcome
  * nobody knows is `info`: it may take effect at any time after its invoke, or never.
  */
+import { printable } from './printable.ts';
 
 /**
  * An operation's outcome: `ok` took effect, `fail` had no effect, and `info` is unknown (it may
@@ -57,6 +58,10 @@ export type HistoryEvent = InvokeEvent | ReturnEvent;
 /** Thrown when a history is malformed and cannot be checked. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
+
+  constructor(message = '', options?: ErrorOptions) {
+    super(printable(message), options);
+  }
 }
 
 /** One operation of a history that cannot be checked, by its place there. */

@@ -76,6 +76,8 @@ interface Header {
 /** The first line that names the fields of an operation. */
 export function headerOf(lines: readonly string[]): Header | undefined {
   for (const [at, line] of lines.entries()) {
+    // Split at its commas, a JSON or EDN record can look like a header.
+    if (/^[\s[(]*\{/.test(line)) continue;
     for (const delimiter of [',', ';', '\t', '|']) {
       const names = line.split(delimiter).map((name) => name.trim().replace(/^"(.*)"$/, '$1'));
       if (names.length > 2 && fieldsNamed(names).size > 2) return { line: at + 1, delimiter };

@@ -64,6 +64,11 @@ export class MisshapenLine extends HistoryFileError {
   }
 }
 
+const commonFields = 'process op key value result status token position eventual'.split(' ');
+const operationFields = new Set([...commonFields, 'invoke', 'return']);
+const eventFields = new Set([...commonFields, 'type', 'time']);
+const unreadMax = 100;
+
 export class LineReader {
   #file: string;
   readonly #options: ReadOptions;
@@ -80,6 +85,7 @@ export class LineReader {
   readonly #open = new Map<ProcessName, { readonly row: number; time: number }>();
   readonly #times = new Times();
   readonly #absent = new Map<string, number>();
+  readonly #unread = new Set<string>();
   #suggested: Suggested | undefined;
 
   constructor(options: ReadOptions) {
@@ -118,6 +124,15 @@ export class LineReader {
   /** Notes what the program that wrote the file means. */
   suggest(suggested: Suggested): void {
     this.#suggested = suggested;
+  }
+
+  /** Records an ignored field for the report: it may be a misspelling of one that matters. */
+  noteUnread(field: string): void {
+    if (this.#unread.size < unreadMax) this.#unread.add(field);
+  }
+
+  #noteOthers(record: object, known: ReadonlySet<string>): void {
+    for (const field in record) if (!known.has(field)) this.noteUnread(field);
   }
 
   /** Takes a line whose times are numbers, or become so. */
@@ -159,6 +174,7 @@ export class LineReader {
       ...columns,
       line,
       absent: this.#absent,
+      ...(this.#unread.size === 0 ? {} : { unread: [...this.#unread] }),
       ...(this.#suggested === undefined ? {} : { suggested: this.#suggested }),
       ...(this.#torn === undefined ? {} : { torn: this.#torn }),
       ...(origin === undefined ? {} : { origin }),
@@ -195,6 +211,7 @@ export class LineReader {
 
   #operation(parsed: unknown): void {
     if (!isOperation(parsed)) this.#misshapen('operation', parsed);
+    this.#noteOthers(parsed, operationFields);
     this.#known(parsed.op, parsed, parsed.status === 'ok');
     this.#fits(parsed);
     this.#place(this.#builder.add(parsed));
@@ -203,6 +220,7 @@ export class LineReader {
   #event(given: object): void {
     const parsed = this.#ended(given as Record<string, unknown>);
     if (!isEventLine(parsed)) this.#misshapen('event', parsed);
+    this.#noteOthers(parsed, eventFields);
     const { process, time = this.#line } = parsed;
     this.#timed ??= parsed.time !== undefined;
     if (this.#timed !== (parsed.time !== undefined)) {

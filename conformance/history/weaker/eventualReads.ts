@@ -4,6 +4,7 @@
  */
 import { FAIL, OK, operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
+import { printable } from '../printable.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 
@@ -40,7 +41,7 @@ export function eventualReads(
       key: operation.key,
       reason:
         `eventual ${operation.op} ${showValue(operation.key)} = ${showValue(operation.result)} by ` +
-        `${operation.process} [${operation.invoke},${operation.return}] returns a value that ` +
+        `${printable(String(operation.process))} [${operation.invoke},${operation.return}] returns a value that ` +
         'had not been written by then',
       operationsInvolved: [operation],
     };

@@ -1,7 +1,7 @@
 /**
- * What a failed operation did is seen: the most common mistake of those who record a history, as a
- * timeout is no failure. Found by trying: where the history is legal if the operation may have taken
- * effect, that is what to tell.
+ * Finds a failed operation that would explain a violation had it taken effect, since timeouts are
+ * often recorded as failures. This is only a possibility: where values repeat, some failed write
+ * explains almost any stale read.
  */
 import { FAIL } from '../columns.ts';
 import { partitionIds } from '../search/partitionIds.ts';
@@ -10,7 +10,7 @@ import type { CoreFinder } from './contradiction.ts';
 import type { Violation } from './whatIsWrong.ts';
 import { operationAt } from '../columns.ts';
 
-export interface FailedAfterAll {
+interface FailedAfterAll {
   readonly reason: string;
   /** The row that is recorded as failed. */
   readonly row: number;
@@ -40,8 +40,8 @@ export function* failedAfterAll(
     if (!(yield* finder.allows([row]))) continue;
     const [read, write] = [blocked, row].map((each) => describe(operationAt(columns, each)));
     const reason =
-      `${read} saw the effect of ${write}, which is recorded as failed and so had no effect; ` +
-      'if the outcome is unknown, as after a timeout, record "info"';
+      `Possibly ${read} saw the effect of ${write}, which is recorded as failed; ` +
+      'record "info" only if its outcome was really unknown, as after a timeout';
     return { reason, row };
   }
   return undefined;

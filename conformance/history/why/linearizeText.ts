@@ -1,6 +1,7 @@
 /** The report on one file, for people: the verdict, its reason, and the operations it is about. */
 import { headText } from '../linearizeFiles.ts';
 import type { FileResult } from '../linearizeFiles.ts';
+import { printable } from '../printable.ts';
 import { involvedLines, prefixLines } from './prefixLines.ts';
 
 /** Formats a result as `bisim linearize` prints it. */
@@ -10,5 +11,5 @@ export function linearizeText(result: FileResult): string {
   if (longestPrefix !== undefined) {
     for (const line of prefixLines(longestPrefix)) lines.push(`  ${line}`);
   }
-  return headText(result) + lines.map((line) => `${line}\n`).join('');
+  return headText(result) + lines.map((line) => `${printable(line)}\n`).join('');
 }

@@ -1,6 +1,7 @@
 /** One operation in a few words, as all messages name it. */
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
+import { printable } from '../printable.ts';
 
 /** What they answer is not looked at, or is nothing. */
 const answerless = new Set(['put', 'append', 'delete', 'write']);
@@ -16,5 +17,5 @@ export function operationText(operation: Operation): string {
   const saw = status === 'info' ? '' : ` = ${showValue(result)}`;
   const silent = (result ?? null) === null && (wrote !== '' || counting.has(op));
   const blank = silent || answerless.has(op) || status === 'fail';
-  return `${name}${wrote}${blank ? '' : saw} by ${process} [${invoke},${end}]`;
+  return printable(`${name}${wrote}${blank ? '' : saw} by ${process} [${invoke},${end}]`);
 }

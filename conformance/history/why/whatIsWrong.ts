@@ -14,7 +14,6 @@ import type { Core } from './contradiction.ts';
 import { operationText } from './operationText.ts';
 import type { LongestPrefix } from './explain.ts';
 import { failedAfterAll } from './failedAfterAll.ts';
-import type { FailedAfterAll } from './failedAfterAll.ts';
 import type { Frontier } from './frontier.ts';
 import { lostAppend } from './lostAppend.ts';
 import { sentence } from './sentence.ts';
@@ -39,10 +38,18 @@ export interface Violation {
 }
 
 export function* whatIsWrong(violation: Violation): Turns<Wrong> {
-  const { columns, failed, model, describe, frontier, beginning } = violation;
+  const { columns, model, frontier, beginning } = violation;
   const finder = yield* CoreFinder.of(columns, frontier, model, beginning.earlier);
   const after = yield* failedAfterAll(violation, finder);
-  if (after !== undefined) return yield* besideFailed(violation, finder, after);
+  const wrong = yield* asRecorded(violation, finder);
+  if (after === undefined) return wrong;
+  const rows = [after.row, ...wrong.rows].sort((a, b) => columns.invoke[a]! - columns.invoke[b]!);
+  return { ...wrong, rows, reason: `${wrong.reason}. ${after.reason}` };
+}
+
+/** Explains the violation on the assumption that every status was recorded correctly. */
+function* asRecorded(violation: Violation, finder: CoreFinder): Turns<Wrong> {
+  const { columns, failed, model, describe } = violation;
   const lost = model.registers && (yield* lostAppend(columns, failed.partition));
   const { key } = failed.partition;
   const rows = Int32Array.from(lost?.rows ?? []);
@@ -56,26 +63,6 @@ export function* whatIsWrong(violation: Violation): Turns<Wrong> {
   const core = yield* finder.find();
   const reason = yield* contradiction(violation, finder, core);
   return { reason, ...(yield* shown(violation, core)) };
-}
-
-/** What was seen may be right without the failed operation too, but for what came before. */
-function* besideFailed(
-  violation: Violation,
-  finder: CoreFinder,
-  { reason, row }: FailedAfterAll,
-): Turns<Wrong> {
-  const { columns, model, frontier } = violation;
-  const { key, rows } = frontier.partition;
-  const seen = rows[frontier.blocked] as number;
-  const alone = { key, rows: Int32Array.of(seen) };
-  if ((yield* verdictOn(columns, alone, model)) === 'violation') {
-    return { reason, rows: [row, seen], minimal: true };
-  }
-  const core = yield* shown(violation, yield* finder.find());
-  const { invoke } = columns;
-  const all = [row, ...core.rows];
-  all.sort((a, b) => (invoke[a] as number) - (invoke[b] as number));
-  return { reason, rows: all, minimal: core.minimal };
 }
 
 function textOf({ columns, describe }: Violation, row: number): string {

@@ -234,6 +234,18 @@ describe('a reason is about the whole history', () => {
     expect(reasonOf(second, queue as Model)).toContain('dequeue "k" = 1 by 31 [200,201]');
   });
 
+  it('reports a stale read before a failed write of the same value', () => {
+    const [cas, ...others] = rows(
+      ['cas', [2, 1], null, 1, 2],
+      ['put', 1, null, 3, 4],
+      ['put', 2, null, 5, 6],
+      ['get', null, 1, 7, 8],
+    );
+    expect(reasonOf([{ ...cas!, status: 'fail' }, ...others])).toMatch(
+      /^get .* is stale: .*\. Possibly .* cas /,
+    );
+  });
+
   it('tells who saw what a failed operation did, as timeouts are often recorded', () => {
     const failed = (op: string, value: unknown, result: unknown = null): Operation => {
       return { ...(rows([op, value, result, 1, 2])[0] as Operation), process: 9, status: 'fail' };
@@ -242,8 +254,9 @@ describe('a reason is about the whole history', () => {
     const put = rows(['put', 'a', null, 3, 4]);
 
     expect(reasonOf([failed('put', 3), ...get(3)])).toBe(
-      'get "k" = 3 by 1 [5,6] saw the effect of put "k" 3 by 9 [1,2], which is recorded as failed and so ' +
-        'had no effect; if the outcome is unknown, as after a timeout, record "info"',
+      'get "k" = 3 by 1 [5,6] is impossible: nothing ever wrote 3. Possibly get "k" = 3 by 1 [5,6] ' +
+        'saw the effect of put "k" 3 by 9 [1,2], which is recorded as failed; record "info" only if ' +
+        'its outcome was really unknown, as after a timeout',
     );
     expect(reasonOf([failed('append', 'b'), ...put, ...get('ab')])).toContain(
       'append "k" "b" by 9',

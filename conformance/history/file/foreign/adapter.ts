@@ -9,6 +9,8 @@ export interface Adapter {
   take(record: Fields): readonly Fields[];
   /** Refuses what only all records together show. */
   finish?(): void;
+  /** The fields that `take` has ignored so far. */
+  readonly unread?: Iterable<string>;
   /** What the program means, known once all records are taken. */
   readonly suggested?: Suggested | undefined;
 }

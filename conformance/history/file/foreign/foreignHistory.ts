@@ -66,6 +66,7 @@ export async function readForeign(
   } catch (cause) {
     throw new HistoryError(`${source.name}: ${(cause as Error).message}`, { cause });
   }
+  for (const field of adapter?.unread ?? []) reader.noteUnread(field);
   const suggested = {
     ...(begun === undefined ? {} : { init: begun }),
     ...(format.startsWith('session') ? { timeless: true as const } : {}),

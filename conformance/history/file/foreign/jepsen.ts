@@ -24,6 +24,12 @@ interface Call {
 
 const types = ['invoke', 'ok', 'fail', 'info'];
 
+/** The fields that are read, and Jepsen's own annotations, which no checker needs. */
+const knownFields = new Set([
+  ...'type f key value result output index process client thread worker'.split(' '),
+  ...'time error exception node'.split(' '),
+]);
+
 /** Elle's own histories leave `f` out, and others `process` where there is one. */
 export function isJepsen(record: Fields): boolean {
   if ('f' in record) return 'type' in record;
@@ -45,6 +51,7 @@ export class JepsenEvents implements Adapter {
   /** What the calls so far were; of an end alone `[1 2]` does not say whether 1 is a key. */
   #isKeyed = false;
   readonly #told = new ToldFields();
+  readonly unread = new Set<string>();
   suggested: Suggested | undefined;
 
   finish(): void {
@@ -64,6 +71,7 @@ export class JepsenEvents implements Adapter {
     const isLater = Number.isSafeInteger(index) && (index as number) > this.#time;
     this.#time = isLater ? (index as number) : this.#time + 1;
     if (process === 'nemesis') return [];
+    for (const field in event) if (!knownFields.has(field)) this.unread.add(field);
     const time = this.#time;
     const told = key === undefined ? {} : { key };
     if (type === 'invoke') {
@@ -156,22 +164,30 @@ function keyedValue([key, ...own]: readonly unknown[]): [key: unknown, own: unkn
 
 const partKinds = ['r', 'w', 'append'];
 
+/** Knossos spells out what Elle abbreviates. */
+function partKind(word: unknown): unknown {
+  const name = plain(word);
+  return name === 'read' ? 'r' : name === 'write' ? 'w' : name;
+}
+
 function isTransaction(value: unknown): value is unknown[][] {
   if (!Array.isArray(value) || value.length === 0) return false;
-  return value.every((part) => Array.isArray(part) && partKinds.includes(plain(part[0]) as string));
+  return value.every(
+    (part) => Array.isArray(part) && partKinds.includes(partKind(part[0]) as string),
+  );
 }
 
 function calledPart(part: unknown): unknown {
   if (!Array.isArray(part)) return part;
   const [kind, key, value = null] = part as unknown[];
-  const name = plain(kind);
+  const name = partKind(kind);
   return [name, key, name === 'r' ? null : value];
 }
 
 function resultOf(f: unknown, value: unknown, open: Open): unknown {
   if (f === 'txn' || isTransaction(value)) {
     const parts = Array.isArray(value) ? (value as unknown[][]) : [];
-    return parts.flatMap(([kind, , seen = null]) => (plain(kind) === 'r' ? [seen] : []));
+    return parts.flatMap(([kind, , seen = null]) => (partKind(kind) === 'r' ? [seen] : []));
   }
   if (f === 'cas') return true;
   const seen = open.isKeyed && Array.isArray(value) ? (value as unknown[])[1] : value;

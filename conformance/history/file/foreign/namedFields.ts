@@ -47,6 +47,12 @@ export class NamedRecords implements Adapter {
   #isSeenBeside = false;
   #nameless = 0;
   readonly #told = new ToldFields();
+  readonly #present = new Set<string>();
+  readonly #read = new Set<string>();
+
+  get unread(): readonly string[] {
+    return [...this.#present].filter((name) => !this.#read.has(name));
+  }
 
   get suggested(): Suggested | undefined {
     return this.#nameless === 0 ? undefined : { nameless: true };
@@ -59,7 +65,11 @@ export class NamedRecords implements Adapter {
   take(given: Fields): readonly Fields[] {
     const record = withoutTags(given);
     const fields = this.#withOutcome(this.#fieldsOf(record), record);
-    const of = (field: Field): unknown => record[fields.get(field) ?? ''];
+    const of = (field: Field): unknown => {
+      const name = fields.get(field) ?? '';
+      this.#read.add(name);
+      return record[name];
+    };
     const process = this.#who(fields, of);
     const type = fields.has('type') ? plain(of('type')) : '';
     if (fields.has('time') && begins.includes(type)) {
@@ -124,6 +134,7 @@ export class NamedRecords implements Adapter {
   #fieldsOf(record: Fields): ReadonlyMap<Field, string> {
     const names = Object.keys(record);
     const all = names.join('\n');
+    if (!this.#known.has(all)) for (const name of names) this.#present.add(name);
     const known = this.#known.get(all) ?? fieldsNamed(names);
     this.#known.set(all, known);
     return known;

@@ -18,6 +18,10 @@ export class PorcupineOperations implements Adapter {
   readonly #named = new NamedRecords();
   suggested: Suggested | undefined;
 
+  get unread(): readonly string[] {
+    return this.#named.unread;
+  }
+
   take({ ClientId = 0, Input, Call, Output, Return }: Fields): readonly Fields[] {
     const times = { invoke: Call, return: Return };
     const [input, output] = [recordOf(Input), recordOf(Output)];
