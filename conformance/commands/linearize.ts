@@ -1,9 +1,10 @@
 /** `bisim linearize` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { consistencyNames, isolationLevels, sessionGuarantees } from '../history/consistency.ts';
+import { specFlags, type SpecFlags } from './linearize/specFlags.ts';
 import { verbFlags, type VerbFlags } from './verb.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends VerbFlags, SpecFlags {
   readonly model?: string;
   readonly init?: string;
   readonly consistency: string;
@@ -34,7 +35,7 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
       'JSON, logs), Porcupine and etcd, optionally gzipped. Exit codes: 0 ok, 1 violation, ' +
       '2 bad input, 4 inconclusive.\n\n' +
       `Consistency models: ${consistencyNames.join(', ')}. The last ` +
-      `${isolationLevels.length} are transaction isolation levels. N is in the history’s time unit. ` +
+      `${isolationLevels.length} and causal are transaction isolation levels. N is in the history’s time unit. ` +
       'GUARANTEE is one of ' +
       `${sessionGuarantees.join(', ')}.\n\n` +
       'Example: bisim linearize run.jsonl --limit 10s --html run.html',
@@ -113,13 +114,20 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
         brief: 'Number of threads for checking several files (default: one per CPU core)',
         optional: true,
       },
+      ...specFlags,
     },
   },
   loader: async () => {
     const { runVerb } = await import('./verb.ts');
     const { linearize } = await import('./linearize/linearize.ts');
     return async ({ json, debug, reporter, ...flags }: Flags, ...files: string[]) => {
-      const shared = { json, debug, ...(reporter === undefined ? {} : { reporter }) };
+      const { jarSha256 } = flags;
+      const shared = {
+        json,
+        debug,
+        ...(jarSha256 && { jarSha256 }),
+        ...(reporter === undefined ? {} : { reporter }),
+      };
       await runVerb('linearize', shared, ({ signal, cwd }) =>
         linearize({ ...flags, files, cwd, signal, drawn: showsHtml(reporter) }),
       );

@@ -14,14 +14,22 @@ import { HistoryFileError } from './file/lineReader.ts';
 import { printable } from './printable.ts';
 import { showValue } from './interner.ts';
 import { nowMs } from './turns.ts';
-import { HistoryError, OperationError } from './operation.ts';
+import { HistoryError, ModelLimit, OperationError } from './operation.ts';
 import type { TimelineOptions, Band } from './why/timeline.ts';
 import type { Operation } from './operation.ts';
+
+/** A model built for one history, with remarks for the report. */
+export interface DerivedModel {
+  readonly model: Model;
+  readonly notes: readonly string[];
+}
 
 /** Options for {@link linearizeFiles}. */
 export interface LinearizeOptions {
   /** A built-in model's name or a custom model. Default: inferred from the operations. */
   readonly model?: string | Model;
+  /** Builds the model once the history has been read, instead of `model` and `init`. */
+  readonly modelFactory?: { readonly name: string; build(history: Columns): Promise<DerivedModel> };
   /** The initial state; for `kv` and `register`, the initial value of every key. */
   readonly init?: unknown;
   /** The name of the consistency model. Default: `linearizable`. */
@@ -117,11 +125,41 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
   if (columns.status.subarray(0, columns.count).every((status) => status === FAIL)) {
     throw new HistoryError(`${name}: every operation failed, so there is nothing to check`);
   }
-  const model = await begunWith(
-    given ?? (await fitting(columns, name, options.init)),
-    options.init,
-    columns,
-  );
+  const { modelFactory, init } = options;
+  const input = { file, columns, asked, begin };
+  if (modelFactory === undefined) {
+    const model = await begunWith(given ?? (await fitting(columns, name, init)), init, columns);
+    return checkFile(input, { model, notes: [] }, options);
+  }
+  let derived: DerivedModel;
+  try {
+    derived = await modelFactory.build(columns);
+  } catch (cause) {
+    if (!(cause instanceof ModelLimit)) throw placed(cause, name, columns);
+    const seconds = (nowMs() - begin) / 1000;
+    return { ...inconclusive(columns, cause.message), file, model: modelFactory.name, seconds };
+  }
+  return checkFile(input, derived, options);
+}
+
+function inconclusive({ count }: Columns, reason: string): HistoryResult {
+  return { verdict: 'unknown', operations: count, steps: 0, reason };
+}
+
+interface FileInput {
+  readonly file: string;
+  readonly columns: Columns;
+  readonly asked: Consistency;
+  /** When reading began, in milliseconds. */
+  readonly begin: number;
+}
+
+async function checkFile(
+  { file, columns, asked, begin }: FileInput,
+  { model, notes: modelNotes }: DerivedModel,
+  options: LinearizeOptions,
+): Promise<FileResult> {
+  const { name = file } = options;
   if (model.name === 'register') refuseForgottenKeys(columns, name);
   const isTimeless = columns.suggested?.timeless === true;
   const consistency = overTransactions(asked, model, isTimeless);
@@ -129,21 +167,36 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
   const { limitMs, maxMemoryBytes, signal, known } = options;
   const sofar = (result: HistoryResult): void =>
     known?.({ ...result, file, model: model.name, seconds: (nowMs() - begin) / 1000 });
-  sofar({ verdict: 'unknown', operations: columns.count, steps: 0, spent: 'time', reason: slow });
+  sofar({ ...inconclusive(columns, slow), spent: 'time' });
+  let violation: HistoryResult | undefined;
   const settings = {
     ...(limitMs === undefined ? {} : { limitMs }),
     ...(maxMemoryBytes === undefined ? {} : { maxMemoryBytes }),
     ...(signal === undefined ? {} : { signal }),
     ...(options.order === true ? { order: true } : {}),
-    onViolation: sofar,
+    onViolation: (found: HistoryResult): void => {
+      violation = found;
+      sofar(found);
+    },
   };
   const result = await whateverTexts(columns, model, (all) => {
     return checkHistory(all, model, consistency, settings);
   }).catch((cause: unknown) => {
+    // Explaining a violation tries further steps, and a failure in those does not undo it.
+    if (violation !== undefined && options.modelFactory && cause instanceof HistoryError) {
+      return { ...violation, notes: [`no further explanation: ${cause.message}`] };
+    }
+    if (cause instanceof ModelLimit) return inconclusive(columns, cause.message);
     throw placed(cause, name, columns);
   });
   const timed = result.verdict === 'ok' ? [] : originNote(columns);
-  const notes = [...tornNote(columns), ...unreadNote(columns), ...timed, ...(result.notes ?? [])];
+  const notes = [
+    ...tornNote(columns),
+    ...unreadNote(columns),
+    ...modelNotes,
+    ...timed,
+    ...(result.notes ?? []),
+  ];
   const seconds = (nowMs() - begin) / 1000;
   const checked = {
     file,

@@ -27,7 +27,10 @@ export interface Model<S = unknown> {
   step(state: S, operation: Operation): S | undefined;
   /** Operations in different partitions are checked independently. Default: one partition. */
   partition?(operation: Operation): unknown;
-  /** Returns true for read-only operations, which speeds up the search. */
+  /**
+   * Returns true for read-only operations, which speeds up the search. If a state is a set of
+   * possibilities, such an operation may narrow it.
+   */
   pure?(operation: Operation): boolean;
   /**
    * Hashes a state; required for class instances. Without `equal`, states with the same hash are
@@ -42,6 +45,10 @@ export interface Model<S = unknown> {
   refuses?(operation: Shape): string | undefined;
   /** Formats an operation for reports. */
   describe?(operation: Operation): string;
+  /** Formats a state for reports. */
+  describeState?(state: S): string;
+  /** Explains, for reports, why `step` rejects the operation in this state. */
+  whyNot?(state: S, operation: Operation): string;
   /** Builds a custom {@link Machine} for the search to use instead of `step`. */
   compile?(columns: Columns, partition: Partition): Turns<Machine>;
   /** For the built-in models of registers, whose values are searched as integers. */

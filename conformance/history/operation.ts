@@ -64,6 +64,9 @@ export class HistoryError extends Error {
   }
 }
 
+/** Thrown by a model that exceeds its own limits. The check is then inconclusive. */
+export class ModelLimit extends HistoryError {}
+
 /** One operation of a history that cannot be checked, by its place there. */
 export class OperationError extends HistoryError {
   readonly at: number;

@@ -7,14 +7,16 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Consistency } from '../../history/consistency.ts';
 import { linearizeEach } from '../../history/linearizeFiles.ts';
-import type { FileResult } from '../../history/linearizeFiles.ts';
+import type { FileResult, LinearizeOptions } from '../../history/linearizeFiles.ts';
 import type { Model } from '../../history/model.ts';
 import { HistoryError } from '../../history/operation.ts';
 import type { Band } from '../../history/why/timeline.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { isOfTransactions } from '../../history/consistency.ts';
+import type { SpecFlags } from './specFlags.ts';
 
 interface FilesToCheck {
+  readonly specFlags: SpecFlags;
   readonly files: readonly string[];
   readonly model?: string;
   /** As JSON. */
@@ -36,6 +38,7 @@ interface FilesToCheck {
 /** What a worker is given; it can be copied to another thread. */
 export interface FileJob {
   readonly file: string;
+  readonly specFlags?: SpecFlags;
   readonly model?: string;
   /** As JSON. */
   readonly init?: string;
@@ -51,6 +54,10 @@ export interface FileJob {
 /** Is it the path of a model, rather than the name of one? */
 export const isModelFile = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
 
+/** A user's model or spec may spend any time in one step, so it runs in a thread that can be stopped. */
+const runsUserCode = ({ model = '', specFlags }: Pick<FileJob, 'model' | 'specFlags'>): boolean =>
+  isModelFile(model) || specFlags?.spec !== undefined;
+
 /** Below this many bytes in all, starting threads costs more than it saves. */
 const threadsFromBytes = 4 * 1024 * 1024;
 
@@ -63,7 +70,7 @@ async function workerPath(): Promise<string | undefined> {
 export async function checkFiles(o: FilesToCheck): Promise<FileResult[]> {
   const jobs = o.files.map((file) => jobOf(o, file));
   const threads = jobs.length === 1 ? 1 : Math.min(o.workers ?? (await cores()), jobs.length);
-  const own = o.model !== undefined && isModelFile(o.model);
+  const own = runsUserCode(o);
   const several = threads > 1 && (o.workers !== undefined || large(o));
   // A thread has no standard input.
   const path = own || several ? await workerPath() : undefined;
@@ -113,9 +120,10 @@ export async function checkJob(
     signal,
     name: file === '-' ? 'standard input' : file,
     ...named,
+    ...(await specOption(job, signal)),
     ...(init === undefined ? {} : { init: initOf(init) }),
     ...(job.order === true ? { order: true } : {}),
-    ...(known === undefined || model === undefined || !isModelFile(model)
+    ...(known === undefined || !runsUserCode(job)
       ? {}
       : { known: (sofar) => known({ ...sofar, file }) }),
     ...(limitMs === undefined ? {} : { limitMs }),
@@ -124,6 +132,19 @@ export async function checkJob(
   return results.map((result, at) => {
     return { ...result, file: results.length === 1 ? file : `${file}#${at + 1}` };
   });
+}
+
+async function specOption(
+  { specFlags = {}, cwd, limitMs }: FileJob,
+  signal: AbortSignal,
+): Promise<LinearizeOptions> {
+  const { spec } = specFlags;
+  if (spec === undefined) return {};
+  const { specModel, specName } = await import('./spec/specModel.ts');
+  const options = { ...specFlags, spec, cwd, limitMs, signal };
+  return {
+    modelFactory: { name: specName(spec), build: (columns) => specModel(options, columns) },
+  };
 }
 
 async function namedModel(name: string, cwd: string): Promise<Model> {
@@ -144,6 +165,7 @@ function jobOf(o: FilesToCheck, file: string): FileJob {
   const { model, init, named, recover, limitMs, timeline, cwd } = o;
   return {
     file,
+    specFlags: o.specFlags,
     consistency: named,
     recover,
     cwd,

@@ -11,8 +11,9 @@ import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { checkFiles } from './checkFiles.ts';
 import { repeatCommand } from './repeat.ts';
+import { specFlagsOf, type SpecFlags } from './specFlags.ts';
 
-export interface LinearizeRequest {
+export interface LinearizeRequest extends SpecFlags {
   readonly files: readonly string[];
   readonly model?: string;
   readonly init?: string;
@@ -42,9 +43,11 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       'bisim linearize history.jsonl',
     );
   }
+  const specFlags = specFlagsOf(request);
   const repeat = (named: readonly string[]): string =>
     repeatCommand({
       files: named,
+      specFlags,
       consistency,
       recover,
       ...(limit && { limit }),
@@ -56,7 +59,15 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const isDrawn = request.html !== undefined || request.drawn === true;
   const drawn = isDrawn ? { timeline: { bands: await bands(request) } } : {};
   const results = await failing(() =>
-    checkFiles({ ...request, ...timed, ...drawn, consistency: asked, named: consistency, repeat }),
+    checkFiles({
+      ...request,
+      ...timed,
+      ...drawn,
+      specFlags,
+      consistency: asked,
+      named: consistency,
+      repeat,
+    }),
   );
   const all = together(results);
   if (request.html !== undefined) await write(resolve(request.cwd, request.html), results);

@@ -19,7 +19,9 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
     throw new UsageError(
       'no-model',
       `unknown model ${name}`,
-      `Use one of ${modelNames.join(', ')}, or a file that exports \`model\`, such as ./stack.ts.`,
+      name.endsWith('.tla')
+        ? `Use --spec ${name}.`
+        : `Use one of ${modelNames.join(', ')}, or a file that exports \`model\`, such as ./stack.ts.`,
     );
   }
   const path = resolve(cwd, name);
@@ -51,7 +53,17 @@ function faultOf(value: unknown): string | undefined {
   if (typeof init === 'function') return 'exports a model whose init is a function, not a state';
   if (typeof step !== 'function')
     return 'exports a model without a function step(state, operation)';
-  const optional = ['partition', 'pure', 'hash', 'equal', 'requires', 'refuses', 'describe'];
+  const optional = [
+    'partition',
+    'pure',
+    'hash',
+    'equal',
+    'requires',
+    'refuses',
+    'describe',
+    'describeState',
+    'whyNot',
+  ];
   const odd = optional.find((each) => !['undefined', 'function'].includes(typeof others[each]));
   return odd === undefined ? undefined : `exports a model whose ${odd} is not a function`;
 }

@@ -40,6 +40,7 @@ function watching(model: Model): Model {
     ...(partition === undefined
       ? {}
       : { partition: (o) => calling(model, 'partition', o, () => partition.call(model, o)) }),
+    ...(model.describeState && { describeState: model.describeState.bind(model) }),
     ...(hash === undefined ? {} : { hash: (state) => hashed(model, state) }),
     ...(equal === undefined
       ? {}

@@ -77,7 +77,8 @@ class StepMachine implements Machine {
   }
 
   show(state: number): string {
-    return showValue(this.#states[state]);
+    const value = this.#states[state];
+    return this.#model.describeState?.(value) ?? showValue(value);
   }
 
   #state(value: unknown): number {
@@ -121,7 +122,13 @@ export function unsplit(model: Model): Model {
   if (partition === undefined) return model;
   const { init, hash, equal, ...others } = model;
   const { partitionColumn: _column, registers: _registers, ...unread } = others;
-  const { compile: _compile, valueSteps: _steps, ...rest } = unread;
+  const {
+    compile: _compile,
+    valueSteps: _steps,
+    describeState: _state,
+    whyNot: _why,
+    ...rest
+  } = unread;
   type Whole = ReadonlyMap<number, unknown>;
   const table = new Interner();
   const part = (operation: Operation): number => table.intern(partition(operation));

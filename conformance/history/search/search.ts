@@ -212,7 +212,8 @@ export class Search {
       if (op < 0) break;
       const does = effect[op] as number;
       const after = this.#machine.next(state, does);
-      if (after !== -1 && this.#atOnce[does] === 1) {
+      // A read that narrows a set of possible states may belong later, so it is a branch point.
+      if (after === state && this.#atOnce[does] === 1) {
         this.#take(op);
         entry = next[before] as number;
         continue;

@@ -125,7 +125,8 @@ export class SequentialSearch {
       again = false;
       for (let session = 0; session < this.#heads.length; session += 1) {
         for (let op = this.#head(session); op !== undefined; op = this.#head(session)) {
-          if (!(this.#operation(op).pure && this.#after(op) !== -1)) break;
+          const { pure, part } = this.#operation(op);
+          if (!pure || this.#after(op) !== this.#states[part]) break;
           this.#take(op);
           again = true;
         }

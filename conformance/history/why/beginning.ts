@@ -47,14 +47,15 @@ export function* beginningOf(
     if (after !== state) changed = rowOf(op);
     state = after;
   }
-  const shown = showValue(value);
+  const shown = model.describeState?.(value) ?? showValue(value);
   const next = candidates(partition, order).slice(0, refusedMax);
   const refused = next.map((op): Refused => {
     const operation = operationAt(columns, rowOf(op));
     const text = describe(operation);
     const why =
       machine.next(state, machine.effect[op] as number) === -1
-        ? `impossible while the state is ${shown}`
+        ? (model.whyNot?.(value, seenByModel(operation)) ??
+          `impossible while the state is ${shown}`)
         : `possible here, but nothing legal can follow ${text}`;
     return { operation, ...(model.describe && { told: text }), why };
   });

@@ -1,0 +1,247 @@
+/**
+ * Finds the rules for every operation of a history. An inferred rule must use all recorded fields,
+ * since dropping one could hide a violation; only an explicit `--action` may ignore a field.
+ */
+import { operationNamed } from '../../../history/file/foreign/operationNames.ts';
+import { asking } from '../../../history/file/lineReader.ts';
+import { showValue } from '../../../history/interner.ts';
+import type { Operation } from '../../../history/operation.ts';
+import { UsageError } from '../../../sources/usageError.ts';
+import { fieldArgument, ruleExample, ruleText, usesField } from './rules.ts';
+import type { Field, FieldArgument, Rule } from './rules.ts';
+
+/** What rules may refer to. */
+export interface Signature {
+  /** The parameter names of each action of Next. */
+  readonly actions: ReadonlyMap<string, readonly string[]>;
+  readonly variables: readonly string[];
+}
+
+export interface Mapping {
+  /** By operation name; an operation may follow any one of its rules. */
+  readonly rules: ReadonlyMap<string, readonly Rule[]>;
+  /** No action takes the key, so each key has its own instance of the spec. */
+  readonly isPerKey: boolean;
+  readonly notes: readonly string[];
+}
+
+const processParameter = /^(?:process|proc|self|client|thread)$/i;
+const resultName = /^(?:result|res|ret|retval|response|reply|output)$/i;
+const withoutResult = /^(?:put|append|delete|enqueue|push|add|increment|decrement|release|unlock)$/;
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ['read', 'get'],
+  ['write', 'put'],
+]);
+
+const normalized = (name: string): string => name.toLowerCase().replace(/[-_]/g, '');
+
+function canonical(name: string): string {
+  const word = /^[a-z]+$/.test(normalized(name))
+    ? operationNamed(normalized(name))
+    : normalized(name);
+  return synonyms.get(word) ?? word;
+}
+
+/** The names that match an operation best: exactly, regardless of case, or as a synonym. */
+export function namesMatching(op: string, names: readonly string[]): readonly string[] {
+  const matches = [String, normalized, canonical].map((form) =>
+    names.filter((name) => form(name) === form(op)),
+  );
+  return matches.find(({ length }) => length > 0) ?? [];
+}
+
+/** `history` holds only operations that may have taken effect. */
+export function mapOperations(
+  history: readonly Operation[],
+  explicit: readonly Rule[],
+  signature: Signature,
+): Mapping {
+  for (const rule of explicit) checkRule(rule, signature);
+  const byName = new Map<string, Operation[]>(history.map(({ op }) => [op, []]));
+  for (const operation of history) byName.get(operation.op)!.push(operation);
+  const attempt = (takesKey: boolean): Map<string, readonly Rule[]> =>
+    new Map(
+      [...byName].map(([op, all]) => {
+        const names = namesMatching(
+          op,
+          explicit.map((rule) => rule.op),
+        );
+        const given = explicit.filter((rule) => names.includes(rule.op));
+        return [op, given.length > 0 ? given : inferRule(all, signature, takesKey)];
+      }),
+    );
+  const missing = (rules: Mapping['rules']): string[] =>
+    [...rules].flatMap(([op, { length }]) => (length === 0 ? [op] : []));
+  const takesKey = (rules: Mapping['rules']): boolean =>
+    [...rules.values()].flat().some((rule) => usesField(rule, 'key'));
+  const [keyed, keyless] = [attempt(true), attempt(false)];
+  const rules =
+    missing(keyless).length < missing(keyed).length && !takesKey(keyless) ? keyless : keyed;
+  const [unmapped] = missing(rules);
+  if (unmapped !== undefined) throw noRule(byName.get(unmapped)!, signature);
+  const isPerKey = !takesKey(rules) && has(history, 'key');
+  const withoutKey = isPerKey ? history.find(({ key }) => key === null) : undefined;
+  if (withoutKey !== undefined) {
+    const message = `no action takes the key, so keys are checked separately, but ${showValue(withoutKey.op)} has no key`;
+    throw new UsageError(
+      'bad-action',
+      message,
+      `Record a key for every operation, or pass it to the actions: ${ruleExample}.`,
+    );
+  }
+  const ignored = [...rules].flatMap(([op, own]) =>
+    recordedFields(byName.get(op)!)
+      .filter(
+        (field) => !(isPerKey && field === 'key') && own.some((rule) => !usesField(rule, field)),
+      )
+      .map((field) => `the ${field} of ${op}`),
+  );
+  const notes = [
+    `actions${isPerKey ? ', with one instance of the spec per key' : ''}: ${[...rules.values()].flat().map(ruleText).join(', ')}`,
+    ...(ignored.length === 0 ? [] : [`not checked: ${ignored.join(', ')}`]),
+  ];
+  return { rules, isPerKey, notes };
+}
+
+function has(operations: readonly Operation[], field: Field): boolean {
+  return operations.some((each) =>
+    field === 'result'
+      ? asking.includes(canonical(each.op)) || (each.status === 'ok' && each.result !== null)
+      : each[field] !== null,
+  );
+}
+
+const recordedFields = (operations: readonly Operation[]): Field[] =>
+  (['key', 'value', 'result'] as const).filter((field) => has(operations, field));
+
+/** Returns one rule for operations of the same name, or none if their fields do not fit the action. */
+function inferRule(
+  operations: readonly Operation[],
+  signature: Signature,
+  takesKey: boolean,
+): Rule[] {
+  const { op } = operations[0]!;
+  const [action, ...others] = namesMatching(op, [...signature.actions.keys()]);
+  if (action === undefined || others.length > 0) return [];
+  const params = signature.actions.get(action)!;
+  const key = takesKey && has(operations, 'key') ? [fieldArgument('key')] : [];
+  const variables = signature.variables.filter((name) => resultName.test(name));
+  for (const values of valueLayouts(operations, params)) {
+    const withResult = assign(params, [...key, ...values, fieldArgument('result')]);
+    const args = assign(params, [...key, ...values]);
+    if (args !== undefined && !has(operations, 'result')) {
+      // Results that are all null may be unrecorded, or may be what a broken system returned.
+      const isAmbiguous = variables.length > 0 && !withoutResult.test(canonical(op));
+      return isAmbiguous ? [] : [{ op, calls: [{ action, args }] }];
+    }
+    if (args !== undefined && variables.length === 1) {
+      return [
+        { op, calls: [{ action, args }], returns: { kind: 'variable', name: variables[0]! } },
+      ];
+    }
+    if (withResult !== undefined && mayReturn(operations, params))
+      return [{ op, calls: [{ action, args: withResult }] }];
+  }
+  return [];
+}
+
+/** Without a recorded result, a spare parameter is more likely an input that the history lacks. */
+function mayReturn(operations: readonly Operation[], params: readonly string[]): boolean {
+  const isUnanswered = operations.every(({ status }) => status === 'info');
+  return (
+    isUnanswered ||
+    has(operations, 'result') ||
+    params.some((name) => /^r$/i.test(name) || resultName.test(name))
+  );
+}
+
+/** The ways to pass `value`: whole, or split into the elements or fields that all values share. */
+function valueLayouts(
+  operations: readonly Operation[],
+  params: readonly string[],
+): FieldArgument[][] {
+  if (!has(operations, 'value')) return [[]];
+  const whole = [fieldArgument('value')];
+  const partsOf = ({ value }: Operation): string[] =>
+    typeof value === 'object' && value !== null ? Object.keys(value).sort() : [];
+  const first = operations[0]!;
+  const parts = partsOf(first);
+  if (parts.length === 0 || operations.some((each) => partsOf(each).join() !== parts.join()))
+    return [whole];
+  if (Array.isArray(first.value)) {
+    const elements = parts.map((_, index) => fieldArgument('value', index));
+    return first.op === 'cas' ? [elements] : [whole, elements];
+  }
+  const isNamed = parts.every((part) =>
+    params.some((name) => normalized(name) === normalized(part)),
+  );
+  return [isNamed ? parts.map((part) => fieldArgument('value', part)) : whole];
+}
+
+/** Matches arguments to parameters by name, and the remaining ones by position. */
+function assign(
+  params: readonly string[],
+  args: readonly FieldArgument[],
+): FieldArgument[] | undefined {
+  const rest = [...args];
+  const named = params.map((param) => {
+    const index = rest.findIndex(({ field, path }) =>
+      field === 'result'
+        ? resultName.test(param)
+        : normalized(String(path[0] ?? field)) === normalized(param),
+    );
+    if (index >= 0) return rest.splice(index, 1)[0];
+    return processParameter.test(param) ? fieldArgument('process') : undefined;
+  });
+  if (named.filter((each) => each === undefined).length !== rest.length) return undefined;
+  return named.map((each) => each ?? rest.shift()!);
+}
+
+function actionList({ actions }: Signature): string {
+  const texts = [...actions].map(([name, params]) =>
+    params.length === 0 ? name : `${name}(${params.join(', ')})`,
+  );
+  return `The actions of the spec are: ${texts.join(', ') || 'none with a name'}.`;
+}
+
+function noRule(operations: readonly Operation[], signature: Signature): UsageError {
+  const fields = recordedFields(operations).join(', ') || 'no fields';
+  const message = `cannot infer the action for the operation ${showValue(operations[0]!.op)} (recorded: ${fields})`;
+  return new UsageError(
+    'no-action',
+    message,
+    `Map it, as in ${ruleExample} or 'pop=Pop -> VARIABLE'. ${actionList(signature)}`,
+  );
+}
+
+/** Returns the action's parameters. */
+export function requireAction(action: string, signature: Signature): readonly string[] {
+  const params = signature.actions.get(action);
+  if (params !== undefined) return params;
+  throw new UsageError(
+    'no-action',
+    `${action} is not an action of the next-state relation`,
+    actionList(signature),
+  );
+}
+
+function checkRule(rule: Rule, signature: Signature): void {
+  for (const { action, args } of rule.calls) {
+    const { length } = requireAction(action, signature);
+    if (length === args.length) continue;
+    const message = `--action ${ruleText(rule)}: ${action} takes ${length} arguments, not ${args.length}`;
+    throw new UsageError(
+      'bad-action',
+      message,
+      `Write _ for an argument that was not recorded. ${actionList(signature)}`,
+    );
+  }
+  const { returns } = rule;
+  if (returns?.kind !== 'variable' || signature.variables.includes(returns.name)) return;
+  const message = `--action ${ruleText(rule)}: ${returns.name} is not a variable`;
+  throw new UsageError(
+    'bad-action',
+    message,
+    `The variables are: ${signature.variables.join(', ')}.`,
+  );
+}

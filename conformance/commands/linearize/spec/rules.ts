@@ -1,0 +1,163 @@
+/** Parses `--action`, which says how an operation of a history corresponds to actions of a spec. */
+import type { Operation } from '../../../history/operation.ts';
+import { UsageError } from '../../../sources/usageError.ts';
+
+export type Field = 'process' | 'key' | 'value' | 'result';
+
+/** A field of the operation, or a part of one. */
+export interface FieldArgument {
+  readonly kind: 'field';
+  readonly field: Field;
+  readonly path: readonly (string | number)[];
+  /** Reads a JSON array as a set instead of a sequence. */
+  readonly isSet: boolean;
+}
+
+interface Literal {
+  readonly kind: 'literal';
+  readonly value: unknown;
+}
+
+export type Argument = FieldArgument | Literal | { readonly kind: 'any' };
+
+export interface Call {
+  readonly action: string;
+  readonly args: readonly Argument[];
+}
+
+interface ResultVariable {
+  readonly kind: 'variable';
+  readonly name: string;
+  readonly index?: FieldArgument;
+}
+
+export interface Rule {
+  readonly op: string;
+  /** Taken in sequence, as one atomic step. */
+  readonly calls: readonly Call[];
+  /** What the operation's result must equal afterwards. */
+  readonly returns?: Literal | ResultVariable;
+}
+
+export const ruleExample = "--action 'get=Read(key, result)'";
+
+export function fieldArgument(field: Field, ...path: (string | number)[]): FieldArgument {
+  return { kind: 'field', field, path, isSet: false };
+}
+
+export const isField = (argument: Argument, field: Field): argument is FieldArgument =>
+  argument.kind === 'field' && argument.field === field;
+
+export function usesField({ calls, returns }: Rule, field: Field): boolean {
+  if (field === 'result' && returns !== undefined) return true;
+  if (returns?.kind === 'variable' && returns.index?.field === field) return true;
+  return calls.some(({ args }) => args.some((argument) => isField(argument, field)));
+}
+
+/** Returns undefined if the field has no such part. */
+export function select({ field, path }: FieldArgument, operation: Operation): unknown {
+  return path.reduce<unknown>(
+    (value, part) =>
+      typeof value === 'object' && value !== null && Object.hasOwn(value, part)
+        ? (value as Record<string, unknown>)[part]
+        : undefined,
+    operation[field] ?? null,
+  );
+}
+
+export function argumentText(argument: Argument): string {
+  if (argument.kind === 'any') return '_';
+  if (argument.kind === 'literal') return JSON.stringify(argument.value);
+  const path = argument.path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${part}`));
+  const text = argument.field + path.join('');
+  return argument.isSet ? `set(${text})` : text;
+}
+
+export function ruleText({ op, calls, returns }: Rule): string {
+  const texts = calls.map(({ action, args }) =>
+    args.length === 0 ? action : `${action}(${args.map(argumentText).join(', ')})`,
+  );
+  const head = `${op}=${texts.join('; ')}`;
+  if (returns === undefined) return head;
+  if (returns.kind === 'literal') return `${head} -> ${argumentText(returns)}`;
+  return `${head} -> ${returns.name}${returns.index ? `[${argumentText(returns.index)}]` : ''}`;
+}
+
+/** @throws {@link UsageError} if the text is not a valid rule. */
+export function parseRule(text: string): Rule {
+  return new RuleParser(text).rule();
+}
+
+class RuleParser {
+  readonly #text: string;
+  #rest: string;
+
+  constructor(text: string) {
+    this.#text = text;
+    this.#rest = text.trim();
+  }
+
+  rule(): Rule {
+    const op = this.#expect(/^[^=]+/, 'an operation').trim();
+    this.#expect(/^=/, '"="');
+    const calls = [this.#call()];
+    while (this.#accept(/^;/)) calls.push(this.#call());
+    const returns = this.#accept(/^->/) ? { returns: this.#literal() ?? this.#variable() } : {};
+    this.#expect(/^$/, '";", "->" or the end');
+    return { op, calls, ...returns };
+  }
+
+  #call(): Call {
+    const action = this.#expect(/^\w+/, 'an action');
+    if (this.#accept(/^\(\s*\)/) || !this.#accept(/^\(/)) return { action, args: [] };
+    const args = [this.#argument()];
+    while (this.#accept(/^,/)) args.push(this.#argument());
+    this.#expect(/^\)/, '"," or ")"');
+    return { action, args };
+  }
+
+  #argument(): Argument {
+    if (this.#accept(/^_/)) return { kind: 'any' };
+    if (!this.#accept(/^set\s*\(/)) return this.#literal() ?? this.#field();
+    const field = this.#field();
+    this.#expect(/^\)/, '")"');
+    return { ...field, isSet: true };
+  }
+
+  #literal(): Literal | undefined {
+    const text = this.#accept(/^(?:(?:true|false|null|0|-?[1-9]\d{0,9})\b|"[^"\\\p{Cc}]*")/u);
+    return text === undefined ? undefined : { kind: 'literal', value: JSON.parse(text) };
+  }
+
+  #field(): FieldArgument {
+    const field = this.#expect(/^(?:process|key|value|result)\b/, 'process, key, value or result');
+    const path: (string | number)[] = [];
+    for (;;) {
+      const part = this.#accept(/^(?:\.[\w-]+|\[\d{1,9}\])/);
+      if (part === undefined) return fieldArgument(field as Field, ...path);
+      path.push(part.startsWith('.') ? part.slice(1) : Number(part.slice(1, -1)));
+    }
+  }
+
+  #variable(): ResultVariable {
+    const name = this.#expect(/^\w+/, 'a variable or a literal');
+    if (!this.#accept(/^\[/)) return { kind: 'variable', name };
+    const index = fieldArgument(this.#expect(/^(?:process|key)/, 'process or key') as Field);
+    this.#expect(/^\]/, '"]"');
+    return { kind: 'variable', name, index };
+  }
+
+  #accept(pattern: RegExp): string | undefined {
+    const token = pattern.exec(this.#rest)?.[0];
+    if (token !== undefined) this.#rest = this.#rest.slice(token.length).trimStart();
+    return token;
+  }
+
+  #expect(pattern: RegExp, what: string): string {
+    const token = this.#accept(pattern);
+    if (token !== undefined) return token;
+    const found = this.#rest === '' ? 'the end' : JSON.stringify(this.#rest);
+    const message = `--action ${JSON.stringify(this.#text)}: expected ${what}, found ${found}`;
+    throw new UsageError('bad-action', message, `Example: ${ruleExample}.`);
+  }
+}

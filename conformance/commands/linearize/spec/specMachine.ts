@@ -1,0 +1,214 @@
+/**
+ * Makes a nondeterministic spec deterministic by the subset construction: the model's state is the
+ * set of spec states that the operations so far may have led to, closed under the silent actions.
+ */
+import { textOf } from '../../../engine/tlaValues.ts';
+import { spend } from '../../../engine/value/budget.ts';
+import { apply } from '../../../engine/value/functions.ts';
+import { SetLike, type Value } from '../../../engine/value/value.ts';
+import { ValueIds } from '../../../engine/valueIds.ts';
+import { sameValue, showValue } from '../../../history/interner.ts';
+import { HistoryError, type Operation } from '../../../history/operation.ts';
+import { ValueTable } from '../../../value/table.ts';
+import type { CompiledSpec } from './compiledSpec.ts';
+import type { Mapping } from './mapping.ts';
+import { argumentText, isField, select, type Call, type Rule } from './rules.ts';
+import { SpecSteps, statesMax, tooManyStates, type Arguments, type State } from './specSteps.ts';
+import type { SpecValues } from './specValues.ts';
+
+export class StateSet {
+  constructor(
+    /** Equal exactly for equal sets. */
+    readonly key: string,
+    readonly states: readonly State[],
+    private readonly variables: readonly string[],
+  ) {}
+
+  toString(): string {
+    const texts = this.states
+      .slice(0, shownMax)
+      .map((state) =>
+        state.map((value, index) => `${this.variables[index]} = ${shortText(value)}`).join(' /\\ '),
+      );
+    const more = this.states.length - texts.length;
+    return texts.join(' or ') + (more > 0 ? ` or one of ${more} more` : '');
+  }
+}
+
+const shownMax = 3;
+const shorten = (text: string): string => (text.length > 160 ? `${text.slice(0, 160)}…` : text);
+const shortText = (value: Value): string => shorten(textOf(value));
+
+const callText = (action: string, args: Arguments): string =>
+  args.length === 0
+    ? action
+    : `${action}(${args.map((each) => (each === undefined ? '_' : shortText(each))).join(', ')})`;
+
+interface MachineOptions {
+  readonly spec: CompiledSpec;
+  readonly rules: Mapping['rules'];
+  readonly values: SpecValues;
+  readonly silent: readonly string[];
+}
+
+export class SpecMachine {
+  readonly initial: StateSet;
+  readonly #options: MachineOptions;
+  readonly #steps: SpecSteps;
+  readonly #ids = new ValueIds(new ValueTable());
+
+  constructor(options: MachineOptions) {
+    this.#options = options;
+    this.#steps = new SpecSteps(options.spec);
+    this.initial = this.#closure(this.#steps.initial());
+  }
+
+  step({ states }: StateSet, operation: Operation): StateSet | undefined {
+    const next = this.#rulesFor(operation).flatMap((rule) => {
+      let reached = states;
+      for (const [index, call] of rule.calls.entries()) {
+        reached = this.#take(
+          index === 0 ? reached : this.#closure(reached).states,
+          call,
+          operation,
+        );
+      }
+      return reached.filter((state) => this.#hasResult(state, rule, operation));
+    });
+    return next.length === 0 ? undefined : this.#closure(next);
+  }
+
+  isReadOnly(operation: Operation): boolean {
+    const { occurrences } = this.#options.spec;
+    // All rules count: the explanation drops a read-only operation to see whether its result is at fault.
+    return (this.#options.rules.get(operation.op) ?? []).every(({ calls }) =>
+      calls.every(({ action }) => occurrences.get(action)!.every(({ isReadOnly }) => isReadOnly)),
+    );
+  }
+
+  /**
+   * A client's request that the cfg's sets exclude says nothing about the system under test.
+   * @throws {@link HistoryError} for such a request, which would otherwise look like a violation.
+   */
+  checkRequest(operation: Operation): void {
+    const request: Operation = { ...operation, status: 'info' };
+    const excluded = this.#rulesFor(request).map(({ calls }) =>
+      calls.find((call) =>
+        this.#steps.isOutOfRange(
+          this.initial.states[0]!,
+          call.action,
+          this.#arguments(call, request),
+        ),
+      ),
+    );
+    const [call] = excluded;
+    if (call === undefined || excluded.includes(undefined)) return;
+    const text = callText(call.action, this.#arguments(call, request));
+    throw new HistoryError(
+      `${text} is outside the sets that Next quantifies over; enlarge the constants in the cfg`,
+    );
+  }
+
+  /** Explains why `step` returns undefined. */
+  whyNot({ states }: StateSet, operation: Operation): string {
+    const reasons = this.#rulesFor(operation).map((rule) =>
+      this.#whyNotBy(rule, states, operation),
+    );
+    return reasons.join('; ') || `no action returns ${showValue(operation.result)}`;
+  }
+
+  #whyNotBy(rule: Rule, from: readonly State[], operation: Operation): string {
+    let states = from;
+    for (const call of rule.calls) {
+      if (lacksResultPart(call, operation))
+        return `the result lacks a part that ${call.action} takes`;
+      const before = this.#closure(states).states;
+      const guards = this.#steps.falseGuards(
+        () => void (states = this.#take(before, call, operation)),
+      );
+      if (states.length > 0) continue;
+      const called = callText(call.action, this.#arguments(call, operation));
+      if (guards.length === 0) return `Next offers no step ${called}`;
+      const texts = guards.slice(0, shownMax).map((span) => {
+        const text = shorten(this.#options.spec.text(span).trim().replace(/\s+/g, ' '));
+        return `${text} (${span.module}.tla:${span.line})`;
+      });
+      return `${called} requires ${texts.join(' or ')}`;
+    }
+    const results = [
+      ...new Set(states.map((state) => shortText(this.#resultIn(state, rule, operation)!))),
+    ];
+    return `the spec returns ${shorten(results.join(' or '))}`;
+  }
+
+  #rulesFor({ op, status, result }: Operation): readonly Rule[] {
+    return (this.#options.rules.get(op) ?? []).filter(
+      ({ returns }) =>
+        status === 'info' || returns?.kind !== 'literal' || sameValue(returns.value, result),
+    );
+  }
+
+  #take(states: readonly State[], call: Call, operation: Operation): readonly State[] {
+    if (lacksResultPart(call, operation)) return [];
+    const args = this.#arguments(call, operation);
+    const next = new Map<string, State>();
+    for (const state of states)
+      this.#addAll(next, this.#steps.successors(state, call.action, args));
+    return [...next.values()];
+  }
+
+  #arguments({ args }: Call, operation: Operation): Arguments {
+    const { values } = this.#options;
+    return args.map((argument) => {
+      if (argument.kind === 'literal') return values.of(argument.value);
+      if (argument.kind === 'any' || (argument.field === 'result' && operation.status === 'info'))
+        return undefined;
+      const json = select(argument, operation);
+      if (json === undefined) throw new HistoryError(`it has no ${argumentText(argument)}`);
+      return values.of(json, argument.isSet);
+    });
+  }
+
+  #resultIn(state: State, { returns }: Rule, operation: Operation): Value | undefined {
+    if (returns?.kind !== 'variable') return undefined;
+    const { spec, values } = this.#options;
+    const value = state[spec.variables.indexOf(returns.name)]!;
+    return returns.index ? apply(value, values.of(select(returns.index, operation))) : value;
+  }
+
+  #hasResult(state: State, rule: Rule, operation: Operation): boolean {
+    const expected =
+      operation.status === 'info' ? undefined : this.#resultIn(state, rule, operation);
+    if (expected === undefined) return true;
+    const actual = this.#options.values.of(operation.result ?? null, expected instanceof SetLike);
+    // Unlike `equal`, IDs can compare values of different types.
+    return this.#ids.of(actual) === this.#ids.of(expected);
+  }
+
+  #closure(states: readonly State[]): StateSet {
+    const { spec, silent } = this.#options;
+    const all = new Map<string, State>();
+    this.#addAll(all, states);
+    for (const state of all.values()) {
+      for (const action of silent) {
+        const open = spec.actions.get(action)!.map(() => undefined);
+        this.#addAll(all, this.#steps.successors(state, action, open));
+      }
+    }
+    return new StateSet([...all.keys()].sort().join(' '), [...all.values()], spec.variables);
+  }
+
+  #addAll(set: Map<string, State>, states: readonly State[]): void {
+    // Lets the engine check its time and memory budget about once per thousand states.
+    spend(100 * states.length);
+    for (const state of states) set.set(state.map((value) => this.#ids.of(value)).join(), state);
+    if (set.size > statesMax) throw tooManyStates();
+  }
+}
+
+function lacksResultPart({ args }: Call, operation: Operation): boolean {
+  return (
+    operation.status === 'ok' &&
+    args.some((each) => isField(each, 'result') && select(each, operation) === undefined)
+  );
+}

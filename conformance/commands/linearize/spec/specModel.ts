@@ -1,0 +1,194 @@
+/** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
+import { basename } from 'node:path';
+import { LimitReached, Refused } from '../../../engine/refused.ts';
+import { budgetOf, within, withinLate } from '../../../engine/value/budget.ts';
+import { operationsOf, type Columns } from '../../../history/columns.ts';
+import type { DerivedModel } from '../../../history/linearizeFiles.ts';
+import type { Model } from '../../../history/model.ts';
+import { seenByModel } from '../../../history/models/seenByModel.ts';
+import {
+  HistoryError,
+  ModelLimit,
+  OperationError,
+  type Operation,
+} from '../../../history/operation.ts';
+import { operationText } from '../../../history/why/operationText.ts';
+import { specFiles } from '../../../model/specFiles.ts';
+import { UsageError } from '../../../sources/usageError.ts';
+import type { SpecFlags } from '../specFlags.ts';
+import { compileSpec, type CompiledSpec } from './compiledSpec.ts';
+import { mapOperations, namesMatching, requireAction, type Mapping } from './mapping.ts';
+import { parseRule, usesField, type Rule } from './rules.ts';
+import { SpecMachine, type StateSet } from './specMachine.ts';
+import { isEvaluationError } from './specSteps.ts';
+import { SpecValues } from './specValues.ts';
+
+interface SpecModelOptions extends SpecFlags {
+  readonly spec: string;
+  readonly cwd: string;
+  readonly limitMs?: number | undefined;
+  readonly signal?: AbortSignal;
+}
+
+/** Without `--limit`, a single step of the spec may take this long. */
+const stepMsMax = 60_000;
+
+/** Depends on the history, whose operation names and fields determine the mapping to actions. */
+export async function specModel(
+  options: SpecModelOptions,
+  columns: Columns,
+): Promise<DerivedModel> {
+  const { silent = [], action = [], limitMs = stepMsMax } = options;
+  const explicit = action.map(parseRule);
+  const eventual = columns.eventual.indexOf(1);
+  if (eventual >= 0)
+    throw new OperationError(
+      eventual,
+      '--spec does not support "eventual"; give such reads their own action',
+    );
+  const spec = await compile(options, explicit, columns.names);
+  for (const each of silent) requireAction(each, spec);
+  const history = operationsOf(columns).map(seenByModel);
+  const mapping = mapOperations(
+    history.filter(({ status }) => status !== 'fail'),
+    explicit,
+    spec,
+  );
+  const values = new SpecValues(spec.cfg, options.null);
+  const evaluate = evaluator(limitMs);
+  const machine = evaluate(
+    undefined,
+    () => new SpecMachine({ spec, rules: mapping.rules, values, silent }),
+  );
+  for (const row of distinctRequests(columns, history, mapping)) {
+    try {
+      evaluate(history[row], () => machine.checkRequest(history[row]!));
+    } catch (error) {
+      const isInput = error instanceof HistoryError && !(error instanceof ModelLimit);
+      throw isInput ? new OperationError(row, error.message) : error;
+    }
+  }
+  const model: Model<StateSet> = {
+    name: specName(options.spec),
+    operations: columns.names,
+    init: machine.initial,
+    step: (states, operation) => evaluate(operation, () => machine.step(states, operation)),
+    whyNot: (states, operation) => evaluate(operation, () => machine.whyNot(states, operation)),
+    pure: (operation) => machine.isReadOnly(operation),
+    hash: ({ key }) => key,
+    describeState: String,
+    ...(mapping.isPerKey && { partition: ({ key }) => key }),
+  };
+  return { model, notes: [...mapping.notes, ...unusedParts(spec, mapping, silent)] };
+}
+
+export const specName = (path: string): string => `${basename(path, '.tla')}.tla`;
+
+async function compile(
+  options: SpecModelOptions,
+  explicit: readonly Rule[],
+  ops: readonly string[],
+): Promise<CompiledSpec> {
+  const { spec, config, library = [], community, jar, silent = [], signal, cwd } = options;
+  const files = await specFiles({
+    spec,
+    ...(config && { cfg: config }),
+    libraries: library,
+    community,
+    from: cwd,
+  });
+  const source = { ...files, ...(signal && { signal }), ...(jar && { jar: { jar } }) };
+  try {
+    return await compileSpec(source, (operators) => [
+      ...silent,
+      ...actionsIn(explicit),
+      ...ops.flatMap((op) => namesMatching(op, operators)),
+    ]);
+  } catch (cause) {
+    if (!(cause instanceof Refused)) throw cause;
+    throw new UsageError(
+      'unsupported-spec',
+      cause.message,
+      'Rewrite that part: linearize cannot fall back to TLC.',
+      cause,
+    );
+  }
+}
+
+const actionsIn = (rules: readonly Rule[]): string[] =>
+  rules.flatMap(({ calls }) => calls.map(({ action }) => action));
+
+/** Runs the spec within limits, and turns its failures into errors that cannot become a violation. */
+function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {
+  const allowance = { timeoutMs, memoryMb: Infinity };
+  let calls = 0;
+  return (operation, work) => {
+    try {
+      calls += 1;
+      // Measuring the heap costs more than most steps, but states accumulate across them.
+      return calls % 1024 === 0 ? within(budgetOf(allowance), work) : withinLate(allowance, work);
+    } catch (cause) {
+      const subject = operation === undefined ? 'the initial state' : operationText(operation);
+      if (cause instanceof LimitReached)
+        throw new ModelLimit(
+          `limit reached while evaluating the spec for ${subject}: ${cause.message}`,
+          { cause },
+        );
+      if (cause instanceof HistoryError)
+        throw new HistoryError(`${subject}: ${cause.message}`, { cause });
+      if (!isEvaluationError(cause)) throw cause;
+      const hint =
+        operation?.status === 'info'
+          ? '; its outcome is unknown, so all results in Next are tried'
+          : '';
+      throw new HistoryError(
+        `the spec cannot be evaluated for ${subject}: ${cause.message}${hint}`,
+        { cause },
+      );
+    }
+  };
+}
+
+/** The first row of each combination of inputs. */
+function distinctRequests(
+  { op, key, value, to, process }: Columns,
+  history: readonly Operation[],
+  mapping: Mapping,
+): Iterable<number> {
+  const takesProcess = [...mapping.rules.values()]
+    .flat()
+    .some((rule) => usesField(rule, 'process'));
+  const rows = new Map<string, number>();
+  history.forEach(({ status }, row) => {
+    const request = [
+      op[row],
+      mapping.isPerKey || key[row],
+      value[row],
+      to[row],
+      takesProcess && process[row],
+    ].join();
+    if (status !== 'fail' && !rows.has(request)) rows.set(request, row);
+  });
+  return rows.values();
+}
+
+function unusedParts(
+  { actions, cfg }: CompiledSpec,
+  { rules }: Mapping,
+  silent: readonly string[],
+): string[] {
+  const used = [...silent, ...actionsIn([...rules.values()].flat())];
+  const unused = [...actions.keys()].filter((name) => !used.includes(name));
+  const formulas = [
+    ...cfg.invariants,
+    ...cfg.properties,
+    ...cfg.constraints,
+    ...cfg.actionConstraints,
+  ];
+  return [
+    ...(unused.length === 0 ? [] : [`actions never taken (see --silent): ${unused.join(', ')}`]),
+    ...(formulas.length === 0
+      ? []
+      : [`formulas of the cfg that linearize does not evaluate: ${formulas.join(', ')}`]),
+  ];
+}

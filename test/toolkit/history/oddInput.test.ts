@@ -1,0 +1,84 @@
+/** What reports say about comments, ignored fields, control characters and Knossos's transactions. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import {
+  linearizeFile,
+  type LinearizeOptions,
+} from '../../../conformance/history/linearizeFiles.ts';
+import { linearizeText } from '../../../conformance/history/why/linearizeText.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-odd-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function report(lines: readonly unknown[], options: LinearizeOptions = {}): Promise<string> {
+  const path = join(folder, 'h');
+  writeFileSync(
+    path,
+    lines.map((each) => `${typeof each === 'string' ? each : JSON.stringify(each)}\n`).join(''),
+  );
+  return linearizeText(await linearizeFile(path, { name: 'h', ...options }));
+}
+
+const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 1, return: 2, status: 'ok' };
+
+it.each(['// first try', '/* run 2 */', 'Starting'])(
+  'blames the line %s above JSON lines',
+  async (line) => {
+    await expect(report([line, put, put])).rejects.toThrow(/^h:1: /);
+  },
+);
+
+it.each([
+  ['Token', [{ ...put, Token: 'a' }]],
+  ['start_ns', [{ type: 'invoke', process: 1, op: 'put', key: 'k', value: 1, start_ns: 5 }]],
+  ['shard', ['client,op,key,value,start_ns,end_ns,shard', '1,put,k,1,1,2,a']],
+  ['ky', ['{:type :invoke :process 1 :f :write :value 1 :time 3 :ky 2}']],
+])('names the ignored field %s and no other', async (field, lines) => {
+  expect(await report(lines)).toContain(`fields that were not read: "${field}"\n`);
+});
+
+const odd = 'a\n::b\u001b\u009b\u2028';
+const escaped = String.raw`a\n::b\u001b\u009b\u2028`;
+
+it.each([
+  { op: 'get', value: null, result: { [odd]: odd } },
+  { op: 'get', value: null, result: 1, eventual: true },
+  { op: 'txn', value: [['r', 'x', null]], result: [1] },
+])('escapes control characters in a report on $op', async (operation) => {
+  const text = await report([{ ...put, ...operation, process: odd }]);
+  expect(text).toContain(`by ${escaped}`);
+  expect(text).not.toMatch(/^::|[\u009b\u2028]/m);
+});
+
+it('escapes control characters in errors', async () => {
+  await expect(report([{ type: 'return', process: odd, status: 'ok' }])).rejects.toThrow(escaped);
+});
+
+const transaction = (process: number, steps: string): string =>
+  ['invoke', 'ok']
+    .map((type) => `{:type :${type} :f :txn :process ${process} :value [${steps}]}`)
+    .join('\n');
+
+it('checks Knossos’s transactions, whose values repeat, from an initial value', async () => {
+  const writes = [transaction(1, '[:read :x 0] [:write :x 1]'), transaction(2, '[:write :x 1]')];
+  expect(await report(writes, { init: 0 })).toContain(': ok');
+  expect(await report([...writes, transaction(3, '[:read :x 0]')], { init: 0 })).toContain(
+    ': violation',
+  );
+});
+
+it.each([
+  ['read-atomic', ': ok'],
+  ['strong-session-read-atomic', ': ok'],
+  ['causal', 'causality-violation'],
+])('at %s, an effect seen without its cause gives "%s"', async (consistency, expected) => {
+  const steps = ['[:w :x 1]', '[:r :x 1] [:w :y 1]', '[:r :y 1] [:r :x nil]'];
+  expect(
+    await report(
+      steps.map((each, at) => transaction(at, each)),
+      { consistency },
+    ),
+  ).toContain(expected);
+});

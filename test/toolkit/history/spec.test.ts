@@ -1,0 +1,313 @@
+/** `linearize --spec`. BISIM_LONG=1 compares 10,000 histories per property; BISIM_SEED sets the seed. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { checkJob } from '../../../conformance/commands/linearize/checkFiles.ts';
+import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
+import { parseRule, ruleText } from '../../../conformance/commands/linearize/spec/rules.ts';
+import { specModel } from '../../../conformance/commands/linearize/spec/specModel.ts';
+import type { SpecFlags } from '../../../conformance/commands/linearize/specFlags.ts';
+import {
+  checkLinearizable,
+  checkSequential,
+  kv,
+  type Model,
+  type Operation,
+} from '../../../conformance/history.ts';
+import { columnsOf } from '../../../conformance/history/columns.ts';
+import { linearizeText } from '../../../conformance/history/why/linearizeText.ts';
+import { corrupt, generate, randomFrom } from './generator.ts';
+
+const spec = join(import.meta.dirname, 'specs/Objects.tla');
+const cwd = mkdtempSync(join(tmpdir(), 'bisim-spec-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
+const { signal } = new AbortController();
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const runs = process.env['BISIM_LONG'] === '1' ? 10_000 : 200;
+
+function write(lines: readonly Partial<Operation>[]): string {
+  const history = lines.map((line, at) => ({
+    process: at,
+    invoke: 2 * at,
+    return: 2 * at + 1,
+    status: 'ok',
+    ...line,
+  }));
+  writeFileSync(join(cwd, 'h.jsonl'), history.map((each) => JSON.stringify(each)).join('\n'));
+  return 'h.jsonl';
+}
+
+async function report(
+  lines: readonly Partial<Operation>[],
+  flags: SpecFlags = {},
+): Promise<string> {
+  const job = { file: write(lines), cwd, consistency: 'linearizable', recover: false };
+  return linearizeText((await checkJob({ ...job, specFlags: { spec, ...flags } }, signal))[0]!);
+}
+
+type Level = 'linearizable' | 'sequential';
+const checks = { linearizable: checkLinearizable, sequential: checkSequential };
+const verdictOf = (level: Level, history: Operation[], model: Model): string =>
+  checks[level](history, model, { explainMs: 0 }).verdict;
+
+/** Tries every order, and every choice that the lossy register of the spec can make. */
+function lossyAllows(
+  level: Level,
+  left: readonly Operation[],
+  cell: unknown,
+  pending: readonly unknown[],
+): boolean {
+  if (left.every(({ status }) => status !== 'ok')) return true;
+  const precedes = (a: Operation, b: Operation): boolean =>
+    a.status === 'ok' &&
+    a.return! < b.invoke &&
+    (level === 'linearizable' || a.process === b.process);
+  const canTake = (next: Operation): boolean => {
+    if (next.status === 'fail' || left.some((other) => precedes(other, next))) return false;
+    const rest = left.filter((other) => other !== next);
+    if (next.op === 'look') return next.result === cell && lossyAllows(level, rest, cell, pending);
+    if (next.op === 'post') return lossyAllows(level, rest, cell, [...pending, next.value]);
+    return [cell, next.value].some((each) => lossyAllows(level, rest, each, pending));
+  };
+  return (
+    left.some(canTake) ||
+    pending.some((value) =>
+      lossyAllows(
+        level,
+        left,
+        value,
+        pending.filter((each) => each !== value),
+      ),
+    )
+  );
+}
+
+describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) => {
+  async function expectAgreement(
+    make: () => Operation[],
+    holds: (history: Operation[]) => boolean,
+    flags: SpecFlags = {},
+  ): Promise<void> {
+    const histories = Array.from({ length: runs }, make);
+    const { model } = await specModel({ spec, cwd, ...flags }, columnsOf(histories.flat()));
+    const counts = { ok: 0, violation: 0 };
+    for (const history of histories) {
+      const expected = holds(history) ? 'ok' : 'violation';
+      counts[expected] += 1;
+      expect(verdictOf(level, history, model), JSON.stringify(history)).toBe(expected);
+    }
+    expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 50);
+  }
+
+  it('get the verdicts of the built-in model', async () => {
+    const random = randomFrom(seed);
+    const shape = {
+      clients: 3,
+      operations: 9,
+      keys: 2,
+      values: 3,
+      info: 8,
+      fail: 5,
+      ties: 20,
+      kinds: ['get', 'get', 'put', 'cas', 'delete'],
+    };
+    const numbers = new Map<unknown, number>();
+    const numbered = (value: unknown): unknown => {
+      if (Array.isArray(value)) return value.map(numbered);
+      if (typeof value !== 'string' && typeof value !== 'number') return value;
+      if (!numbers.has(value)) numbers.set(value, numbers.size);
+      return numbers.get(value);
+    };
+    const make = (): Operation[] =>
+      corrupt(generate(shape, random), random).map((each) => ({
+        ...each,
+        value: numbered(each.value),
+        result: numbered(each.result),
+      }));
+    await expectAgreement(make, (history) => verdictOf(level, history, kv) === 'ok');
+  });
+
+  it('get the verdicts of a brute force under nondeterminism and silent actions', async () => {
+    const random = randomFrom(seed);
+    const make = (): Operation[] => {
+      const clocks = [0, 0, 0];
+      return Array.from({ length: 4 + random(4) }, (): Operation => {
+        const [process, op] = [random(3), ['look', 'look', 'look', 'try', 'post'][random(5)]!];
+        const status = (['info', 'fail'] as const)[random(10)] ?? 'ok';
+        const invoke = clocks[process]! + 1 + random(3);
+        clocks[process] = invoke + random(6);
+        const data = { [op === 'look' ? 'result' : 'value']: random(3) };
+        return {
+          process,
+          op,
+          status,
+          invoke,
+          return: status === 'info' ? null : clocks[process],
+          ...data,
+        };
+      });
+    };
+    const holds = (history: Operation[]): boolean =>
+      [0, 1].some((cell) => lossyAllows(level, history, cell, []));
+    await expectAgreement(make, holds, { silent: ['Flush'] });
+  });
+});
+
+const enqueue = (value: unknown): Partial<Operation> => ({ op: 'enqueue', value });
+const dequeue = (result: unknown): Partial<Operation> => ({ op: 'dequeue', result });
+const queue = { action: ['dequeue=Take -> last', 'dequeue=IsEmpty -> null'] };
+
+describe('a report', () => {
+  it('names the mapping, the state, the false guard and the command that repeats it', async () => {
+    const files = [
+      write([
+        { op: 'write', key: 1, value: 5 },
+        { op: 'read', key: 1, result: null },
+      ]),
+    ];
+    const { exitCode, text } = await linearize({
+      files,
+      spec,
+      silent: ['Flush'],
+      cwd,
+      signal,
+      consistency: 'linearizable',
+      recover: false,
+    });
+    expect(exitCode).toBe(1);
+    expect(text).toContain('actions: write=Put(key, value), read=Get(key, result)');
+    expect(text).toContain('1 :> 5');
+    expect(text).toContain('Get(1, Nil) requires r = store[k] (Objects.tla:13)');
+    expect(text).toMatch(/To repeat: .* --spec \S+ --silent Flush\n/);
+  });
+
+  it.each<[string, Partial<Operation>[], SpecFlags, string]>([
+    ['accepts either rule', [enqueue(1), dequeue(1), dequeue(null)], queue, ': ok'],
+    [
+      'gives the expected result',
+      [enqueue(1), enqueue(2), dequeue(2)],
+      queue,
+      'the spec returns 1',
+    ],
+    ['rejects a result of another type', [enqueue(1), dequeue('1')], queue, ': violation'],
+    [
+      'lets an unanswered call take effect',
+      [enqueue(1), { op: 'dequeue', status: 'info', return: null }, dequeue(null)],
+      queue,
+      ': ok',
+    ],
+    [
+      'separates keys that no action takes',
+      [
+        { ...enqueue(1), key: 'a' },
+        { ...dequeue(1), key: 'b' },
+      ],
+      queue,
+      ': violation',
+    ],
+    [
+      'distinguishes processes',
+      [
+        { op: 'lock', process: 'c1' },
+        { op: 'unlock', process: 'c2' },
+      ],
+      {},
+      'Unlock(c2) requires owner = self',
+    ],
+    [
+      'rejects a result outside the model',
+      [{ op: 'get', key: 0, result: 77 }],
+      {},
+      'Next offers no step Get(0, 77)',
+    ],
+    [
+      'lists ignored fields',
+      [enqueue(1), dequeue(7)],
+      { action: ['dequeue=Take'] },
+      'not checked: the result of dequeue',
+    ],
+    [
+      'follows a sequence of actions',
+      [{ op: 'echo', value: { n: 4 }, result: 4 }],
+      { action: ['echo=Enqueue(value.n); Take -> last'] },
+      ': ok',
+    ],
+    [
+      'reads a list as a set',
+      [
+        { op: 'post', value: 3 },
+        { op: 'list', result: [3] },
+      ],
+      { action: ['list=List(set(result))'] },
+      ': ok',
+    ],
+    [
+      'follows --null',
+      [{ op: 'look', result: null }],
+      { action: ['look=Look(result)'], null: '0' },
+      ': ok',
+    ],
+    [
+      'is inconclusive if silent actions never end',
+      [enqueue(1)],
+      { silent: ['Grow'] },
+      ': unknown',
+    ],
+  ])('%s', async (_, lines, flags, expected) => {
+    expect(await report(lines, flags)).toContain(expected);
+  });
+});
+
+describe('there is no verdict', () => {
+  it.each<[string, Partial<Operation>, SpecFlags, RegExp]>([
+    [
+      'an error in the spec',
+      dequeue(1),
+      { action: ['dequeue=Behead -> last'] },
+      /cannot be evaluated for dequeue.*Objects\.tla:20/,
+    ],
+    [
+      'a request outside the model',
+      { op: 'put', key: 7, value: 1 },
+      {},
+      /h\.jsonl:1: .*Put\(7, 1\) is outside/,
+    ],
+    ['a result that no parameter takes', { op: 'take', result: 1 }, {}, /cannot infer/],
+    ['a missing argument', { op: 'put', key: 1 }, {}, /cannot infer/],
+    ['a fraction', enqueue(0.5), {}, /not a 32-bit integer/],
+    ['an unknown action', enqueue(1), { silent: ['Init'] }, /Init is not an action/],
+    ['a wrong arity', enqueue(1), { action: ['enqueue=Put(value)'] }, /takes 2 arguments/],
+    ['an unknown constant', enqueue(1), { null: 'Nul' }, /Nul is not/],
+  ])('for %s', async (_, line, flags, expected) => {
+    await expect(report([line], flags)).rejects.toThrow(expected);
+  });
+
+  it.each([
+    ['{0, 1, 2}', '{}', 'assumption is false'],
+    ['INIT Init\nNEXT Next', 'SPECIFICATION Restricted', 'beyond Init and Next'],
+  ])('if the cfg has %j replaced by %j', async (from, to, expected) => {
+    const config = join(cwd, 'Changed.cfg');
+    writeFileSync(config, readFileSync(spec.replace(/tla$/, 'cfg'), 'utf8').replace(from, to));
+    await expect(report([enqueue(1)], { config })).rejects.toThrow(expected);
+  });
+});
+
+it('either parses a damaged rule so that it round-trips, or rejects it as a usage error', () => {
+  const random = randomFrom(seed);
+  const valid = 'op=A(key, value[0].x, _, -12, "s", null); B(set(result)); C -> v[process]';
+  expect(ruleText(parseRule(valid))).toBe(valid);
+  for (let run = 0; run < 5 * runs; run += 1) {
+    const at = random(valid.length);
+    const text =
+      valid.slice(0, at) + String.fromCharCode(random(128)) + valid.slice(at + random(4));
+    let rule;
+    try {
+      rule = parseRule(text);
+    } catch (error) {
+      expect(error, text).toMatchObject({ code: 'bad-action' });
+      continue;
+    }
+    expect(parseRule(ruleText(rule)), text).toEqual(rule);
+  }
+});
