@@ -38,6 +38,24 @@ describe('docs/bisim/history.md', () => {
     },
   );
 
+  it('has a spec that rejects a double allocation', async () => {
+    const allocate = (process: number): string =>
+      JSON.stringify({ process, op: 'allocate', result: 7, invoke: 0, return: 1, status: 'ok' });
+    writeFileSync(join(folder, 'Pool.tla'), blocks('tla')[0] ?? '');
+    writeFileSync(join(folder, 'Pool.cfg'), 'INIT Init NEXT Next');
+    writeFileSync(join(folder, 'pool.jsonl'), [1, 2].map(allocate).join('\n'));
+    const { signal } = new AbortController();
+    const { text } = await linearize({
+      files: ['pool.jsonl'],
+      spec: 'Pool.tla',
+      consistency: 'linearizable',
+      recover: false,
+      cwd: folder,
+      signal,
+    });
+    expect(text).toContain('Allocate(7) requires id \\in free (Pool.tla:5)');
+  });
+
   it('shows what the command prints, and a command that repeats it', async () => {
     writeFileSync(join(folder, 'run.jsonl'), blocks('jsonl')[0] ?? '');
     const request = {

@@ -15,7 +15,8 @@ import {
   type Model,
   type Operation,
 } from '../../../conformance/history.ts';
-import { columnsOf } from '../../../conformance/history/columns.ts';
+import { columnTurns } from '../../../conformance/history/columns.ts';
+import { inOneGo } from '../../../conformance/history/turns.ts';
 import { linearizeText } from '../../../conformance/history/why/linearizeText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 
@@ -90,7 +91,10 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     flags: SpecFlags = {},
   ): Promise<void> {
     const histories = Array.from({ length: runs }, make);
-    const { model } = await specModel({ spec, cwd, ...flags }, columnsOf(histories.flat()));
+    const { model } = await specModel(
+      { spec, cwd, ...flags },
+      inOneGo(columnTurns(histories.flat())),
+    );
     const counts = { ok: 0, violation: 0 };
     for (const history of histories) {
       const expected = holds(history) ? 'ok' : 'violation';

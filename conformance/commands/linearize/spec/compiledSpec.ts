@@ -57,9 +57,15 @@ export async function compileSpec(
   }
   const operators = declarations.operators.filter(({ level }) => level === 2);
   const bound = wanted(operators.map(({ name }) => name.split('!').at(-1)!));
-  const found = leavesOf(syntax, { ...source, cfg, bound }).filter(
-    ({ operator }) => operator !== undefined,
-  );
+  const leavesFor = (names: readonly string[]): readonly Leaf[] =>
+    leavesOf(syntax, { ...source, cfg, bound: names });
+  // One name at a time: otherwise `Delete(k) == Put(k, Nil)` would dissolve into Put.
+  const found = [
+    ...[...new Set(bound)].flatMap((name) =>
+      leavesFor([name]).filter((leaf) => nameOf(leaf) === name),
+    ),
+    ...leavesFor(bound).filter((leaf) => !bound.includes(nameOf(leaf))),
+  ].filter(({ operator }) => operator !== undefined);
   const variables = syntax.visible.filter(({ kind }) => kind === 'variable');
   const reader = new TermReader(syntax);
   const overridden = cfg.constants.map(({ name }) => name);

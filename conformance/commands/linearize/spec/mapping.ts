@@ -4,7 +4,7 @@
  */
 import { operationNamed } from '../../../history/file/foreign/operationNames.ts';
 import { asking } from '../../../history/file/lineReader.ts';
-import { showValue } from '../../../history/interner.ts';
+import { sameValue, showValue } from '../../../history/interner.ts';
 import type { Operation } from '../../../history/operation.ts';
 import { UsageError } from '../../../sources/usageError.ts';
 import { fieldArgument, ruleExample, ruleText, usesField } from './rules.ts';
@@ -104,10 +104,13 @@ export function mapOperations(
 }
 
 function has(operations: readonly Operation[], field: Field): boolean {
-  return operations.some((each) =>
-    field === 'result'
-      ? asking.includes(canonical(each.op)) || (each.status === 'ok' && each.result !== null)
-      : each[field] !== null,
+  if (field === 'key') return operations.some(({ key }) => key !== null);
+  const isQuery = asking.includes(canonical(operations[0]!.op));
+  if (field === 'result')
+    return isQuery || operations.some(({ status, result }) => status === 'ok' && result !== null);
+  // Knossos copies the result of a read into the value of its invocation.
+  return operations.some(
+    ({ value, result }) => value !== null && !(isQuery && sameValue(value, result)),
   );
 }
 
