@@ -89,6 +89,13 @@ export function checkTransactions(
   // Read committed has no more to it: any order that extends ww and wr is one of the versions.
   if (level === 'read-committed' || level === 'read-uncommitted')
     return { verdict: 'ok', ...counts };
+  if (isAtomicVisibility(level) && !dependencies.whole && history.length > shortHistoryMax) {
+    // The search for a stronger level resolves ambiguous reads much faster, and often succeeds.
+    const stronger =
+      level === 'read-atomic' ? 'snapshot-isolation' : 'strong-session-snapshot-isolation';
+    const { verdict } = checkTransactions(history, stronger, { init, limitMs: limitMs / 2 });
+    if (verdict === 'ok') return { verdict, ...counts };
+  }
   const search = { dependencies, time, level, untilMs };
   const left = isAtomicVisibility(level) ? new AtomicVisibility(search).check() : remaining(search);
   if (left === 'ok') return { verdict: 'ok', ...counts };
@@ -96,10 +103,13 @@ export function checkTransactions(
     if ('order' in left) return { verdict: 'ok', ...counts, ...left };
     return { verdict: 'violation', ...counts, ...shown(left), anomalies: [left] };
   }
-  const reason =
-    'neither an anomaly nor a valid order was found: the reads do not determine the version order';
+  const reason = isAtomicVisibility(level)
+    ? 'time or memory limit reached before an anomaly or a valid commit order was found'
+    : 'neither an anomaly nor a valid order was found: the reads do not determine the version order';
   return { verdict: 'unknown', ...counts, reason };
 }
+
+const shortHistoryMax = 100;
 
 function isAllowed(anomaly: AnomalyName, atReadCommitted: boolean, level: IsolationLevel): boolean {
   if (level === 'read-uncommitted')

@@ -66,6 +66,32 @@ describe('a list read after the transaction’s own append', () => {
   });
 });
 
+it.each(['read-atomic', 'causal'] as const)(
+  'decides %s for a long history with deletes',
+  (level) => {
+    const transaction = (at: number, seen: number | null): Operation => ({
+      process: 0,
+      op: 'txn',
+      invoke: 2 * at,
+      return: 2 * at + 1,
+      status: 'ok',
+      value: [
+        ['r', 'x', null],
+        ['r', 'y', null],
+        ['w', 'x', at % 2 === 0 ? at : null],
+        ['w', 'y', at],
+      ],
+      result: [seen, at === 0 ? null : at - 1],
+    });
+    const history = Array.from({ length: 301 }, (_, at) =>
+      transaction(at, at % 2 === 1 ? at - 1 : null),
+    );
+    expect(checkTransactions(history, level).verdict).toBe('ok');
+    const { anomalies } = checkTransactions([...history, transaction(301, 298)], level);
+    expect(anomalies[0]?.anomaly).toBe('fractured-read');
+  },
+);
+
 it('does not linearize a write of unknown outcome before its call', () => {
   const verdict = (invoke: number): string => {
     const unanswered: Operation = { ...put(2, 2, invoke), return: null, status: 'info' };
