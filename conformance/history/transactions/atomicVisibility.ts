@@ -144,7 +144,8 @@ export class AtomicVisibility {
   }
 
   #anomaly(causes: readonly VisibleWrite[], cycle: readonly CommitEdge[]): FoundAnomaly {
-    const outgoing = adjacency(this.#reads.length, this.#observed);
+    // Reversed, so that a path prefers a read to session order.
+    const outgoing = adjacency(this.#reads.length, this.#observed.toReversed());
     const paths = causes.map(({ writer, read }) =>
       pathBetween(writer, (each) => each === read.reader, outgoing)!,
     );

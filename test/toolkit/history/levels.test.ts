@@ -6,6 +6,7 @@ import {
 } from '../../../conformance/history.ts';
 import type { IsolationLevel, Operation, Status } from '../../../conformance/history.ts';
 import { adyaAllows } from './adyaOracle.ts';
+import { isolationHolds } from './isolationOracle.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { endedBefore, serialOrderExists, snapshotOrderExists } from './transactionOracle.ts';
@@ -66,6 +67,16 @@ const levels = consistencyNames.flatMap((name): IsolationLevel[] => {
   return consistency.kind === 'transactions' ? [consistency.level] : [];
 });
 
+/** The dependency-graph oracle does not define these weak levels. */
+function allows(history: readonly Operation[], level: IsolationLevel): boolean {
+  if (level !== 'read-uncommitted' && !level.endsWith('read-atomic'))
+    return adyaAllows(history, level);
+  return isolationHolds(
+    history.toSorted((a, b) => a.invoke - b.invoke),
+    level,
+  );
+}
+
 describe('isolation levels against their definitions', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 500;
   const seed = Date.now() & 0x7fffffff;
@@ -74,7 +85,7 @@ describe('isolation levels against their definitions', () => {
     const counts = { ok: 0, violation: 0 };
     for (let case_ = 0; case_ < runs; case_ += 1) {
       const history = anything(randomFrom(seed + case_));
-      const expected = adyaAllows(history, level) ? 'ok' : 'violation';
+      const expected = allows(history, level) ? 'ok' : 'violation';
       counts[expected] += 1;
       const { verdict } = checkTransactions(history, level);
       expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(expected);
