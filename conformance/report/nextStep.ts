@@ -30,5 +30,5 @@ export function nextStep(kind: string, message = ''): string {
   const advice = ['parse', 'config', 'evaluation'].includes(kind)
     ? (missingModule(message) ?? limitAdvice(message))
     : undefined;
-  return advice ?? steps[kind] ?? 'Check the expression named above: TLC could not evaluate it.';
+  return advice ?? steps[kind] ?? 'Check the expression named above: it could not be evaluated.';
 }

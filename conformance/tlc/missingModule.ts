@@ -1,9 +1,7 @@
 // The next step when a spec imports a module that is missing. A module of a known collection is named with it.
 
 import { isCommunityModule } from './communityModules.ts';
-import { useNewerTlc } from './limitAdvice.ts';
 
-const ofNewerTlc = new Set(['TLCExt', 'Json']);
 const ofApalache = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
 
 /** Common operators of SequencesExt that its stand-in for the proof library lacks. */
@@ -22,8 +20,6 @@ export function missingModule(message: string): string | undefined {
   }
   const [, name] = /Cannot find source file for module (\w+)/.exec(message) ?? [];
   if (name === undefined) return undefined;
-  if (ofNewerTlc.has(name))
-    return `${name} is a standard module of newer TLC versions: ${useNewerTlc}.`;
   if (isCommunityModule(name))
     return `${name} is one of the CommunityModules: ${byCommunity}; or ${byLibrary}.`;
   if (ofApalache.has(name)) return `${name} comes with Apalache: ${byLibrary}.`;

@@ -17,7 +17,7 @@ import { runJvm, type JvmRun } from './jvm.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './reading.ts';
 import { resultWithoutTlc, type TlcProgress, type TlcReading, type TlcResult } from './result.ts';
-import { sideEffect } from './sideEffects.ts';
+import { sideEffects, usedOperator } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
 import { moduleTexts, specOrder } from './stringOrder/specOrder.ts';
@@ -115,7 +115,12 @@ export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): Tlc
   const isUsersJar =
     dirname(jar.path) !== resolve(cacheFolder('jar', o.jar?.environment ?? process.env));
   if (o.allowOverrides || !(jar.rolling || isUsersJar)) return undefined;
-  const operator = sideEffect(o.root ?? basename(o.module, '.tla'), cfg, moduleTexts(o, jar));
+  const operator = usedOperator(
+    sideEffects,
+    o.root ?? basename(o.module, '.tla'),
+    cfg,
+    moduleTexts(o, jar),
+  );
   if (operator === undefined) return undefined;
   const message = `${operator} can write a file or start a program, so TLC runs this spec only with --allow-overrides.`;
   return resultWithoutTlc(jar, { verdict: 'unknown', kind: 'unsupported', message });

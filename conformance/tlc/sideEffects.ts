@@ -5,7 +5,9 @@ import { cfgTokens } from './cfgTokens.ts';
 import { moduleTokens } from './stringOrder/moduleTokens.ts';
 import type { ModuleTexts } from './stringOrder/specOrder.ts';
 
-const effects: ReadonlyMap<string, readonly string[]> = new Map([
+type OperatorsByModule = ReadonlyMap<string, readonly string[]>;
+
+export const sideEffects: OperatorsByModule = new Map([
   ['CSV', ['CSVWrite', 'CSVWriteRecord']],
   [
     'IOUtils',
@@ -32,10 +34,17 @@ export function importedCode(root: string, textOf: ModuleTexts): ReadonlyMap<str
   return modules;
 }
 
-/** An operator with a side effect that the spec or its cfg refers to, as "IOExec of module IOUtils". */
-export function sideEffect(root: string, cfg: string, textOf: ModuleTexts): string | undefined {
+/** The first of `operators` that the spec or its cfg refers to, as "IOExec of module IOUtils". */
+export function usedOperator(
+  operators: OperatorsByModule,
+  root: string,
+  cfg: string,
+  textOf: ModuleTexts,
+): string | undefined {
   const modules = importedCode(root, textOf);
-  const imported = [...effects].filter(([module]) => modules.has(module));
+  // A module that TLC finds elsewhere on its class path may export any of them.
+  const isIncomplete = [...modules.values()].includes('');
+  const imported = [...operators].filter(([module]) => isIncomplete || modules.has(module));
   if (imported.length === 0) return undefined;
   const code = [...modules]
     .map(([name, tokens]) => (name === 'SVG' ? tokens.replace(svgWrapper, '') : tokens))

@@ -24,6 +24,7 @@ import { hasNoBehaviour, refuseEmpty } from '../../model/refuseEmpty.ts';
 import { sameWalks } from '../../model/sameWalks.ts';
 import { type WalksAgain, withDoubts } from '../../model/doubts.ts';
 import { temporalSearch } from './temporalSearch.ts';
+import { shortfallBeforeRun, shortfallInRun } from './tlcShortfall.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 import { namedTrace, type Named } from '../../model/namedTrace.ts';
 import { overlooked } from '../../model/overlooked.ts';
@@ -144,22 +145,6 @@ async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<
   return { ...found, tlc: await withAlias(found.tlc, o, model.cfgText) };
 }
 
-/** Why TLC stopped, if the cause is something that the engine provides. */
-function tlcShortfall({ verdict, kind, message = '' }: TlcResult, jar: Jar): string | undefined {
-  if (verdict === 'ok' || verdict === 'violation') return undefined;
-  const tlc = `TLC ${jar.version}`;
-  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
-  if (kind === 'unsupported')
-    return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
-  if (/BisimName/.test(message)) return `${tlc} lacks IOEnv of module IOUtils`;
-  if (/module\.Json\.\w*[dD]eserialize/.test(message))
-    return `${tlc} could not read the spec's input`;
-  const isNewKey =
-    !jar.rolling &&
-    /TLCGet\("?(?:config|stats|generated|s:)|argument of TLC[GS]et should be/.test(message);
-  return isNewKey ? `${tlc} lacks a key of TLCGet or TLCSet` : undefined;
-}
-
 async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
   const cfgText = cfgFor(model, o);
   const byEngine = async (reason: string): Promise<Found> => {
@@ -167,12 +152,12 @@ async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Pro
     const { tlc, notes } = await engineCheck(o, { cfgText, jar, reason });
     return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
   };
-  if (model.cfg?.postcondition !== undefined && !featuresOf(jar).postcondition)
-    return byEngine(`TLC ${jar.version} lacks POSTCONDITION`);
+  const known = shortfallBeforeRun(model, jar, o.allowOverrides);
+  if (known !== undefined) return byEngine(known);
   const found = await withTlcInputs(o, { cfgText, jar }, (supplied) =>
     foundByTlc(supplied, { ...model, files: supplied.files }, jar),
   );
-  const reason = o.allowOverrides ? undefined : tlcShortfall(found.tlc, jar);
+  const reason = o.allowOverrides ? undefined : shortfallInRun(found.tlc, jar);
   return reason === undefined ? found : byEngine(reason);
 }
 

@@ -72,7 +72,7 @@ async function search(
         ? ` A longest behaviour follows; it ends in state ${trace.length}.`
         : '';
     return {
-      verdict: kind === 'evaluation' ? 'error' : 'violation',
+      verdict: kind === 'evaluation' || kind === 'config' ? 'error' : 'violation',
       kind,
       message: message + longest,
       ...(property && { property }),
@@ -96,6 +96,11 @@ function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
   const { message } = error as Error;
   if (error instanceof SpecError) return { verdict: 'error', kind: 'parse', message };
   if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
+  if (
+    error instanceof Refused &&
+    /^\w+, which the cfg names|the cfg gives no value/.test(error.what)
+  )
+    return { verdict: 'error', kind: 'config', message };
   if (error instanceof Refused || error instanceof ValueError)
     return { verdict: 'unknown', kind: 'unsupported', message: `${reason}, and ${message}.` };
   if (!(error instanceof LimitReached || error instanceof RangeError)) throw error;
@@ -105,10 +110,8 @@ function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
 function hostNotes({ files, notes, hasExited }: Host, o: CheckOptions): string[] {
   const shown = (path: string): string => relative(dataFolders(o)[0], path);
   return [
-    ...[...files.texts].map(([path, text]) =>
-      text === undefined
-        ? `${shown(path)} does not exist`
-        : `read ${shown(path)} (lines: ${grouped(linesOf(text).length)})`,
+    ...[...files.texts].flatMap(([path, text]) =>
+      text ? [`read ${shown(path)} (lines: ${grouped(linesOf(text).length)})`] : [],
     ),
     ...[...files.written].map((path) => `wrote ${shown(path)}`),
     ...notes.values(),
@@ -143,8 +146,21 @@ export async function engineCheck(
     return { tlc: resultWithoutTlc(jar, { ...outcome, seconds }), notes: [] };
   const { host } = model;
   const { diameter: depth, ...counts } = host.stats;
+  const warnings = [...host.files.texts]
+    .filter(([, text]) => outcome.verdict === 'ok' && !text?.trim())
+    .map(
+      ([path, text]) =>
+        `the spec read nothing from ${path}, which ${text === undefined ? 'does not exist' : 'is empty'}`,
+    );
   return {
-    tlc: resultWithoutTlc(jar, { ...outcome, ...counts, depth, seconds, prints: host.prints }),
+    tlc: resultWithoutTlc(jar, {
+      ...outcome,
+      ...counts,
+      depth,
+      seconds,
+      warnings,
+      prints: host.prints,
+    }),
     notes: [`checked by the engine alone: ${reason}`, ...hostNotes(host, o)],
   };
 }

@@ -13,8 +13,9 @@ import { makeStage } from '../../tlc/stage.ts';
 import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
 import type { CheckOptions } from './checkModel.ts';
 
+/** The lookbehind excludes a string that is only the end of a computed name. */
 const environmentUse =
-  /\bIOEnv \. (\w+)|\bIOEnv \[ "(\w+)" \]|"(\w+)" \\(?:not)?in DOMAIN IOEnv\b/g;
+  /\bIOEnv \. (\w+)|\bIOEnv \[ "(\w+)" \]|(?<=(?:\b(?:IF|CASE|ASSUME)|==|=>|\/\\|\\\/|\[\]|[(~]) )"(\w+)" \\(?:not)?in DOMAIN IOEnv\b/g;
 const configUse = /(?<![\w!])TLCGet\("config"\)\.(mode|worker)\b/g;
 
 type Variables = readonly (readonly [name: string, value: string])[];
@@ -24,7 +25,7 @@ function namedVariables(
   code: string,
   { environment = process.env }: CheckOptions,
 ): Variables | undefined {
-  if (/\bIOEnv\b(?! ==| of module)/.test(code.replace(environmentUse, ''))) return undefined;
+  if (/\bIOEnv\b(?! == | of module)/.test(code.replace(environmentUse, ''))) return undefined;
   const names = new Set([...code.matchAll(environmentUse)].map(([, a, b, c]) => a ?? b ?? c));
   return Object.entries(environment).flatMap(([name, value]) =>
     names.has(name) && value !== undefined ? [[name, value] as const] : [],
@@ -32,8 +33,8 @@ function namedVariables(
 }
 
 function withEnvironment(ioUtils: string, variables: Variables): string {
-  // SANY reads only printable ASCII, and takes a backslash before u for a Unicode escape.
-  if (variables.some(([, value]) => /[^ -~]|\\u/.test(value))) return ioUtils;
+  // SANY reads only printable ASCII reliably.
+  if (variables.some(([, value]) => /[^ -~]/.test(value))) return ioUtils;
   const cases = variables.map(
     ([name, value]) => `IF BisimName = "${name}" THEN ${JSON.stringify(value)} ELSE `,
   );

@@ -2,6 +2,7 @@
 // evaluated whenever it is. What must hold: each answer errs to the side on which nothing is evaluated too early.
 
 import type { Operator, Term } from '../term.ts';
+import { volatileBit } from '../variableBit.ts';
 import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
 
 export interface Needs {
@@ -109,7 +110,7 @@ export class Analysis {
   needsOfOperator(operator: Operator): Needs {
     const by = this.standIn(operator.id);
     if (by !== undefined && by !== operator) return this.needsOfOperator(by);
-    if (isVolatile(operator)) return { ...none, readsState: true, variables: -1 };
+    if (isVolatile(operator)) return { ...none, readsState: true, variables: volatileBit };
     const { id } = operator;
     const known = this.#ofOperators.get(id);
     if (known !== undefined) {

@@ -3,8 +3,9 @@
 import { Refused } from '../refused.ts';
 import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
-import { variableBit } from '../variableBit.ts';
+import { variableBit, volatileBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
+import { frameCondition } from './pruned.ts';
 import { type Scope, withinEnabled } from './scope.ts';
 
 type Write = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;
@@ -30,7 +31,13 @@ const junction =
   (isAnd: boolean): Write =>
   (c, args, scope) => {
     const { code } = c;
-    const parts = args.map((each) => code.apart(() => c.truth(each, scope)));
+    const parts = args.map((each) =>
+      code.apart(() => {
+        const truth = (): string => c.truth(each, scope);
+        const frame = isAnd ? undefined : frameCondition(c, each, scope);
+        return frame === undefined ? truth() : either(c, frame, truth, () => 'false');
+      }),
+    );
     const [first, ...others] = parts;
     if (others.every(({ lines }) => lines === '')) {
       if (first?.lines) code.add(first.lines);
@@ -249,8 +256,12 @@ export const builtins: Readonly<Record<string, Write>> = {
     ),
   $Case: (c, args, scope) => cases(c, args, scope),
   // The step is one of the action, or leaves the expression as it is.
-  $SquareAct: (c, [action, subscript], scope, term) =>
-    junction(false)(c, [action!, same(subscript!, term)], scope, term),
+  $SquareAct: (c, [action, subscript], scope, term) => {
+    const ways = [action!, same(subscript!, term)];
+    // Many steps of a trace spec stutter, and that is much cheaper to test.
+    const isPure = c.hasHost && (c.analysis.needs(term).variables & volatileBit) === 0;
+    return junction(false)(c, isPure ? ways.toReversed() : ways, scope, term);
+  },
   $AngleAct: (c, [action, subscript], scope, term) =>
     either(
       c,

@@ -8,7 +8,7 @@ import type { Program } from '../program.ts';
 import { isEndless, NoValue, Refused } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
 import type { Value } from '../value/value.ts';
-import { variableBit } from '../variableBit.ts';
+import { variableBit, volatileBit } from '../variableBit.ts';
 import type { ClaimKind } from '../written.ts';
 import { recordOf, type Host } from './host.ts';
 import { pathTo, TriggeredInvariant } from './triggered.ts';
@@ -106,7 +106,13 @@ export class HostedSearch {
   }
 
   #prepare(): void {
-    const { behaviour, symmetry } = this.#program;
+    const { behaviour, symmetry, postconditions } = this.#program;
+    for (const { name, reads, span } of postconditions)
+      if ((reads & ~volatileBit) !== 0)
+        throw new SearchFailure('config', `Postcondition ${name} must not refer to variables.`, {
+          span,
+          trace: [],
+        });
     const [beyond] = behaviour.beyond;
     if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
     if (symmetry === undefined) return;
@@ -161,10 +167,10 @@ export class HostedSearch {
 
   #firstFalse(claims: ClaimKind, subject: Subject): Program[ClaimKind][number] | undefined {
     if (this.#program[claims].length === 0) return undefined;
-    // The current state satisfies the invariants. One that observes the search reads all bits.
+    // The current state satisfies the invariants.
     const changed = claims === 'invariants' && this.#current >= 0 ? this.#changed() : undefined;
     const isSettled = (reads: number): boolean =>
-      changed !== undefined && reads !== -1 && (reads & changed) === 0;
+      changed !== undefined && (reads & (changed | volatileBit)) === 0;
     return this.#evaluate(subject, (program) =>
       program[claims].find(({ holds, reads }) => !isSettled(reads) && !holds()),
     );

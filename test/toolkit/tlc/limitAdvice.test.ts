@@ -12,7 +12,6 @@ describe('the next step after an error', () => {
   it.each([
     ['parse', lexical('≜'), 'TLC 1.8'],
     ['parse', lexical('ℕ'), 'TLC 1.8'],
-    ['parse', 'Cannot find source file for module TLCExt imported in module A.', 'TLC 1.8'],
     ['parse', "Unknown operator: `SetToSeq'.", '--community'],
     ['parse', 'Error occurred during initialization of VM', 'bisim doctor'],
     ['crash', 'TLC ended with 1 and no verdict.', 'bisim doctor'],

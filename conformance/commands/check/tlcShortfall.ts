@@ -1,0 +1,50 @@
+/** Why the TLC at hand cannot check a model that the engine may be able to check. */
+import { basename } from 'node:path';
+import { featuresOf } from '../../tlc/features.ts';
+import type { Jar } from '../../tlc/jar.ts';
+import type { TlcResult } from '../../tlc/result.ts';
+import { usedOperator } from '../../tlc/sideEffects.ts';
+import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
+import type { CheckedSpec } from './checkedSpec.ts';
+
+/** A file that is missing from TLC's temporary folder looks empty to these, and an empty log passes. */
+const silentReaders = new Map([
+  ['CSV', ['CSVRead', 'CSVRecords']],
+  ['IOUtils', ['Deserialize']],
+]);
+
+export function shortfallBeforeRun(
+  { cfg, cfgText, files }: CheckedSpec,
+  jar: Jar,
+  allowOverrides = false,
+): string | undefined {
+  if (cfg?.postcondition !== undefined && !featuresOf(jar).postcondition)
+    return `TLC ${jar.version} lacks POSTCONDITION`;
+  if (!jar.rolling || allowOverrides) return undefined;
+  const reader = usedOperator(
+    silentReaders,
+    basename(files.module, '.tla'),
+    cfgText,
+    moduleTexts(files, jar),
+  );
+  return reader && `TLC evaluates ${reader} only with --allow-overrides`;
+}
+
+export function shortfallInRun(
+  { verdict, kind, message = '' }: TlcResult,
+  jar: Jar,
+): string | undefined {
+  if (verdict === 'ok' || verdict === 'violation') return undefined;
+  const tlc = `TLC ${jar.version}`;
+  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
+  if (kind === 'unsupported')
+    return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
+  // The bound name in the copy of IOEnv that tlcInputs.ts writes.
+  if (/BisimName/.test(message)) return `${tlc} lacks IOEnv of module IOUtils`;
+  if (/module\.Json\.\w*[dD]eserialize/.test(message))
+    return `${tlc} could not read the spec's input`;
+  const isNewKey =
+    !jar.rolling &&
+    /TLCGet\("?(?:config|stats|generated|s:)|argument of TLC[GS]et should be/.test(message);
+  return isNewKey ? `${tlc} lacks a key of TLCGet or TLCSet` : undefined;
+}

@@ -1,0 +1,194 @@
+// Hand-written trace specs under `check`. Most tests share one module, so that SANY runs once.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
+import { withTlcInputs } from '../../../conformance/commands/check/tlcInputs.ts';
+import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
+import { refusedForSideEffects } from '../../../conformance/tlc/run.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+
+const { folder, specIn } = writtenSpecs();
+const isStable = hasJava && !(await presentJar()).rolling;
+const limits = { timeoutMs: 60_000, memoryMb: 256 };
+
+const follow = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks
+VARIABLES n, turns
+Log == ndJsonDeserialize(IOEnv.LOG)
+Init == n = 0 /\ turns = 0
+Add(k) == n' = n + k /\ UNCHANGED turns
+Reset == n > 1 /\ n' = 0 /\ turns' = turns + 1
+Next == (\E k \in 0..1 : Add(k)) \/ Reset
+Level == TLCGet("level")
+Logged == Level <= Len(Log) /\ n' = Log[Level].n
+View == <<n, turns, Level>>
+Accepted == TLCGet("stats").diameter = Len(Log) + 1
+True == TRUE
+Early == Level < 3
+Small == n < 2
+Refines == [][Add(1) \/ Reset]_<<n, turns>>
+NeverResets == [][Add(1) \/ Add(2)]_<<n, turns>>
+Matched == [](n = 0 => [](TLCGet("queue") = 1 \/ n = 2))
+StaysUp == [](n = 1 => [](n > 0))
+Live == <>(n = 9)
+Stop == TLCSet("exit", n = 1)
+Count == TLCGetAndSet(1, +, 1, 0) >= 0
+Counted == TLCGet(1) = 3
+Shown == [double |-> 2 * n, level |-> Level]
+Export == n < 1 \/ (JsonSerialize("out/trace.json", Trace) /\ CSVWrite("%2$s;%1$s", <<n, "a">>, "out/n.csv"))
+Runs == IOExec(<<"true">>).exitValue = 0
+Numbers == Log = <<<<1, -1, 1, 1500, "2.5">>>>
+Rows == CSVRead(<<"a", "b">>, "\\|", IOEnv.LOG) = <<[a |-> "1", b |-> "x"]>> /\ CSVRecords(IOEnv.LOG) = 1
+Texts == ToJson([k |-> {<<1, TRUE>>}]) = "{\"k\":[[1,true]]}" /\ zeroPadN(atoi("7"), 3) = "007"
+Causal == CausalOrder(Log, LAMBDA e : e.c, LAMBDA e : e.p, LAMBDA c : DOMAIN c) = <<Log[3], Log[2], Log[1]>>
+Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
+
+const logOf = (...values: number[]): string => values.map((n) => `{"n": ${n}}\n`).join('');
+const following = 'ACTION_CONSTRAINT Logged VIEW View';
+
+async function check(cfg: string, log: string | undefined, flags: Partial<CheckFlags> = {}) {
+  writeFileSync(join(folder, 'Follow.cfg'), `INIT Init NEXT Next ${cfg}`);
+  writeFileSync(join(folder, 'log'), log ?? '');
+  const environment = { SECRET: 'hunter2', MAX: '1', ...(log !== undefined && { LOG: 'log' }) };
+  const { signal } = new AbortController();
+  const { report, text } = await checkVerb(
+    'Follow.tla',
+    { continue: false, allowOverrides: false, cache: true, ...flags },
+    { signal, cwd: folder, environment, progress: { write: () => true } },
+  );
+  return { ...checkReportSchema.parse(report), text };
+}
+
+describe.skipIf(!isStable)('a trace spec', () => {
+  beforeAll(async () => {
+    await specIn('VectorClocks', 'CausalOrder(events, c(_), p(_), d(_)) == TRUE');
+    await specIn('Follow', follow);
+  });
+
+  it('accepts a log that repeats a state, and says who decided', async () => {
+    const report = await check(
+      `${following} PROPERTY Refines POSTCONDITION Accepted`,
+      logOf(1, 1, 2, 0),
+    );
+    expect(report).toMatchObject({ exitCode: 0, decidedBy: 'engine', distinct: 5, depth: 5 });
+    expect(report.text).toMatch(/engine alone: TLC .* lacks POSTCONDITION/);
+  });
+
+  it('shows the part of a log that matched, through the ALIAS', async () => {
+    expect(
+      await check(`${following} POSTCONDITIONS True Accepted ALIAS Shown`, logOf(1, 3)),
+    ).toMatchObject({
+      exitCode: 1,
+      kind: 'postcondition',
+      property: 'Accepted',
+      trace: [
+        { state: { double: '0' } },
+        { action: 'Add', args: ['1'], state: { double: '2', level: '2' } },
+      ],
+    });
+  });
+
+  it.each([
+    ['INVARIANT Early', [0, 0], 1, 'invariant'],
+    ['INVARIANT Small', [1, 2], 1, 'invariant'],
+    ['PROPERTY NeverResets', [1, 2, 0], 1, 'action-property'],
+    ['PROPERTY Matched', [1, 2], 0, null],
+    ['PROPERTY Matched', [1, 5], 1, 'liveness'],
+    ['PROPERTY StaysUp', [0, 1, 2], 0, null],
+    ['PROPERTY StaysUp', [1, 2, 0], 1, 'liveness'],
+    ['PROPERTY Live', [1], 4, 'unsupported'],
+    ['INVARIANT Stop Small', [1, 2], 0, null],
+    ['INVARIANT Runs', [1], 4, 'unsupported'],
+    ['POSTCONDITION Small', [1], 2, 'config'],
+    ['POSTCONDITION Misspelt', [1], 2, 'config'],
+  ])('checks %s on %j', async (cfg, log, exitCode, kind) => {
+    expect(await check(`${following} ${cfg} POSTCONDITION True`, logOf(...log))).toMatchObject({
+      exitCode,
+      kind,
+    });
+  });
+
+  it.each([
+    ['Numbers', '[1.9, -1.9, 18446744073709551617, 1.5e3, "2.5"]\r\n\r\n'],
+    ['Rows', '1|x\n'],
+    ['Texts', ''],
+    ['Counted CONSTRAINT Count', ''],
+    ['Causal', '{"p":"b","c":{"a":2,"b":1}}\n{"p":"a","c":{"a":2}}\n{"p":"a","c":{"a":1}}'],
+  ])('evaluates %s', async (cfg, log) => {
+    const report = await check(`INVARIANT Stop POSTCONDITION ${cfg}`, log);
+    expect(report, report.text).toMatchObject({ exitCode: 0, exhaustive: false });
+  });
+
+  it.each([
+    ['{"n": 1}\n\n{"n"', 2, 'cannot read log:3'],
+    ['{"n": null}', 2, 'log:1: null'],
+    ['{"m": 1}', 2, 'at Follow.tla, line 10'],
+    [undefined, 2, '"LOG" is not set'],
+    ['', 0, 'warning: the spec read nothing'],
+  ])('explains the log %j', async (log, exitCode, message) => {
+    const report = await check(`${following} POSTCONDITION Accepted`, log);
+    expect(report).toMatchObject({ exitCode, text: expect.stringContaining(message) });
+    expect(report.text).not.toContain('hunter2');
+  });
+
+  it('writes files only with --allow-writes', async () => {
+    // Without a postcondition, TLC is tried first.
+    const denied = await check('INVARIANT Export Stop', '');
+    expect(denied).toMatchObject({
+      exitCode: 4,
+      text: expect.stringContaining('add --allow-writes'),
+    });
+    expect(existsSync(join(folder, 'out'))).toBe(false);
+    await check('INVARIANT Export Stop POSTCONDITION True', '', { allowWrites: true });
+    expect(JSON.parse(readFileSync(join(folder, 'out/trace.json'), 'utf8'))).toEqual([
+      { n: 0, turns: 0 },
+      { n: 1, turns: 0 },
+    ]);
+    expect(readFileSync(join(folder, 'out/n.csv'), 'utf8')).toBe('"a";1\n');
+  });
+
+  it('stays with TLC where only the environment, the configuration and ALIAS are needed', async () => {
+    expect(await check('INVARIANT Bounded ALIAS Shown', '')).toMatchObject({
+      decidedBy: 'tlc',
+      kind: 'invariant',
+      trace: [{ state: { double: '0' } }, { state: { double: '2' } }],
+    });
+  });
+});
+
+describe.skipIf(!hasJava)('TLC 1.8', () => {
+  const rollingJar = async () => ({ ...(await presentJar()), rolling: true });
+
+  it.each([
+    ['EXTENDS Json\nA == JsonSerialize("f", <<>>)', '', true],
+    ['A == LET I == INSTANCE IOUtils IN I!IOExec(<<"true">>)', '', true],
+    ['EXTENDS CSV\nCONSTANT Op(_, _, _)', 'CONSTANT Op <- CSVWrite', true],
+    ['EXTENDS OnTheClassPath\nA == Apply(IOExec)', '', true],
+    ['EXTENDS Json, IOUtils, CSV\nA == "an IOExec call" \\* JsonSerialize(f, v)', '', false],
+    ['Serialize(x) == x\nA == Serialize(1)', '', false],
+  ])('needs permission for %j %s: %s', async (body, cfg, isRefused) => {
+    const options = { module: await specIn('Effects', body), cfg, ...limits };
+    const jar = await rollingJar();
+    expect(refusedForSideEffects(options, cfg, jar) !== undefined).toBe(isRefused);
+    expect(refusedForSideEffects({ ...options, allowOverrides: true }, cfg, jar)).toBeUndefined();
+  });
+
+  it('gets data files but no code, and no environment whose names are computed', async () => {
+    for (const name of ['a.json', 'A.class']) writeFileSync(join(folder, name), '');
+    const module = await specIn(
+      'Reads',
+      String.raw`EXTENDS Json, IOUtils
+Names == {"a.json", "A.class", "x/../a.json"}
+IsSet == "A" \o "B" \in DOMAIN IOEnv`,
+    );
+    const files = { module, cfg: '', name: 'Reads', libraryPaths: [], root: folder };
+    const supplied = await withTlcInputs(
+      { files, ...limits },
+      { cfgText: '', jar: await rollingJar() },
+      (o) => Promise.resolve(o),
+    );
+    expect(supplied.dataFiles).toEqual(new Map([['a.json', join(folder, 'a.json')]]));
+    expect(supplied.files).toBe(files);
+  });
+});
