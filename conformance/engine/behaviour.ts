@@ -32,9 +32,8 @@ export interface Behaviour {
   readonly stepConstraints: readonly Claim[];
   /** With a host: evaluated after the search. */
   readonly postconditions: readonly Claim[];
-  /** With a host: P and Q of each property [](P => []Q). */
-  readonly triggers: readonly Claim[];
-  readonly obligations: readonly Claim[];
+  /** The temporal conjuncts of the specification, other than [][Next]_v. */
+  readonly fairness: readonly Part[];
   /** States of which these have the same value are one. */
   readonly view: Claim | undefined;
   /** Permutations of model values: what they turn into one another is one. */
@@ -42,7 +41,7 @@ export interface Behaviour {
   /** What the cfg asks of a search that it does not do. */
   readonly beyond: readonly string[];
   /** Properties that speak of whole behaviours. */
-  readonly temporal: readonly string[];
+  readonly temporal: readonly Claim[];
 }
 
 /** TLC knows them, and ends where it meets one. */
@@ -69,7 +68,7 @@ function speaksOf(names: ReadonlySet<string>, term: Term, seen = new Set<string>
   return speaksOf(names, term.operator.body, seen);
 }
 
-const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, term);
+export const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, term);
 
 /** A cfg may put another definition in the place of an operator's. */
 type BodyOf = (operator: Operator) => Term;
@@ -96,26 +95,7 @@ class Reading {
   readonly invariants: Claim[] = [];
   readonly beginnings: Claim[] = [];
   readonly steps: Claim[] = [];
-  readonly temporal: string[] = [];
-  readonly triggers: Claim[] = [];
-  readonly obligations: Claim[] = [];
-
-  constructor(private readonly hasHost: boolean) {}
-
-  /** A temporal formula under a `[]`. */
-  #nested(name: string, { term, instances }: Part): void {
-    const [trigger, rest] = term.kind === 'builtin' && term.name === '=>' ? term.args : [];
-    const obligation = this.hasHost && rest && always({ term: rest, instances });
-    if (
-      trigger &&
-      obligation &&
-      !isStep(obligation) &&
-      ![trigger, obligation.term].some(isTemporal)
-    ) {
-      this.triggers.push({ name, term: trigger, instances });
-      this.obligations.push({ name, ...obligation });
-    } else this.temporal.push(name);
-  }
+  readonly temporal: Claim[] = [];
 
   property(name: string, operator: Operator, bodyOf: BodyOf): void {
     const term = bodyOf(operator);
@@ -124,10 +104,10 @@ class Reading {
     for (const part of conjuncts({ term, instances: [] }, bodyOf)) {
       const inner = always(part);
       if (inner === undefined) {
-        if (isTemporal(part.term)) this.temporal.push(name);
+        if (isTemporal(part.term)) this.temporal.push({ name, ...part });
         else this.beginnings.push({ name, ...part });
       } else if (isStep(inner)) this.steps.push({ name, ...inner });
-      else if (isTemporal(inner.term)) this.#nested(name, inner);
+      else if (isTemporal(inner.term)) this.temporal.push({ name, ...part });
       else this.invariants.push({ name, ...inner });
     }
   }
@@ -172,11 +152,11 @@ export function readBehaviour(
   };
   const claims = (names: readonly string[]): readonly Claim[] =>
     names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
-  const reading = new Reading(hasHost);
+  const reading = new Reading();
   for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
-  const { initial, next, beyond } =
+  const { initial, next, fairness, beyond } =
     hasHost && declared.variables.size === 0
-      ? { initial: [], next: undefined, beyond: [] }
+      ? { initial: [], next: undefined, fairness: [], beyond: [] }
       : dynamics(named, bodyOf, cfg);
   const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
   return {
@@ -194,8 +174,7 @@ export function readBehaviour(
       oddSymmetry(symmetry, declared),
     ].filter((each) => each !== undefined),
     postconditions: hasHost ? claims(cfg.postcondition?.split(' ') ?? []) : [],
-    triggers: reading.triggers,
-    obligations: reading.obligations,
+    fairness,
     steps: reading.steps,
     constraints: claims(cfg.constraints),
     stepConstraints: claims(cfg.actionConstraints),
@@ -208,13 +187,13 @@ function dynamics(
   named: (name: string) => Operator,
   bodyOf: BodyOf,
   cfg: Cfg,
-): Pick<Behaviour, 'initial' | 'next' | 'beyond'> {
+): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'beyond'> {
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined) throw new Refused('a cfg without SPECIFICATION, INIT and NEXT');
       return { term: bodyOf(named(name)), instances: [] };
     });
-    return { initial: [initial!], next, beyond: [] };
+    return { initial: [initial!], next, fairness: [], beyond: [] };
   }
   const initial: Part[] = [];
   const beyond: string[] = [];
@@ -236,5 +215,6 @@ function dynamics(
   // Its steps stand where they were not found.
   const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
   if (unread !== undefined) throw new Refused('such a specification', unread.term.span);
-  return { initial, next, beyond };
+  const fairness = parts.filter((part) => isTemporal(part.term) && !isStep(always(part) ?? part));
+  return { initial, next, fairness, beyond };
 }

@@ -3,6 +3,7 @@
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
+import type { Formula } from './temporal/tableau.ts';
 import * as arithmetic from './value/arithmetic.ts';
 import * as bags from './value/bags.ts';
 import * as folds from './value/folds.ts';
@@ -22,6 +23,13 @@ interface Test {
   /** A bit for each variable that it may speak of: where none of them changes, nothing changes for it. */
   readonly reads: number;
   readonly span: Span;
+}
+
+interface TemporalFormulas {
+  /** Evaluated on the step given to `setStep`. */
+  readonly atoms: readonly { readonly isAction: boolean; readonly holds: () => boolean }[];
+  readonly fairness: readonly Formula[];
+  readonly properties: readonly Formula[];
 }
 
 export interface Allowed {
@@ -65,10 +73,10 @@ export interface Program {
   readonly constraints: readonly Test[];
   readonly stepConstraints: readonly Test[];
   readonly assumptions: readonly Test[];
-  /** These three are empty without a host. See `Behaviour`. */
+  /** Empty without a host. */
   readonly postconditions: readonly Test[];
-  readonly triggers: readonly Test[];
-  readonly obligations: readonly Test[];
+  /** Only with a host. The properties are those that `behaviour.temporal` names. */
+  temporal(): TemporalFormulas;
   /** Of the state in `next`, where the cfg names one. */
   readonly view: (() => Value) | undefined;
   readonly symmetry: (() => Value) | undefined;
@@ -170,6 +178,7 @@ export function started(
 export function startProgram(written: Written, o: StartOptions): Program {
   const next: Value[] = [];
   const { made, script } = started(written, { ...o, next });
+  let temporal: TemporalFormulas | undefined;
   const tests = (kind: ClaimKind): readonly Test[] =>
     written.claims[kind].map((claim, i) => ({
       ...claim,
@@ -205,8 +214,7 @@ export function startProgram(written: Written, o: StartOptions): Program {
     stepConstraints: tests('stepConstraints'),
     assumptions: tests('assumptions'),
     postconditions: tests('postconditions'),
-    triggers: tests('triggers'),
-    obligations: tests('obligations'),
+    temporal: () => (temporal ??= made['temporal']!() as TemporalFormulas),
     view: written.behaviour.hasView ? (made['view'] as () => Value) : undefined,
     symmetry:
       written.behaviour.symmetryOperands === undefined

@@ -2,13 +2,20 @@
 
 import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
 import { actionSteps, type ActionSteps, type NamedLeaf } from './actionSteps.ts';
-import { readBehaviour, typedModelValue, type Claim, type Part } from './behaviour.ts';
+import {
+  readBehaviour,
+  typedModelValue,
+  type Behaviour,
+  type Claim,
+  type Part,
+} from './behaviour.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { Guards } from './compile/guards.ts';
 import { Judge } from './compile/judge.ts';
 import type { Probes } from './compile/probes.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
-import { enabled, Steps } from './compile/steps.ts';
+import { composed, enabled, Steps } from './compile/steps.ts';
+import { temporalFormula } from './compile/temporal.ts';
 import { parseValue } from './tlaValues.ts';
 import { Refused } from './refused.ts';
 import { routeSteps } from './routeSteps.ts';
@@ -115,6 +122,19 @@ class Writer {
     });
   }
 
+  temporal({ fairness, temporal }: Behaviour): string {
+    const { c } = this;
+    const formulas = (parts: readonly Part[]): string =>
+      parts.map((part) => temporalFormula(c, part.term, this.#within(part, outermost))).join(', ');
+    c.code.functionNamed('temporal', [], () => {
+      c.code.add('const atoms = [];');
+      c.code.add(
+        `return { atoms, fairness: [${formulas(fairness)}], properties: [${formulas(temporal)}] };`,
+      );
+    });
+    return 'temporal';
+  }
+
   /** One function for each action, of the sets that hold its arguments. */
   actions(all: readonly ActionSteps[], guards?: Guards, probes?: Probes): readonly string[] {
     const { c } = this;
@@ -206,6 +226,7 @@ export function writeConstants(
 function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   const c = new Compiler(declared);
   c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
+  c.composed = (actions, scope) => composed(c, actions, scope);
   c.enabled = (action, scope) => enabled(c, action, scope);
   return c;
 }
@@ -286,13 +307,7 @@ export function writeActions(
 }
 
 /** Claims of one state are asked of the next one, since that is what a search has just found. */
-const ofNext: ReadonlySet<string> = new Set([
-  'invariants',
-  'beginnings',
-  'constraints',
-  'triggers',
-  'obligations',
-]);
+const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
 
 export interface WriteOptions {
   /** Names that the text finds in `runtime`. */
@@ -360,6 +375,7 @@ export function writeProgram(
   writer.value('view', behaviour.view);
   writer.value('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
+  if (o.hasHost && behaviour.temporal.length > 0) exported.push(writer.temporal(behaviour));
   const written = (kind: ClaimKind, claims: readonly Claim[]): Written['claims'][ClaimKind] =>
     claims.map((claim, i) => {
       exported.push(`${kind}${i}`);
@@ -374,8 +390,6 @@ export function writeProgram(
     stepConstraints: written('stepConstraints', stepConstraints),
     assumptions: written('assumptions', assumptions),
     postconditions: written('postconditions', behaviour.postconditions),
-    triggers: written('triggers', behaviour.triggers),
-    obligations: written('obligations', behaviour.obligations),
   };
   const { beyond, temporal, next, view, symmetry } = behaviour;
   const has = {
@@ -392,7 +406,7 @@ export function writeProgram(
     refusing,
     behaviour: {
       beyond,
-      temporal,
+      temporal: temporal.map(({ name }) => name),
       restriction: isOracle ? furtherRestriction(syntax, cfg) : undefined,
       next: next?.term.span,
       ...has,

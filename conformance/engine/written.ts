@@ -15,9 +15,7 @@ export type ClaimKind =
   | 'constraints'
   | 'stepConstraints'
   | 'assumptions'
-  | 'postconditions'
-  | 'triggers'
-  | 'obligations';
+  | 'postconditions';
 
 interface WrittenClaim {
   /** Of the cfg. */

@@ -10,6 +10,9 @@ interface TlcFeatures {
   readonly postcondition: boolean;
 }
 
+/** The Java property for TLC 1.8's incomplete support of \cdot. Specs that need it assume that it is set. */
+export const compositionProperty = 'tlc2.tool.impl.Tool.cdot';
+
 export function featuresOf({ rolling }: Pick<Jar, 'rolling'>): TlcFeatures {
   return { alias: rolling, postcondition: rolling };
 }

@@ -17,6 +17,12 @@ import { dataFolders } from './tlcInputs.ts';
 
 type Outcome = Pick<TlcReading, 'verdict'> & Partial<TlcReading>;
 
+const verdicts: Readonly<Record<string, Outcome['verdict']>> = {
+  evaluation: 'error',
+  config: 'error',
+  doubtful: 'unknown',
+};
+
 const progressMs = 1_000;
 
 function load(o: CheckOptions, cfgText: string): Promise<HostedModel> {
@@ -66,15 +72,16 @@ async function search(
   } catch (error) {
     if (!(error instanceof SearchFailure)) throw error;
     const { kind, message, evidence } = error;
-    const { property, span, trace } = evidence;
+    const { property, span, trace, lasso } = evidence;
     const longest =
       kind === 'postcondition' && trace.length > 0
         ? ` A longest behaviour follows; it ends in state ${trace.length}.`
         : '';
     return {
-      verdict: kind === 'evaluation' || kind === 'config' ? 'error' : 'violation',
+      verdict: verdicts[kind] ?? 'violation',
       kind,
       message: message + longest,
+      ...(lasso !== undefined && { lasso }),
       ...(property && { property }),
       ...(span && {
         location: { file: `${span.module}.tla`, line: span.line, column: span.column },
@@ -82,11 +89,6 @@ async function search(
       trace: await model.steps(program.variables, trace),
     };
   }
-  const temporal = [...new Set(program.behaviour.temporal)].join(', ');
-  if (temporal !== '')
-    throw new Refused(
-      `how to check the temporal property ${temporal}; it found no other violation`,
-    );
   return { verdict: 'ok' };
 }
 

@@ -1,6 +1,7 @@
 /** Why the TLC at hand cannot check a model that the engine may be able to check. */
+import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { featuresOf } from '../../tlc/features.ts';
+import { compositionProperty, featuresOf } from '../../tlc/features.ts';
 import type { Jar } from '../../tlc/jar.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import { usedOperator } from '../../tlc/sideEffects.ts';
@@ -13,13 +14,21 @@ const silentReaders = new Map([
   ['IOUtils', ['Deserialize']],
 ]);
 
+const noComposition = 'does not fully support \\cdot';
+
 export function shortfallBeforeRun(
-  { cfg, cfgText, files }: CheckedSpec,
+  { cfg, cfgText, files, closure }: CheckedSpec,
   jar: Jar,
   allowOverrides = false,
 ): string | undefined {
   if (cfg?.postcondition !== undefined && !featuresOf(jar).postcondition)
     return `TLC ${jar.version} lacks POSTCONDITION`;
+  if (
+    closure.some((path) =>
+      readFileSync(path, 'utf8').includes(`TLCGet("-D${compositionProperty}")`),
+    )
+  )
+    return `TLC ${jar.version} ${noComposition}`;
   if (!jar.rolling || allowOverrides) return undefined;
   const reader = usedOperator(
     silentReaders,
@@ -39,6 +48,7 @@ export function shortfallInRun(
   const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
   if (kind === 'unsupported')
     return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
+  if (message.includes('action composition')) return `${tlc} ${noComposition}`;
   // The bound name in the copy of IOEnv that tlcInputs.ts writes.
   if (/BisimName/.test(message)) return `${tlc} lacks IOEnv of module IOUtils`;
   if (/module\.Json\.\w*[dD]eserialize/.test(message))

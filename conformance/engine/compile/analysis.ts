@@ -54,7 +54,7 @@ const arithmetic = new Set(['Naturals', 'Integers']);
 const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 
 /** They evaluate their operands in other states. */
-const temporal = new Set(['[]', '<>', '~>']);
+const temporal = new Set(['[]', '<>', '~>', '\\cdot']);
 /** They evaluate their first operand, and perhaps no other. */
 const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>', '$Accepts']);
 const truths = new Set([

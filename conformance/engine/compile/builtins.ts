@@ -219,6 +219,7 @@ export const builtins: Readonly<Record<string, Write>> = {
   '<>': (c, [a], scope) => `lasso.eventually(${inEachState(c, a!, scope)})`,
   '~>': (c, [a, b], scope) =>
     `lasso.always(() => !(${inEachState(c, a!, scope)})() || lasso.eventually(${inEachState(c, b!, scope)}))`,
+  '\\cdot': (c, actions, scope) => `(${c.composed(actions, scope)}.length > 0)`,
   UNCHANGED: unchanged,
   ENABLED: (c, [action], scope) => c.enabled(action!, scope),
   "'": (c, [a], scope) => {

@@ -231,6 +231,11 @@ export class Compiler {
     throw new Refused('ENABLED', action.span);
   };
 
+  /** Set together with `enabled`. */
+  composed: (actions: readonly Term[], scope: Scope) => string = ([first]) => {
+    throw new Refused('\\cdot', first?.span);
+  };
+
   /** Set by whoever knows the spec: is this declaration one of a VARIABLE? */
   isVariable: (id: string) => boolean = () => false;
   #isVariableOf(id: string): boolean {

@@ -51,6 +51,34 @@ export function enabled(c: Compiler, action: Term, scope: Scope): string {
   return is;
 }
 
+const nextValues = (c: Compiler): string =>
+  `[${[...c.declared.variables.values()].map((i) => `n${i}`).join(', ')}]`;
+
+/** Names an array of the next states, perhaps partial, that `A \cdot B` allows. */
+export function composed(c: Compiler, [first, second]: readonly Term[], scope: Scope): string {
+  if (!c.hasHost || scope.isNext || (scope.given !== undefined && !isRenaming(c, scope.given)))
+    throw new Refused('\\cdot', first!.span);
+  const { code, declared } = c;
+  const [middles, ends, before] = [code.name('[]'), code.name('[]'), code.name('leave(false)')];
+  const given = code.name(`${before}.slice(${declared.variables.size})`);
+  // As in TLC, A need not mention a variable whose next value is already known.
+  const middle = [...declared.variables.values()].map(
+    (i) => `n${i} ?? (${given}[${i}] === undefined ? lacks(${i}) : s${i})`,
+  );
+  code.block('try', () => {
+    new Steps(c, `${middles}.push([${middle.join(', ')}]);`).all(first!, withinEnabled(scope));
+    code.block(`for (const middle of ${middles})`, () => {
+      code.add(`comeBack([...middle, ...${given}]);`);
+      new Steps(c, `${ends}.push(${nextValues(c)});`).completions(
+        second!,
+        withinEnabled({ ...scope, isNext: true }),
+      );
+    });
+  });
+  code.add(`finally { comeBack(${before}); }`);
+  return ends;
+}
+
 export class Steps {
   readonly #c: Compiler;
   readonly #functions = new Map<string, string>();
@@ -235,10 +263,20 @@ export class Steps {
           this.#c.code.block(`if (!${truth})`, then);
         });
       case '\\cdot':
-        throw new Refused('\\cdot', term.span);
+        return this.#composed(args, scope, then);
       default:
         return this.#test(term, scope, then);
     }
+  }
+
+  #composed(actions: readonly Term[], scope: Scope, then: Then): void {
+    const { code } = this.#c;
+    const next = nextValues(this.#c);
+    const before = code.name(next);
+    code.block(`for (${next} of ${composed(this.#c, actions, scope)})`, () =>
+      this.#with(new Set(), then),
+    );
+    code.add(`${next} = ${before};`);
   }
 
   #speaksOfNext(term: Term, scope: Scope): boolean {

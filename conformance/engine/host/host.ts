@@ -1,6 +1,7 @@
 // What a spec can reach outside its own state when the engine checks it in place of TLC: the
 // environment, files, registers, and the progress of the search. It can never start a program.
 
+import { compositionProperty } from '../../tlc/features.ts';
 import { NoValue, Refused } from '../refused.ts';
 import { fromPairs } from '../value/functions.ts';
 import { truth } from '../value/given.ts';
@@ -112,6 +113,7 @@ export class Host {
     }
     const name = key instanceof Atom ? key.text : '';
     if (name === 'level') return this.levels[isPrimed ? 1 : 0];
+    if (name === `-D${compositionProperty}`) return string('true');
     if (name === 'config') return this.#config;
     const duration = Math.floor((performance.now() - this.#started) / 1_000);
     const stats: Record<string, number> = { ...this.stats, duration };

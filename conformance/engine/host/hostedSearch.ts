@@ -7,17 +7,19 @@ import { classesOf } from '../classes.ts';
 import type { Program } from '../program.ts';
 import { isEndless, NoValue, Refused } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
-import type { Value } from '../value/value.ts';
+import { pathTo } from '../temporal/findLasso.ts';
+import { TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
+import { order, type Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import type { ClaimKind } from '../written.ts';
 import { recordOf, type Host } from './host.ts';
-import { pathTo, TriggeredInvariant } from './triggered.ts';
 
 export type State = readonly Value[];
 
 interface Evidence {
   readonly property?: string;
   readonly span?: Span | undefined;
+  readonly lasso?: 'stuttering' | number;
   readonly trace: readonly State[];
 }
 
@@ -58,8 +60,7 @@ export class HostedSearch {
   /** Under a VIEW: by state, its row in `#states`. */
   readonly #rows: number[] = [];
   readonly #parents: number[] = [];
-  readonly #successors: number[][] = [];
-  readonly #triggered: readonly TriggeredInvariant[];
+  readonly #temporal: TemporalCheck | undefined;
   #isFirstOfClass: (() => boolean) | undefined;
   #current = -1;
   #now: State = [];
@@ -71,7 +72,7 @@ export class HostedSearch {
     this.#program = program;
     this.#host = host;
     this.#states = new StateTable(program.variables.length);
-    this.#triggered = program.triggers.map(() => new TriggeredInvariant());
+    this.#temporal = program.behaviour.temporal.length > 0 ? new TemporalCheck() : undefined;
     host.trace = () =>
       this.#behaviour(this.#subject === 'successor').map((state) =>
         stateRecord(program.variables, state),
@@ -99,7 +100,7 @@ export class HostedSearch {
       onProgress();
       yield;
     }
-    this.#requireTriggered();
+    yield* this.#requireTemporal();
     // A false postcondition is shown with a longest behaviour: the part of a log that matched.
     this.#current = stats.distinct - 1;
     this.#require('postconditions');
@@ -116,7 +117,7 @@ export class HostedSearch {
     const [beyond] = behaviour.beyond;
     if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
     if (symmetry === undefined) return;
-    if (this.#triggered.length > 0) throw new Refused('temporal properties under a SYMMETRY');
+    if (this.#temporal) throw new Refused('temporal properties under a SYMMETRY');
     this.#isFirstOfClass = this.#evaluate('nothing', classesOf);
   }
 
@@ -195,23 +196,27 @@ export class HostedSearch {
 
   #expand(): void {
     const isInitial = this.#current < 0;
-    const found = new Map<number, State>();
+    const found: [number, State][] = [];
     this.#evaluate(isInitial ? 'nothing' : 'current', (program) => {
       const visit = (): void => {
-        if (program === this.#program) found.set(this.#visit(isInitial), this.#next);
+        if (program === this.#program) found.push([this.#visit(isInitial), this.#next]);
       };
       if (isInitial) program.init(visit);
       else program.step(this.#now, visit);
     });
-    found.delete(-1);
-    if (this.#triggered.length === 0) return;
-    for (const [index, state] of found) this.#observe(index, state);
-    if (isInitial) return;
-    this.#successors.push([...found.keys()]);
-    // The stuttering step, whose successor is on the current level.
-    this.#level--;
-    this.#observe(this.#current, this.#now);
-    this.#level++;
+    const temporal = this.#temporal;
+    if (temporal === undefined || isInitial) return;
+    const successors = found
+      .filter(([to]) => to >= 0)
+      .map(([to, state]): Successor => {
+        const isMerged =
+          this.#rows.length > 0 &&
+          this.#state(to).some((value, i) => order(value, state[i]!) !== 0);
+        return { to, state, isMerged };
+      });
+    this.#evaluate('current', (program) =>
+      temporal.record(program, this.#current, this.#now, successors),
+    );
   }
 
   /** Returns the number of the successor, or -1 if it is not stored. */
@@ -245,27 +250,19 @@ export class HostedSearch {
     return index;
   }
 
-  #observe(index: number, state: State): void {
-    this.#next = state;
-    this.#program.setStep(state, state);
-    this.#evaluate('successor', ({ triggers, obligations }) => {
-      for (const [i, { triggered, failed }] of this.#triggered.entries()) {
-        if (triggers[i]!.holds()) triggered.add(index);
-        if (!obligations[i]!.holds()) failed.add(index);
-      }
-    });
-  }
-
-  #requireTriggered(): void {
-    for (const [i, { name, span }] of this.#program.obligations.entries()) {
-      const [first, ...rest] = this.#triggered[i]!.violation(this.#successors) ?? [];
-      if (first === undefined) continue;
-      const trace = [...this.#behaviour(false, first), ...rest.map((each) => this.#state(each))];
-      throw new SearchFailure('liveness', `Temporal property ${name} is violated.`, {
-        property: name,
-        span,
-        trace,
-      });
-    }
+  *#requireTemporal(): Generator<void, void> {
+    if (this.#temporal === undefined || this.#current < 0) return;
+    const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
+    const found = yield* this.#temporal.violation(this.#program, initial);
+    if (found === undefined) return;
+    const { property, states, lasso, isDoubtful } = found;
+    const evidence = { property, lasso, trace: states.map((each) => this.#state(each)) };
+    throw isDoubtful
+      ? new SearchFailure(
+          'doubtful',
+          `${property} is violated only through states that the VIEW merges.`,
+          evidence,
+        )
+      : new SearchFailure('liveness', `Temporal property ${property} is violated.`, evidence);
   }
 }

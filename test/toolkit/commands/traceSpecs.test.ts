@@ -32,6 +32,15 @@ NeverResets == [][Add(1) \/ Add(2)]_<<n, turns>>
 Matched == [](n = 0 => [](TLCGet("queue") = 1 \/ n = 2))
 StaysUp == [](n = 1 => [](n > 0))
 Live == <>(n = 9)
+Go(a, b) == n = a /\ n' = b /\ UNCHANGED turns
+Ring == Init /\ [][Go(0, 1) \/ Go(1, 0) \/ Go(1, 9) \/ Go(9, 9)]_<<n, turns>>
+Weak == Ring /\ \A k \in {<<0, 1>>, <<1, 9>>} : WF_n(Go(k[1], k[2]))
+Strong == Weak /\ SF_n(Go(1, 9))
+Reaches(v, k) == LET now == v IN now = 0 ~> now = k
+Leads == Reaches(n, 1)
+Twice(k) == Add(k) \cdot Add(k)
+Composed == Init /\ [][Twice(n + 1)]_<<n, turns>>
+Quadruples == [][n' = 4 * n + 3 /\ Twice(n + 1) /\ ~Twice(n)]_n
 Stop == TLCSet("exit", n = 1)
 Count == TLCGetAndSet(1, +, 1, 0) >= 0
 Counted == TLCGet(1) = 3
@@ -48,7 +57,10 @@ const logOf = (...values: number[]): string => values.map((n) => `{"n": ${n}}\n`
 const following = 'ACTION_CONSTRAINT Logged VIEW View';
 
 async function check(cfg: string, log: string | undefined, flags: Partial<CheckFlags> = {}) {
-  writeFileSync(join(folder, 'Follow.cfg'), `INIT Init NEXT Next ${cfg}`);
+  writeFileSync(
+    join(folder, 'Follow.cfg'),
+    cfg.startsWith('SPEC') ? cfg : `INIT Init NEXT Next ${cfg}`,
+  );
   writeFileSync(join(folder, 'log'), log ?? '');
   const environment = { SECRET: 'hunter2', MAX: '1', ...(log !== undefined && { LOG: 'log' }) };
   const { signal } = new AbortController();
@@ -97,7 +109,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     ['PROPERTY Matched', [1, 5], 1, 'liveness'],
     ['PROPERTY StaysUp', [0, 1, 2], 0, null],
     ['PROPERTY StaysUp', [1, 2, 0], 1, 'liveness'],
-    ['PROPERTY Live', [1], 4, 'unsupported'],
+    ['PROPERTY Live', [1], 1, 'liveness'],
     ['INVARIANT Stop Small', [1, 2], 0, null],
     ['INVARIANT Runs', [1], 4, 'unsupported'],
     ['POSTCONDITION Small', [1], 2, 'config'],
@@ -130,6 +142,18 @@ describe.skipIf(!isStable)('a trace spec', () => {
     const report = await check(`${following} POSTCONDITION Accepted`, log);
     expect(report).toMatchObject({ exitCode, text: expect.stringContaining(message) });
     expect(report.text).not.toContain('hunter2');
+  });
+
+  it.each([
+    ['Ring PROPERTY Leads', { kind: 'liveness', lasso: 'stuttering' }],
+    ['Weak PROPERTY Leads', { exitCode: 0 }],
+    ['Weak PROPERTY Leads Live', { property: 'Live', lasso: expect.any(Number) }],
+    ['Weak PROPERTY Strong', { kind: 'liveness' }],
+    ['Strong PROPERTY Live Weak', { exitCode: 0 }],
+    ['Strong PROPERTY Live VIEW Small', { kind: 'doubtful' }],
+    ['Composed PROPERTY Quadruples CONSTRAINT Early', { exitCode: 0, distinct: 2 }],
+  ])('checks the specification %s', async (cfg, expected) => {
+    expect(await check(`SPECIFICATION ${cfg} POSTCONDITION True`, '')).toMatchObject(expected);
   });
 
   it('writes files only with --allow-writes', async () => {

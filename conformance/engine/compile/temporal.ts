@@ -1,0 +1,99 @@
+// Compiles a temporal formula to code that builds a `Formula` and adds its predicates to `atoms`.
+
+import { isTemporal } from '../behaviour.ts';
+import { Refused } from '../refused.ts';
+import type { Operator, Term } from '../term.ts';
+import { each } from './bindings.ts';
+import type { Compiler } from './compiler.ts';
+import { bare, withNames, type Named, type Scope } from './scope.ts';
+
+const unary =
+  (kind: string) =>
+  (part: string): string =>
+    `{ kind: '${kind}', part: ${part} }`;
+const junction =
+  (kind: string) =>
+  (...parts: string[]): string =>
+    `{ kind: '${kind}', parts: [${parts.join(', ')}] }`;
+const [not, always, eventually] = [unary('not'), unary('always'), unary('eventually')];
+const [and, or] = [junction('and'), junction('or')];
+
+const connectives: Readonly<Record<string, (...parts: string[]) => string>> = {
+  '\\lnot': not,
+  '\\neg': not,
+  '\\land': and,
+  $ConjList: and,
+  '\\lor': or,
+  $DisjList: or,
+  '=>': (a, b) => or(not(a), b),
+  '\\equiv': (a, b) => or(and(a, b), and(not(a), not(b))),
+  $IfThenElse: (test, a, b) => or(and(test, a), and(not(test), b)),
+  '[]': always,
+  '<>': eventually,
+  '~>': (a, b) => always(or(not(a), eventually(b))),
+};
+
+function atom(c: Compiler, term: Term, scope: Scope): string {
+  const isEnabled = term.kind === 'builtin' && term.name === 'ENABLED';
+  const isAction = !isEnabled && c.level(term, scope).mayPrime;
+  return c.code.name(
+    `atoms.push({ isAction: ${isAction}, holds: ${c.later(() => c.truth(term, scope))} }) - 1`,
+  );
+}
+
+/** A name that is evaluated at each use, because it may differ between states. */
+const byName = (operator: Operator, scope: Scope): Named => ({ kind: 'operator', operator, scope });
+
+function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope): string {
+  const operator = c.declared.operators.get(term.operator.id) ?? term.operator;
+  if (c.declared.values.has(term.operator.id))
+    return `{ kind: 'atom', atom: ${atom(c, term, scope)} }`;
+  if (c.analysis.isRecursive(operator))
+    throw new Refused('a recursive temporal formula', term.span);
+  const names = term.args.map((body, i): [string, Named] => {
+    const argument = { ...operator, id: `argument ${c.idOf(body)}`, params: [], body };
+    return [
+      operator.params[i]!.id,
+      byName(body.kind === 'operator' ? body.operator : argument, scope),
+    ];
+  });
+  const local = scope.names.get(operator.id);
+  return temporalFormula(
+    c,
+    operator.body,
+    withNames(local?.kind === 'operator' ? local.scope : bare(scope), names),
+  );
+}
+
+function quantified(c: Compiler, term: Extract<Term, { kind: 'binding' }>, scope: Scope): string {
+  const combine = { $BoundedForall: and, $BoundedExists: or }[term.name];
+  if (!combine || term.binders.some(({ domain }) => domain && c.level(domain, scope).readsState))
+    throw new Refused('such a quantifier in a temporal formula', term.span);
+  const parts = c.code.name('[]');
+  each(c, term.binders, scope, (inside) =>
+    c.code.add(`${parts}.push(${temporalFormula(c, term.args[0]!, inside)});`),
+  );
+  return combine(`...${parts}`);
+}
+
+export function temporalFormula(c: Compiler, term: Term, scope: Scope): string {
+  if (!isTemporal(term)) return `{ kind: 'atom', atom: ${atom(c, term, scope)} }`;
+  if (term.kind === 'call') return called(c, term, scope);
+  if (term.kind === 'binding') return quantified(c, term, scope);
+  if (term.kind === 'instance') return temporalFormula(c, term.body, c.given(term, scope));
+  if (term.kind === 'let') {
+    const inside = term.operators.reduce(
+      (outer, operator) => withNames(outer, [[operator.id, byName(operator, outer)]]),
+      scope,
+    );
+    return temporalFormula(c, term.body, inside);
+  }
+  if (term.kind === 'builtin' && (term.name === '$WF' || term.name === '$SF')) {
+    const step: Term = { ...term, name: '$AngleAct', args: term.args.toReversed() };
+    const enabled = atom(c, { ...term, name: 'ENABLED', args: [step] }, scope);
+    return `{ kind: '${term.name === '$WF' ? 'weak' : 'strong'}', enabled: ${enabled}, taken: ${atom(c, step, scope)} }`;
+  }
+  if (term.kind !== 'builtin' || !(term.name in connectives))
+    throw new Refused('such a temporal formula', term.span);
+  return connectives[term.name]!(...term.args.map((part) => temporalFormula(c, part, scope)));
+}

@@ -1,0 +1,102 @@
+// Translates a temporal formula into an automaton, one transition at a time. A state of the automaton
+// is the set of [] and <> subformulas that the rest of the behaviour must satisfy, as a bit mask.
+
+import { spend } from '../value/budget.ts';
+
+export interface Fairness {
+  readonly kind: 'weak' | 'strong';
+  /** The atoms ENABLED <<A>>_v and <<A>>_v. */
+  readonly enabled: number;
+  readonly taken: number;
+}
+
+export type Formula =
+  | Fairness
+  | { readonly kind: 'atom'; readonly atom: number }
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly Formula[] }
+  | { readonly kind: 'not' | 'always' | 'eventually'; readonly part: Formula };
+
+/** The truth of every atom in one step. */
+export type Letter = readonly boolean[];
+
+/** The alternative sets of obligations that remain after a step; none if the formula is false. */
+type Expansion = (letter: Letter) => readonly bigint[];
+
+/** An alternative with more obligations than another is never needed. */
+const minimal = (sets: readonly bigint[]): bigint[] =>
+  [...new Set(sets)].filter(
+    (set) => !sets.some((other) => other !== set && (other & set) === other),
+  );
+
+const allOf =
+  (parts: readonly Expansion[]): Expansion =>
+  (letter) =>
+    parts.reduce(
+      (sets, part) => {
+        const alternatives = part(letter);
+        spend((sets.length * alternatives.length) ** 2);
+        return minimal(sets.flatMap((set) => alternatives.map((other) => set | other)));
+      },
+      [0n],
+    );
+
+function definitionOf({ kind, enabled, taken }: Fairness): Formula {
+  const often = (part: Formula): Formula => ({
+    kind: 'always',
+    part: { kind: 'eventually', part },
+  });
+  const atom: Formula = { kind: 'atom', atom: enabled };
+  const excused: Formula =
+    kind === 'weak' ? often({ kind: 'not', part: atom }) : { kind: 'not', part: often(atom) };
+  return { kind: 'or', parts: [excused, often({ kind: 'atom', atom: taken })] };
+}
+
+export class Tableau {
+  readonly initial: bigint;
+  /** The <> subformulas. A run is accepted if each is absent infinitely often. */
+  readonly promises: bigint[] = [];
+  readonly #obligations = new Map<bigint, Expansion>();
+  readonly #transitions = new Map<Letter, Map<bigint, readonly bigint[]>>();
+
+  constructor(formula: Formula) {
+    const whole = this.#expansion(formula, true);
+    this.initial = this.#freeBit();
+    this.#obligations.set(this.initial, whole);
+  }
+
+  /** Results are cached by the identity of the letter. */
+  next(set: bigint, letter: Letter): readonly bigint[] {
+    let known = this.#transitions.get(letter);
+    if (known === undefined)
+      this.#transitions.set(letter, (known = new Map<bigint, readonly bigint[]>()));
+    let sets = known.get(set);
+    if (sets === undefined) {
+      const parts = [...this.#obligations].flatMap(([bit, part]) => (set & bit ? [part] : []));
+      known.set(set, (sets = allOf(parts)(letter)));
+    }
+    return sets;
+  }
+
+  #freeBit(): bigint {
+    return 1n << BigInt(this.#obligations.size);
+  }
+
+  #expansion(formula: Formula, isPositive: boolean): Expansion {
+    if ('atom' in formula) return (letter) => (letter[formula.atom] === isPositive ? [0n] : []);
+    if ('taken' in formula) return this.#expansion(definitionOf(formula), isPositive);
+    if ('parts' in formula) {
+      const parts = formula.parts.map((part) => this.#expansion(part, isPositive));
+      if ((formula.kind === 'and') === isPositive) return allOf(parts);
+      return (letter) => parts.flatMap((part) => part(letter));
+    }
+    if (formula.kind === 'not') return this.#expansion(formula.part, !isPositive);
+    const now = this.#expansion(formula.part, isPositive);
+    const bit = this.#freeBit();
+    const isAlways = (formula.kind === 'always') === isPositive;
+    const expansion: Expansion = (letter) =>
+      isAlways ? now(letter).map((set) => set | bit) : [...now(letter), bit];
+    this.#obligations.set(bit, expansion);
+    if (!isAlways) this.promises.push(bit);
+    return expansion;
+  }
+}

@@ -1,0 +1,83 @@
+// Compares the liveness checker with the definition of temporal formulas, on all short lassos.
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { findLasso, type LabelledGraph } from '../../../conformance/engine/temporal/findLasso.ts';
+import type { Formula } from '../../../conformance/engine/temporal/tableau.ts';
+
+const atom = fc.nat(2);
+const { formula } = fc.letrec<{ formula: Formula }>((tie) => ({
+  formula: fc.oneof(
+    { maxDepth: 4 },
+    fc.record({ kind: fc.constant('atom'), atom }),
+    fc.record({ kind: fc.constantFrom('weak', 'strong'), enabled: atom, taken: atom }),
+    {
+      weight: 5,
+      arbitrary: fc.record({
+        kind: fc.constantFrom('not', 'always', 'eventually'),
+        part: tie('formula'),
+      }),
+    },
+    fc.record({
+      kind: fc.constantFrom('and', 'or'),
+      parts: fc.tuple(tie('formula'), tie('formula')),
+    }),
+  ),
+}));
+const step = fc.record({
+  to: fc.nat(2),
+  letter: fc.tuple(fc.boolean(), fc.boolean(), fc.boolean()),
+});
+const steps = fc.uniqueArray(step, { selector: ({ to }) => to, minLength: 1, maxLength: 3 });
+
+function satisfies(
+  graph: LabelledGraph,
+  states: readonly number[],
+  loop: number,
+  whole: Formula,
+): boolean {
+  const letters = states.map(
+    (state, i) =>
+      graph.steps[state]!.find(({ to }) => to === (states[i + 1] ?? states[loop]))?.letter,
+  );
+  const from = (at: number): number[] => [...states.keys()].slice(Math.min(at, loop));
+  const holds = (f: Formula, at: number): boolean => {
+    if ('atom' in f) return letters[at]![f.atom]!;
+    if ('parts' in f)
+      return f.parts[f.kind === 'and' ? 'every' : 'some']((part) => holds(part, at));
+    if ('taken' in f) {
+      const isDue = from(loop)[f.kind === 'weak' ? 'every' : 'some']((i) => letters[i]![f.enabled]);
+      return !isDue || from(loop).some((i) => letters[i]![f.taken]);
+    }
+    if (f.kind === 'not') return !holds(f.part, at);
+    return from(at)[f.kind === 'always' ? 'every' : 'some']((i) => holds(f.part, i));
+  };
+  return states[0] === 0 && !letters.includes(undefined) && holds(whole, 0);
+}
+
+const hasShortLasso = (graph: LabelledGraph, whole: Formula, path = [0]): boolean =>
+  path.some((_, loop) => satisfies(graph, path, loop, whole)) ||
+  (path.length < 5 &&
+    graph.steps[path.at(-1)!]!.some(({ to }) => hasShortLasso(graph, whole, [...path, to])));
+
+it('finds only lassos that satisfy the formula, and misses no short one', () => {
+  const numRuns = process.env['BISIM_LONG'] ? 20_000 : 1_000;
+  let satisfiable = 0;
+  const property = fc.property(
+    fc.tuple(steps, steps, steps),
+    fc.tuple(formula, formula, formula),
+    (all, parts) => {
+      const graph = { initial: [0], steps: all };
+      const whole: Formula = { kind: 'and', parts };
+      const search = findLasso(graph, whole);
+      let result = search.next();
+      while (!result.done) result = search.next();
+      if (result.value === undefined) return !hasShortLasso(graph, whole);
+      satisfiable++;
+      const { prefix, cycle } = result.value;
+      return satisfies(graph, [...prefix, ...cycle], prefix.length, whole);
+    },
+  );
+  fc.assert(property, { seed: 1, numRuns });
+  expect(satisfiable / numRuns).toBeGreaterThan(0.2);
+  expect(satisfiable / numRuns).toBeLessThan(0.8);
+});
