@@ -1,0 +1,219 @@
+// A message-passing spec as people write them, checked by the engine, by TLC and event by event.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { specFiles } from '../../../conformance/model/specFiles.ts';
+import { createIncrementalValidator } from '../../../conformance/validate/incrementalValidator.ts';
+import { readTraces } from '../../../conformance/validate/readTraces.ts';
+import { rejectionLines } from '../../../conformance/validate/rejectionText.ts';
+import { coverageLines } from '../../../conformance/validate/traceCoverage.ts';
+import { validateTraces, type HeldTo, type ValidateOutcome } from '../../../conformance/validate/validateTraces.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { folder, specIn } = writtenSpecs();
+
+const body = String.raw`EXTENDS Naturals, Sequences, FiniteSets, Bags, TLC
+VARIABLES net, votes, chief, log, done
+Nodes == {"a", "b", "c"}
+Init == /\ net = EmptyBag /\ votes = {} /\ chief = "none" /\ done \in 0..1
+        /\ log = [n \in Nodes |-> <<>>]
+Swap(old, new) == net' = (net (-) SetToBag(old)) (+) SetToBag(new)
+Vote(n) == Swap({}, {[type |-> "vote", from |-> n]}) /\ UNCHANGED <<votes, chief, log, done>>
+IsMajority(S) == 2 * Cardinality(S) > Cardinality(Nodes)
+Lead(n) == IsMajority(votes) /\ chief' = n /\ UNCHANGED <<net, votes, log, done>>
+Write(n) == chief = n /\ log' = [log EXCEPT ![n] = Append(@, 7)] /\ UNCHANGED <<net, votes, chief, done>>
+Ship(n, to, span) ==
+  /\ chief = n
+  /\ Swap({}, {[type |-> "copy", to |-> to, items |-> SubSeq(log[n], span[1], span[2])]})
+  /\ UNCHANGED <<votes, chief, log, done>>
+Ping(n, to) == Ship(n, to, <<1, 0>>)
+Count(who, m) == votes' = votes \cup {who} /\ Swap({m}, {}) /\ UNCHANGED <<chief, log, done>>
+Store(m) == /\ log' = [log EXCEPT ![m.to] = m.items] /\ UNCHANGED <<votes, chief, done>>
+            /\ Swap({m}, {[type |-> "ack", from |-> m.to, upTo |-> Len(m.items)]})
+Finish(m) == done' = m.upTo /\ Swap({m}, {}) /\ UNCHANGED <<votes, chief, log>>
+Receive(m) == LET sender == m.from IN
+  CASE m.type = "vote" -> Count(sender, m)
+    [] OTHER -> IF m.type = "copy" THEN Store(m) ELSE Finish(m)
+Lose == \E lost \in DOMAIN net : Swap({lost}, {}) /\ UNCHANGED <<votes, chief, log, done>>
+Trim(first) == /\ \A n \in Nodes : Len(log[n]) > 0
+               /\ log' = [n \in Nodes |-> Tail(log[n])] /\ UNCHANGED <<net, votes, chief, done>>
+Broken == done = 9 /\ done' = log.z /\ UNCHANGED <<net, votes, chief, log>>
+Normal == \/ \E n \in Nodes : Vote(n) \/ Lead(n) \/ Write(n)
+          \/ \E n, to \in Nodes : Ping(n, to) \/ \E k \in 1..Len(log[n]) : Ship(n, to, <<1, k>>)
+          \/ \E m \in DOMAIN net : Receive(m)
+Next == Normal \/ Lose \/ Trim(Head(log["a"])) \/ Broken
+Short == done # 5
+`;
+
+type Line = Readonly<Record<string, unknown>>;
+const step = (action: string | string[], args = {}, changed?: Line): Line => ({ action, args, changed, partial: true });
+const part = (entries: unknown): Line => ({ '#partial': entries });
+const votes = [step('Vote', { n: 'a' }), step('Vote', { n: 'b' })];
+const counted = [...votes, step('Receive', { m: { type: 'vote', from: 'a' } })];
+const elected = [...counted, step('Count', { who: 'b' }), step('Lead', { n: 'a' })];
+const stored = [
+  ...elected,
+  step(['Write', 'Ship'], { n: 'a', to: 'b', span: [1, 1] }, { net: { '#has': [part({ to: 'b' })] } }),
+  step('Store', { m: { items: { '#size': 1 } } }, { log: part({ b: [7] }) }),
+];
+const state = { net: [], votes: { '#set': [] }, chief: 'c', log: { a: [], b: [], c: [] }, done: 3 };
+
+/** Each run whose name does not start with "good" is wrong in its last event. */
+const runs = {
+  droppedVote: [...counted, step('Lead', { n: 'a' })],
+  inventedAck: [...stored, step('Receive', { m: { type: 'ack', from: 'b', upTo: 2 } })],
+  tooHigh: [...stored, step('Finish', {}, { done: 2 })],
+  followerPing: [...elected, step('Ping', { n: 'b', to: 'c' })],
+  wrongPart: [...elected, step('Write', { n: 'a' }, { log: part({ a: { '#size': 2 } }) })],
+  wrongHandler: [...stored, step('Store')],
+  wrongElse: [...elected, step('Ping'), step('Finish')],
+  wrongSender: [...counted, step('Count', { who: 'a' })],
+  wrongSpan: [...stored, step('Ship', { span: [1, 2] })],
+  wrongField: [...votes, step('Receive', { m: { sender: 'a' } })],
+  wrongMember: [step('Vote', { n: 'a' }, { net: { '#has': [part({ from: 'b' })] } })],
+  missingKey: [step('Vote', {}, { log: { a: { '#size': 0 } } })],
+  wrongLoss: [...votes, step('Lose', { lost: { from: 'c' } })],
+  emptyHead: [step('Trim', { first: 7 })],
+  good: [...stored, step('Receive', { m: { type: 'ack' } }, { done: 1 }), step('Normal')],
+  goodLoss: [...votes, step('Lose', { lost: { from: 'a' } }), step('Count', { who: 'b' })],
+  goodSnapshot: [{ state, snapshot: true }, step('Write', { n: 'c' }, { done: 3 })],
+};
+type Runs = Readonly<Record<string, readonly Line[]>>;
+
+async function written(all: Runs, line = ''): Promise<HeldTo> {
+  await specIn('Chief', body + line);
+  await writeFile(join(folder, 'Chief.cfg'), 'INIT Init NEXT Next INVARIANT Short');
+  for (const [name, lines] of Object.entries(all)) {
+    const header = { bisim: 'trace', version: 1, process: 'p', ...lines.find((each) => each['state']) };
+    const events = lines.filter((each) => !each['state']);
+    await writeFile(join(folder, name), [header, ...events].map((each) => `${JSON.stringify(each)}\n`));
+  }
+  return { files: await specFiles({ spec: 'Chief.tla', from: folder }) };
+}
+
+const validated = async (all: Runs, line = '', explain = true): Promise<ValidateOutcome> =>
+  validateTraces(await written(all, line), Object.keys(all), { from: folder, explain });
+
+async function followed(bound: HeldTo, name: string): Promise<ValidateOutcome> {
+  const validator = await createIncrementalValidator(bound);
+  const [trace] = (await readTraces([name], { from: folder, modelValues: new Set() })).traces;
+  await validator.start(trace!);
+  for (const event of trace!.events) validator.push(event);
+  return validator.outcome();
+}
+
+function expectVerdicts({ traces }: ValidateOutcome, judge: string): void {
+  expect(traces.map(({ name, verdict, events, matched, judgedBy }) => [name, verdict, events - matched, judgedBy])).toEqual(
+    Object.keys(runs).map((name) => (name.startsWith('good') ? [name, 'accepted', 0, judge] : [name, 'rejected', 1, judge])),
+  );
+}
+
+/** The engine refuses it, which leaves every run to TLC. */
+const tlcOnly = 'ASSUME TLCSet(999, 0)';
+
+describe.skipIf(!hasJava)('a message-passing spec', () => {
+  it('gets verdicts and reasons from the engine alone', async () => {
+    const outcome = await validated(runs);
+    expectVerdicts(outcome, 'engine');
+    const reasons = Object.fromEntries(outcome.traces.map(({ name, rejection }) => [name, rejection]));
+    expect(reasons).toMatchObject({
+      droppedVote: { falseGuard: { text: 'IsMajority(votes)', line: 10, values: { votes: '{"a"}' }, cause: { line: 9, values: { 'Cardinality(S)': '1' } } } },
+      inventedAck: { falseGuard: { text: 'm \\in DOMAIN net', nearest: { parts: ['m["upTo"]: 2, expected 1'] } } },
+      tooHigh: { differences: [{ recorded: '2', expected: '1', assignedBy: { text: "done' = m.upTo", line: 20 } }] },
+      followerPing: { falseGuard: { text: 'chief = n', line: 13, values: { chief: '"a"', n: '"b"' } }, fits: [{ action: 'Ping', args: { n: '"a"', to: '"c"' } }] },
+      wrongPart: { differences: [{ parts: ['size of log["a"]: 2, expected 1'] }] },
+      wrongHandler: { falseGuard: { text: 'm.type = "copy"', values: { 'm.type': '"ack"' } } },
+      wrongElse: { falseGuard: { text: '~(m.type = "copy")' } },
+      wrongSender: { falseGuard: { text: 'who = sender', values: { sender: '"b"' } } },
+      wrongLoss: { falseGuard: { text: 'lost \\in DOMAIN net' } },
+      emptyHead: { falseGuard: { cause: { text: 'Len(log[n]) > 0' } } },
+    });
+    expect(rejectionLines(reasons['droppedVote']!).join('\n')).toMatch(/Chief.tla:10:12\n {2}votes = \{"a"\}\n {2}because this is false: 2 \*/);
+  });
+
+  it('gets the same verdicts from TLC, and a reason', async () => {
+    expectVerdicts(await validated(runs, tlcOnly, false), 'tlc');
+    const { traces } = await validated({ run: runs.droppedVote }, tlcOnly);
+    expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
+  });
+
+  it.each([
+    ['good', runs.good, [], 'ok'],
+    ['invented', runs.inventedAck, [], 'violation'],
+    ['silent', [...votes, step('Lead')], ['Receive'], 'ok'],
+    ['too-silent', [step('Lead')], ['Vote', 'Receive'], 'violation'],
+    ['named-late', [{ action: 'Vote', changed: { done: 0 } }, step('Vote', {}, { net: { '#size': 2 } })], [], 'violation'],
+    ['vacuous', [step('stutter', {}, { log: part({}) })], [], 'unknown'],
+  ])('has the same result event by event: %s', async (name, run, silent, verdict) => {
+    const bound = { ...(await written({ [name]: run })), silent };
+    const batch = await validateTraces(bound, [name], { from: folder });
+    const { matched, rejection } = batch.traces[0]!;
+    const incremental = await followed(bound, name);
+    expect(batch.verdict).toBe(verdict);
+    expect(incremental).toMatchObject({ verdict, traces: [{ matched }] });
+    expect(incremental.traces[0]?.rejection?.falseGuard).toEqual(rejection?.falseGuard);
+    expect(incremental.traces[0]?.rejection?.differences).toEqual(rejection?.differences);
+  });
+
+  it('starts outside Init only from a snapshot, which must satisfy the invariants', async () => {
+    const { traces } = await validated({
+      partial: [{ state: { chief: 'c' }, snapshot: true }, step('Write')],
+      initial: [{ state: { chief: 'c' } }, step('Write')],
+      mistyped: [{ state: { done: 'c' } }, step('Vote')],
+      unsafe: [{ state: { done: 5 }, snapshot: true }, step('Vote')],
+    });
+    expect(traces).toMatchObject([
+      { verdict: 'accepted', notes: [expect.stringContaining('snapshot')] },
+      { rejection: { differences: [{ variable: 'chief' }] } },
+      { rejection: { differences: [{ variable: 'done' }] } },
+      { rejection: { property: { name: 'Short' } } },
+    ]);
+  });
+
+  it('reports an error of the spec as such, without hiding the rejection of another run', async () => {
+    const broken = [{ state: { done: 9 }, snapshot: true }, step('Broken')];
+    const message = /error in the spec.*Chief.tla:27:31/;
+    await expect(validated({ broken })).rejects.toThrow(message);
+    expect(await validated({ broken, other: runs.tooHigh })).toMatchObject({
+      verdict: 'violation',
+      traces: [{ verdict: 'unknown' }, { verdict: 'rejected' }],
+      problems: [expect.stringMatching(message)],
+    });
+  });
+
+  it('reports how little a run covered', async () => {
+    const { coverage } = await validated({ run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })] });
+    expect(coverageLines(coverage)).toEqual([
+      'covered: 2 of 9 actions, 1 of 5 variables (1 only in part), 1 of 2 arguments',
+      'actions without a matched event: Lead, Write, Ping, Ship, Lose, Trim, Broken',
+    ]);
+  });
+
+  it.each([
+    [{ votes: { '#set': [part({})] } }, 'use #has'],
+    [{ votes: { '#size': -1 } }, 'takes a count'],
+    [{ log: part(3) }, 'takes a record'],
+    [{ log: { '#change': [{ at: ['a'], put: { '#size': 1 } }] } }, 'cannot be a pattern'],
+  ])('refuses the misplaced pattern %j', async (changed, message) => {
+    await expect(validated({ run: [step('Vote', {}, changed)] })).rejects.toThrow(message);
+  });
+
+  it('does not take an action for its use as a helper, and tests an infinite Init', async () => {
+    await written({
+      own: [{ state: { x: 4 } }, step('Bump', {}, { x: 5, y: 0 })],
+      helper: [{ state: { x: 4 } }, step('Bump', {}, { x: 6 })],
+    });
+    await specIn('Helper', String.raw`EXTENDS Naturals
+VARIABLES x, y
+Init == x \in Nat /\ y = 0
+Bump(by) == x' = x + by
+Both == Bump(2) /\ y' = 1
+Group == Both \/ \E k \in {y + 1} : Bump(k) /\ UNCHANGED y
+Next == Group`);
+    await writeFile(join(folder, 'Helper.cfg'), 'INIT Init NEXT Next');
+    const files = await specFiles({ spec: 'Helper.tla', from: folder });
+    const { traces } = await validateTraces({ files }, ['own', 'helper'], { from: folder });
+    expect(traces.map(({ verdict }) => verdict)).toEqual(['accepted', 'rejected']);
+  });
+});
