@@ -4,10 +4,11 @@
  * SANY, TLC and Node; memory is the sum of the peaks of Node and of the larger JVM.
  *
  * Usage: npm run build && npx jiti bench/validate.ts [events,events…] [traces]
- * Needed: 1,000 events <= 5 CPU s; 10,000 events <= 30 CPU s and <= 1 GB; linear.
+ * Needed: 1,000 events <= 5 CPU s; 10,000 events <= 30 CPU s and <= 1 GB; linear. A run that is
+ * rejected at its last event costs at most twice the CPU of the accepted one.
  */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -110,6 +111,13 @@ try {
     const { cpu, mb, verdict, matched } = await validated(files);
     const what = `${traces} x ${events} events: ${verdict}, ${matched} matched`;
     process.stdout.write(`${what}, ${cpu.toFixed(2)} CPU s, ${mb.toFixed(0)} MB\n`);
+    const twice = { action: ['Acquire', 'Acquire'], args: { c: 'c1' } };
+    for (const file of files) appendFileSync(file, `${JSON.stringify(twice)}\n`);
+    const wrong = await validated(files);
+    const cost = `${wrong.cpu.toFixed(2)} CPU s, ratio ${(wrong.cpu / cpu).toFixed(2)}`;
+    process.stdout.write(
+      `  with a wrong last event: ${wrong.verdict}, ${wrong.matched} matched, ${cost}\n`,
+    );
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -155,8 +155,9 @@ export class RecordableActions {
       const layers = params.flatMap((param, index): ArgumentLayer[] => {
         const operand = operands[i]!.get(param);
         if (operand === undefined) return [];
-        const { source, bound } = this.#finder.originOf(operand, route);
-        if (levelOf(source) > 0 && !constant.includes(param)) picked.add(param);
+        const { bound } = this.#finder.originOf(operand, route);
+        if (this.#finder.dependsOnState(operand, route) && !constant.includes(param))
+          picked.add(param);
         return [{ kind: 'argument', index, operand, bound }];
       });
       return { expression: route.expression, path: [...route.path, ...layers] };
@@ -170,7 +171,7 @@ export class RecordableActions {
     let route = (finder.actionAt(call) && finder.children(call)[0]) ?? call;
     for (let inner; (inner = finder.intoQuantifier(route)) !== undefined;) {
       const layers = finder.boundBy(inner.path.at(-1)!).map((bound): ArgumentLayer => {
-        if (levelOf(bound.domain) > 0) picked.add(bound.name);
+        if (finder.dependsOnState(bound.domain, route)) picked.add(bound.name);
         return { kind: 'argument', index: params.push(bound.name) - 1, bound };
       });
       route = { ...inner, path: [...inner.path, ...layers] };

@@ -163,6 +163,13 @@ export class RouteFinder {
       );
   }
 
+  /** SANY's level alone does not say: it takes every parameter and bound name for a constant. */
+  dependsOnState(expression: XmlElement, route: Route): boolean {
+    const { source } = this.originOf(expression, route);
+    const parts = source === expression ? this.syntax.operands(expression) : [source];
+    return levelOf(expression) > 0 || parts.some((each) => this.dependsOnState(each, route));
+  }
+
   /** Follows an operand back through parameters to the expression or quantifier that supplies it. */
   originOf(operand: XmlElement, { path }: Route): { source: XmlElement; bound?: BoundName } {
     let source = operand;

@@ -40,7 +40,7 @@ export function cheapest<T>(items: Iterable<T>, costOf: (item: T) => number): T 
 }
 
 /** The number of mismatching parts, counted without formatting any value. */
-function distance(pattern: Pattern, value: Value | undefined): number {
+export function distance(pattern: Pattern, value: Value | undefined): number {
   if (pattern.kind !== 'entries') return value !== undefined && matcherOf(pattern)(value) ? 0 : 1;
   return pattern.entries.reduce(
     (sum, [key, each]) => sum + distance(each, value && entryOf(value, fromTla(key))),

@@ -10,7 +10,7 @@ import type { Value } from '../engine/value/value.ts';
 import { patternOf } from '../recording/pattern.ts';
 import type { RecordedStart } from '../recording/recording.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
-import { cheapest, differenceOf } from './differences.ts';
+import { cheapest, differenceOf, distance } from './differences.ts';
 import { distinct, EventSearch, type Position } from './eventSearch.ts';
 import { filterOf, matcherOf, updaterOf, valueIfAny } from './matching.ts';
 import { ifEvaluable, ProbedAction } from './probedAction.ts';
@@ -202,18 +202,19 @@ interface Step {
   readonly next: State;
 }
 
-/** Counts the recorded arguments that a step lacks. Another action counts as one more. */
+/** Counts the recorded arguments and fields that a step lacks. Another action counts as one more. */
 function distanceFrom(
   own: RecordableAction | undefined,
   call: ResolvedCall,
 ): (step: Step) => number {
-  const matchers = call.args.map((pattern) => pattern && matcherOf(pattern));
   return ({ action, args }) =>
-    Number(action !== own) +
-    matchers.filter((matches, i) => {
-      const value = args[action.params.indexOf(own!.params[i]!)];
-      return matches !== undefined && (value === undefined || !matches(value));
-    }).length;
+    call.args.reduce(
+      (sum, pattern, i) => {
+        const value = args[action.params.indexOf(own!.params[i]!)];
+        return sum + (pattern === undefined ? 0 : distance(pattern, value));
+      },
+      Number(action !== own),
+    );
 }
 
 function stepsOf(program: ActionProgram, action: RecordableAction, state: State): Step[] {

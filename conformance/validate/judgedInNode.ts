@@ -33,8 +33,6 @@ interface JudgedInNode {
 
 /** With less it is not tried. */
 const memoryMbMin = 16;
-/** For all runs together; never more than half of the time limit, since TLC may have to start over. */
-const judgingMsMax = 60_000;
 /** A spoilt copy that needs more steps is replaced by one of a single event. */
 const spoiltStepsMax = 20_000;
 
@@ -65,7 +63,8 @@ export class InNode {
 
   constructor(o: InNodeOptions) {
     this.#o = o;
-    this.#totalMs = Math.min((o.limits.timeoutMs ?? Infinity) / 2, judgingMsMax);
+    // For all runs together. TLC may have to start over.
+    this.#totalMs = (o.limits.timeoutMs ?? Infinity) / 2;
   }
 
   get #limits(): Limits {

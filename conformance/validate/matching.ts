@@ -83,7 +83,9 @@ export function filterOf(pattern: Pattern | undefined): ArgumentFilter {
       const set = asSet(domain);
       if (exact === undefined) return setOf(elements(set).filter(matches));
       // The set may be too large to enumerate.
-      return valueIfAny(() => isIn(exact, set)) ? setOf([exact]) : emptySet;
+      const isMember =
+        valueIfAny(() => isIn(exact, set)) ?? valueIfAny(() => elements(set).some(matches));
+      return isMember ? setOf([exact]) : emptySet;
     },
     accepts: (operand, isFinal) => {
       const value = isFinal ? operand() : valueIfAny(operand);

@@ -7,6 +7,7 @@ import type { Program } from '../engine/program.ts';
 import { NoValue } from '../engine/refused.ts';
 import type { ArgumentFilter } from '../engine/routeSteps.ts';
 import type { Value } from '../engine/value/value.ts';
+import { variableBit } from '../engine/variableBit.ts';
 import { withPlace } from '../engine/whereFailed.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
 import type { RecordedStart } from '../recording/recording.ts';
@@ -133,18 +134,31 @@ export class RecordedSteps {
 
   /** The first requirement that the step, or the state that it leads to, violates. */
   violatedBy(now: State, next: State): Requirement | undefined {
-    return this.#violated('step', now, next) ?? this.#violated('state', next, next);
+    // An invariant held before the step, so it is evaluated only if one of its variables changed.
+    const changed = next.reduce<number>(
+      (bits, value, i) => (value === now[i] ? bits : bits | variableBit(i)),
+      0,
+    );
+    return this.#violated('step', now, next) ?? this.#violated('state', next, next, changed);
   }
 
   isSafe(now: State, next: State): boolean {
     return this.violatedBy(now, next) === undefined;
   }
 
-  #violated(kind: Requirement['kind'], now: State, next: State): Requirement | undefined {
+  #violated(
+    kind: Requirement['kind'],
+    now: State,
+    next: State,
+    changed?: number,
+  ): Requirement | undefined {
     const { required } = this.plan.model;
     if (required.length === 0) return undefined;
     this.program.setStep(now, next);
-    return required.find((each, i) => each.kind === kind && !this.program.steps[i]!.holds());
+    return required.find((each, i) => {
+      const { reads, holds } = this.program.steps[i]!;
+      return each.kind === kind && (changed === undefined || (reads & changed) !== 0) && !holds();
+    });
   }
 
   after(call: ResolvedCall, now: State): readonly State[] {

@@ -7,7 +7,11 @@ import { createIncrementalValidator } from '../../../conformance/validate/increm
 import { readTraces } from '../../../conformance/validate/readTraces.ts';
 import { rejectionLines } from '../../../conformance/validate/rejectionText.ts';
 import { coverageLines } from '../../../conformance/validate/traceCoverage.ts';
-import { validateTraces, type HeldTo, type ValidateOutcome } from '../../../conformance/validate/validateTraces.ts';
+import {
+  validateTraces,
+  type HeldTo,
+  type ValidateOutcome,
+} from '../../../conformance/validate/validateTraces.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
 
@@ -47,14 +51,23 @@ Short == done # 5
 `;
 
 type Line = Readonly<Record<string, unknown>>;
-const step = (action: string | string[], args = {}, changed?: Line): Line => ({ action, args, changed, partial: true });
+const step = (action: string | string[], args = {}, changed?: Line): Line => ({
+  action,
+  args,
+  changed,
+  partial: true,
+});
 const part = (entries: unknown): Line => ({ '#partial': entries });
 const votes = [step('Vote', { n: 'a' }), step('Vote', { n: 'b' })];
 const counted = [...votes, step('Receive', { m: { type: 'vote', from: 'a' } })];
 const elected = [...counted, step('Count', { who: 'b' }), step('Lead', { n: 'a' })];
 const stored = [
   ...elected,
-  step(['Write', 'Ship'], { n: 'a', to: 'b', span: [1, 1] }, { net: { '#has': [part({ to: 'b' })] } }),
+  step(
+    ['Write', 'Ship'],
+    { n: 'a', to: 'b', span: [1, 1] },
+    { net: { '#has': [part({ to: 'b' })] } },
+  ),
   step('Store', { m: { items: { '#size': 1 } } }, { log: part({ b: [7] }) }),
 ];
 const state = { net: [], votes: { '#set': [] }, chief: 'c', log: { a: [], b: [], c: [] }, done: 3 };
@@ -85,15 +98,23 @@ async function written(all: Runs, line = ''): Promise<HeldTo> {
   await specIn('Chief', body + line);
   await writeFile(join(folder, 'Chief.cfg'), 'INIT Init NEXT Next INVARIANT Short');
   for (const [name, lines] of Object.entries(all)) {
-    const header = { bisim: 'trace', version: 1, process: 'p', ...lines.find((each) => each['state']) };
+    const header = {
+      bisim: 'trace',
+      version: 1,
+      process: 'p',
+      ...lines.find((each) => each['state']),
+    };
     const events = lines.filter((each) => !each['state']);
-    await writeFile(join(folder, name), [header, ...events].map((each) => `${JSON.stringify(each)}\n`));
+    await writeFile(
+      join(folder, name),
+      [header, ...events].map((each) => `${JSON.stringify(each)}\n`),
+    );
   }
   return { files: await specFiles({ spec: 'Chief.tla', from: folder }) };
 }
 
-const validated = async (all: Runs, line = '', explain = true): Promise<ValidateOutcome> =>
-  validateTraces(await written(all, line), Object.keys(all), { from: folder, explain });
+const validated = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
+  validateTraces(await written(all, line), Object.keys(all), { from: folder });
 
 async function followed(bound: HeldTo, name: string): Promise<ValidateOutcome> {
   const validator = await createIncrementalValidator(bound);
@@ -104,8 +125,17 @@ async function followed(bound: HeldTo, name: string): Promise<ValidateOutcome> {
 }
 
 function expectVerdicts({ traces }: ValidateOutcome, judge: string): void {
-  expect(traces.map(({ name, verdict, events, matched, judgedBy }) => [name, verdict, events - matched, judgedBy])).toEqual(
-    Object.keys(runs).map((name) => (name.startsWith('good') ? [name, 'accepted', 0, judge] : [name, 'rejected', 1, judge])),
+  expect(
+    traces.map(({ name, verdict, events, matched, judgedBy }) => [
+      name,
+      verdict,
+      events - matched,
+      judgedBy,
+    ]),
+  ).toEqual(
+    Object.keys(runs).map((name) =>
+      name.startsWith('good') ? [name, 'accepted', 0, judge] : [name, 'rejected', 1, judge],
+    ),
   );
 }
 
@@ -116,12 +146,30 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   it('gets verdicts and reasons from the engine alone', async () => {
     const outcome = await validated(runs);
     expectVerdicts(outcome, 'engine');
-    const reasons = Object.fromEntries(outcome.traces.map(({ name, rejection }) => [name, rejection]));
+    const reasons = Object.fromEntries(
+      outcome.traces.map(({ name, rejection }) => [name, rejection]),
+    );
     expect(reasons).toMatchObject({
-      droppedVote: { falseGuard: { text: 'IsMajority(votes)', line: 10, values: { votes: '{"a"}' }, cause: { line: 9, values: { 'Cardinality(S)': '1' } } } },
-      inventedAck: { falseGuard: { text: 'm \\in DOMAIN net', nearest: { parts: ['m["upTo"]: 2, expected 1'] } } },
-      tooHigh: { differences: [{ recorded: '2', expected: '1', assignedBy: { text: "done' = m.upTo", line: 20 } }] },
-      followerPing: { falseGuard: { text: 'chief = n', line: 13, values: { chief: '"a"', n: '"b"' } }, fits: [{ action: 'Ping', args: { n: '"a"', to: '"c"' } }] },
+      droppedVote: {
+        falseGuard: {
+          text: 'IsMajority(votes)',
+          line: 10,
+          values: { votes: '{"a"}' },
+          cause: { line: 9, values: { 'Cardinality(S)': '1' } },
+        },
+      },
+      inventedAck: {
+        falseGuard: { text: 'm \\in DOMAIN net', nearest: { parts: ['m["upTo"]: 2, expected 1'] } },
+      },
+      tooHigh: {
+        differences: [
+          { recorded: '2', expected: '1', assignedBy: { text: "done' = m.upTo", line: 20 } },
+        ],
+      },
+      followerPing: {
+        falseGuard: { text: 'chief = n', line: 13, values: { chief: '"a"', n: '"b"' } },
+        fits: [{ action: 'Ping', args: { n: '"a"', to: '"c"' } }],
+      },
       wrongPart: { differences: [{ parts: ['size of log["a"]: 2, expected 1'] }] },
       wrongHandler: { falseGuard: { text: 'm.type = "copy"', values: { 'm.type': '"ack"' } } },
       wrongElse: { falseGuard: { text: '~(m.type = "copy")' } },
@@ -129,11 +177,17 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       wrongLoss: { falseGuard: { text: 'lost \\in DOMAIN net' } },
       emptyHead: { falseGuard: { cause: { text: 'Len(log[n]) > 0' } } },
     });
-    expect(rejectionLines(reasons['droppedVote']!).join('\n')).toMatch(/Chief.tla:10:12\n {2}votes = \{"a"\}\n {2}because this is false: 2 \*/);
+    expect(rejectionLines(reasons['droppedVote']!).join('\n')).toMatch(
+      /Chief.tla:10:12\n {2}votes = \{"a"\}\n {2}because this is false: 2 \*/,
+    );
   });
 
-  it('gets the same verdicts from TLC, and a reason', async () => {
-    expectVerdicts(await validated(runs, tlcOnly, false), 'tlc');
+  it('gets the same verdicts from TLC in one JVM, and a reason', async () => {
+    const batches: string[] = [];
+    const o = { from: folder, explain: false, onProgress: (text: string) => batches.push(text) };
+    expectVerdicts(await validateTraces(await written(runs, tlcOnly), Object.keys(runs), o), 'tlc');
+    // A snapshot replaces Init, and so needs a module of its own.
+    expect(batches.map((text) => parseInt(text))).toEqual([16, 1]);
     const { traces } = await validated({ run: runs.droppedVote }, tlcOnly);
     expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
   });
@@ -143,7 +197,12 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     ['invented', runs.inventedAck, [], 'violation'],
     ['silent', [...votes, step('Lead')], ['Receive'], 'ok'],
     ['too-silent', [step('Lead')], ['Vote', 'Receive'], 'violation'],
-    ['named-late', [{ action: 'Vote', changed: { done: 0 } }, step('Vote', {}, { net: { '#size': 2 } })], [], 'violation'],
+    [
+      'named-late',
+      [{ action: 'Vote', changed: { done: 0 } }, step('Vote', {}, { net: { '#size': 2 } })],
+      [],
+      'violation',
+    ],
     ['vacuous', [step('stutter', {}, { log: part({}) })], [], 'unknown'],
   ])('has the same result event by event: %s', async (name, run, silent, verdict) => {
     const bound = { ...(await written({ [name]: run })), silent };
@@ -175,6 +234,8 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     const broken = [{ state: { done: 9 }, snapshot: true }, step('Broken')];
     const message = /error in the spec.*Chief.tla:27:31/;
     await expect(validated({ broken })).rejects.toThrow(message);
+    const whole = [{ state: { ...state, done: 9 }, snapshot: true }, step('Broken')];
+    await expect(validated({ whole }, tlcOnly)).rejects.toThrow(/whole:2: Chief.tla:27:/);
     expect(await validated({ broken, other: runs.tooHigh })).toMatchObject({
       verdict: 'violation',
       traces: [{ verdict: 'unknown' }, { verdict: 'rejected' }],
@@ -183,7 +244,9 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it('reports how little a run covered', async () => {
-    const { coverage } = await validated({ run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })] });
+    const { coverage } = await validated({
+      run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })],
+    });
     expect(coverageLines(coverage)).toEqual([
       'covered: 2 of 9 actions, 1 of 5 variables (1 only in part), 1 of 2 arguments',
       'actions without a matched event: Lead, Write, Ping, Ship, Lose, Trim, Broken',
@@ -204,13 +267,16 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       own: [{ state: { x: 4 } }, step('Bump', {}, { x: 5, y: 0 })],
       helper: [{ state: { x: 4 } }, step('Bump', {}, { x: 6 })],
     });
-    await specIn('Helper', String.raw`EXTENDS Naturals
+    await specIn(
+      'Helper',
+      String.raw`EXTENDS Naturals
 VARIABLES x, y
 Init == x \in Nat /\ y = 0
 Bump(by) == x' = x + by
 Both == Bump(2) /\ y' = 1
 Group == Both \/ \E k \in {y + 1} : Bump(k) /\ UNCHANGED y
-Next == Group`);
+Next == Group`,
+    );
     await writeFile(join(folder, 'Helper.cfg'), 'INIT Init NEXT Next');
     const files = await specFiles({ spec: 'Helper.tla', from: folder });
     const { traces } = await validateTraces({ files }, ['own', 'helper'], { from: folder });

@@ -35,9 +35,9 @@ Spec == Init /\\ [][Next]_vars
 ====
 `;
 
-async function pen(change: Partial<Binding<unknown>> = {}): Promise<BoundModel> {
+async function pen(change: Partial<Binding<unknown>> = {}, text = spec): Promise<BoundModel> {
   const path = recordings.path('binding.ts');
-  writeFileSync(recordings.path('Pen.tla'), spec);
+  writeFileSync(recordings.path('Pen.tla'), text);
   writeFileSync(recordings.path('Pen.cfg'), 'SPECIFICATION Spec\n');
   writeFileSync(path, '');
   const actions = { Take: () => undefined, Write: () => undefined, Give: () => undefined };
@@ -145,6 +145,11 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
       event: { file: 'strange-ann', line: 3 },
       differences: [{ variable: 'written', recorded: '"once"', expected: '2' }],
     });
+    const tlcOnly = spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)');
+    const o = { from: recordings.folder, explain: false };
+    const [byTlc] = (await validateTraces(await pen({}, tlcOnly), files, o)).traces;
+    expect(byTlc).toMatchObject({ verdict: 'rejected', matched: 4, judgedBy: 'tlc' });
+    expect(byTlc!.rejection!.tlc).toContain('Attempted to check equality');
   });
 
   it('are put in no order that a message forbids', async () => {

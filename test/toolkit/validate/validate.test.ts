@@ -224,7 +224,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(other.traces[1]!.rejection!.falseGuard).toMatchObject(outside);
   });
 
-  it('validates fifty traces in one JVM', async () => {
+  it('finds the one wrong trace among fifty', async () => {
     const files = Array.from({ length: 50 }, (_, i) => recordings.run(`many-${i}`));
     const lines = right();
     (lines[6]!.changed as Line)['chosen'] = 1;
