@@ -3,7 +3,7 @@
  * verdict is ok only if the input ended and every event was accepted.
  */
 import { statSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { requireFile } from '../model/specFiles.ts';
 import type { EventReader } from '../recording/eventReader.ts';
@@ -42,7 +42,7 @@ export async function followTrace(
   if (bound.binding?.lower !== undefined)
     throw new UsageError('follow', 'a binding with `lower` needs complete files', withoutFollow);
   const { from = process.cwd() } = o;
-  const name = path === '-' ? 'stdin' : relative(from, resolve(from, path));
+  const name = path === '-' ? 'stdin' : path;
   const open = sourceOf(path, from);
   const map = mappingPath(o.map, from);
   const validator = await createIncrementalValidator(bound, o);

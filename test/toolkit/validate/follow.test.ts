@@ -17,7 +17,7 @@ import { followTrace, type FollowOptions } from '../../../conformance/validate/f
 import type { ValidateOutcome } from '../../../conformance/validate/validateTraces.ts';
 import { commandHere } from '../commandHere.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, ToyProject } from '../toyProject.ts';
+import { ended, ToyProject, type CliResult } from '../toyProject.ts';
 
 const toy = new ToyProject(
   Object.fromEntries(
@@ -27,6 +27,10 @@ const toy = new ToyProject(
 afterAll(() => toy.remove());
 const spec = 'specs/Lock.tla';
 const log = join(toy.root, 'log');
+
+// A new cache would have to prepare the JVM again.
+const run = (args: readonly string[]): Promise<CliResult> =>
+  commandHere(toy, args, { BISIM_CACHE: new Cache().folder });
 
 const lines = (...all: object[]): string => all.map((each) => `${JSON.stringify(each)}\n`).join('');
 const header = { bisim: 'trace', version: 1, process: 'p' };
@@ -177,11 +181,11 @@ describe.skipIf(!hasJava)('following a log', () => {
       page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
     const command = block('sh').trim().split(' ').slice(1);
     toy.write({ 'server.log': block('text'), 'map.ts': block('ts') });
-    expect((await commandHere(toy, command)).stdout).toContain('accepted server.log: 2 events');
+    expect((await run(command)).stdout).toContain('accepted server.log: 2 events');
     toy.write({ 'server.log': block('text').replace('ann acquired', 'bob acquired') });
-    const { exitCode, stdout } = await commandHere(toy, [...command, '--follow']);
+    const { exitCode, stdout } = await run([...command, '--follow']);
     expect(exitCode).toBe(1);
     expect(stdout).toContain('server.log:3: Grant');
-    expect((await commandHere(toy, [...command, 'other.log', '--follow'])).exitCode).toBe(2);
+    expect((await run([...command, 'other.log', '--follow'])).exitCode).toBe(2);
   });
 });
