@@ -3,6 +3,7 @@
 
 import { basename } from 'node:path';
 import { classArchive } from '../tlc/classArchive.ts';
+import { lightCompiler } from '../tlc/flags.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
 import { findJava, type Java } from '../tlc/java.ts';
 import { runJvm, textFlags, type JvmRun } from '../tlc/jvm.ts';
@@ -46,7 +47,7 @@ async function runClass(
     java: java.path,
     args: [
       '-XX:+UseSerialGC',
-      '-XX:TieredStopAtLevel=1',
+      ...lightCompiler,
       `-Xmx${sanyMb}m`,
       '-Xss8m',
       `-Djava.io.tmpdir=${stage.tmp}`,

@@ -42,7 +42,7 @@ const lightThresholds = [
   '-XX:Tier3MinInvocationThreshold=1000',
   '-XX:Tier3CompileThreshold=20000',
 ];
-const lightCompiler = ['-XX:TieredStopAtLevel=1', ...lightThresholds];
+export const lightCompiler: readonly string[] = ['-XX:TieredStopAtLevel=1', ...lightThresholds];
 const reluctantCompiler = [
   ...lightThresholds,
   '-XX:Tier3BackEdgeThreshold=600000',
