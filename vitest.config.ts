@@ -68,9 +68,18 @@ const certificates = process.env['NODE_EXTRA_CA_CERTS'] ?? '';
  */
 const env = { NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates, BISIM_EXTRA_CA_CERTS: certificates };
 
+/**
+ * Most tests end before V8's optimizing compiler has paid for itself, so it starts later and inlines less.
+ * Node versions after 20 have a cheaper intermediate tier, and lack the first flag.
+ */
+const execArgv = process.versions.node.startsWith('20.')
+  ? ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=150']
+  : [];
+
 /** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
   env,
+  execArgv,
   server: { deps: { external: [join(root, 'dist')] } },
   testTimeout: 180_000,
   hookTimeout: 180_000,
