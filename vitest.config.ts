@@ -55,8 +55,12 @@ const simulated = testFiles.filter(
     !mentions(path, /startedEndpoint/),
 );
 
-/** Tests that load modules anew, or in place of others: vitest can do that with sources alone. */
-const anew = ['test/storage/log/plantedBugs.test.ts', 'test/services/local/freePorts.test.ts'];
+/** Tests that reload modules or replace their exports, which only Vitest's own loader allows. */
+const mocking = [
+  'test/services/local/freePorts.test.ts',
+  'test/simulation/transactionStep/holdTransactions.test.ts',
+  'test/storage/log/plantedBugs.test.ts',
+];
 
 const jars = cacheFolder('jar');
 const hasJar = existsSync(jars) && readdirSync(jars).some((name) => name.endsWith('.jar'));
@@ -76,22 +80,28 @@ const execArgv = process.versions.node.startsWith('20.')
   ? ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=150']
   : [];
 
+/** Node loads these itself. This must be a RegExp: Vitest takes a string for a package in node_modules. */
+const builtFiles = /\/dist\/(src|conformance|test)\//;
+
 /** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
   env,
   execArgv,
-  server: { deps: { external: [join(root, 'dist')] } },
+  server: { deps: { external: [builtFiles] } },
   testTimeout: 180_000,
   hookTimeout: 180_000,
 };
 
 const projects: TestProjectConfiguration[] = [
-  { plugins: [built], test: { ...common, name: 'apart', include: apart, exclude: simulated } },
+  {
+    plugins: [built],
+    test: { ...common, name: 'apart', include: apart, exclude: [...simulated, ...mocking] },
+  },
   {
     plugins: [built],
     test: { ...common, name: 'simulated', include: simulated, isolate: false },
   },
-  { test: { ...common, name: 'anew', include: anew } },
+  { test: { ...common, name: 'mocking', include: mocking } },
   {
     plugins: [built],
     // Modules are loaded once for all: that is more than half of the time of these files.
@@ -99,7 +109,7 @@ const projects: TestProjectConfiguration[] = [
       ...common,
       name: 'together',
       include: ['test/**/*.test.ts'],
-      exclude: [...apart, ...anew, `${installed}**`],
+      exclude: [...apart, ...mocking, `${installed}**`],
       isolate: false,
     },
   },
