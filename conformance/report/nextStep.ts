@@ -1,5 +1,5 @@
 import { valueNext } from '../sources/pluscal.ts';
-import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
+import { javaFailureAdvice, limitAdvice, useNewerTlc } from '../tlc/limitAdvice.ts';
 import { missingModule } from '../tlc/missingModule.ts';
 
 /** What to do where TLC came to no verdict, by the kind of what stopped it, and its message. */
@@ -11,6 +11,8 @@ export function nextStep(kind: string, message = ''): string {
   if (constant !== undefined) return valueNext([constant]);
   if (message.includes('needs --allow-writes')) return 'If you trust the spec, add --allow-writes.';
   if (message.startsWith('the environment variable')) return 'Set it, and run the command again.';
+  if (message.startsWith('The simulation stalled'))
+    return `Move the constraint into Next, or ${useNewerTlc}.`;
   if (message.startsWith('cannot read ')) return 'Correct the file or its path.';
   const steps: Record<string, string> = {
     parse: 'Correct the spec at the reported location.',

@@ -24,7 +24,7 @@ import { hasNoBehaviour, refuseEmpty } from '../../model/refuseEmpty.ts';
 import { sameWalks } from '../../model/sameWalks.ts';
 import { type WalksAgain, withDoubts } from '../../model/doubts.ts';
 import { temporalSearch } from './temporalSearch.ts';
-import { shortfallBeforeRun, shortfallInRun } from './tlcShortfall.ts';
+import { refuseStalledSimulation, shortfallBeforeRun, shortfallInRun } from './tlcShortfall.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 import { namedTrace, type Named } from '../../model/namedTrace.ts';
 import { overlooked } from '../../model/overlooked.ts';
@@ -163,7 +163,9 @@ async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Pro
 
 async function foundByTlc(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
   const found = { ...(await searched(o, model, jar)), traceFiles: [] };
-  const tlc = typeof o.mode === 'object' ? found : refuseEmpty(found, model);
+  let tlc: TlcResult = found;
+  if (typeof o.mode !== 'object') tlc = refuseEmpty(found, model);
+  else if ('simulate' in o.mode) tlc = refuseStalledSimulation(found, o.mode, model, jar);
   if (tlc.verdict !== 'ok') return named(tlc, o, model);
   const { opinion, objection } = await examined(tlc, o, model);
   return { tlc: { ...tlc, ...objection }, secondOpinion: opinion };

@@ -1,7 +1,8 @@
-/** Why the TLC at hand cannot check a model that the engine may be able to check. */
+/** Why the TLC at hand cannot check a model. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { compositionProperty, featuresOf } from '../../tlc/features.ts';
+import type { SimulateMode } from '../../tlc/flags.ts';
 import type { Jar } from '../../tlc/jar.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import { usedOperator } from '../../tlc/sideEffects.ts';
@@ -46,7 +47,7 @@ export function shortfallInRun(
   if (verdict === 'ok' || verdict === 'violation') return undefined;
   const tlc = `TLC ${jar.version}`;
   const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
-  if (kind === 'unsupported')
+  if (kind === 'unsupported' && message.includes(' of module '))
     return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
   if (message.includes('action composition')) return `${tlc} ${noComposition}`;
   // The bound name in the copy of IOEnv that tlcInputs.ts writes.
@@ -57,4 +58,23 @@ export function shortfallInRun(
     !jar.rolling &&
     /TLCGet\("?(?:config|stats|generated|s:)|argument of TLC[GS]et should be/.test(message);
   return isNewKey ? `${tlc} lacks a key of TLCGet or TLCSet` : undefined;
+}
+
+/**
+ * TLC 1.7 ends a random behaviour when a constraint rejects the action that it picked, where 1.8
+ * picks another. A simulation whose behaviours average less than one step is therefore not a pass.
+ */
+export function refuseStalledSimulation(
+  tlc: TlcResult,
+  { simulate: { num, depth } }: SimulateMode,
+  { cfg }: CheckedSpec,
+  jar: Jar,
+): TlcResult {
+  const constraints = [...(cfg?.constraints ?? []), ...(cfg?.actionConstraints ?? [])];
+  // Each behaviour counts its rejected step. With fewer, the spec has ended the run itself.
+  const steps = tlc.generated - tlc.initial;
+  const isStalled = constraints.length > 0 && depth > 2 && steps >= num && steps < 2 * num;
+  if (tlc.verdict !== 'ok' || jar.rolling || !isStalled) return tlc;
+  const message = `The simulation stalled: TLC ${jar.version} ends a behaviour at the first step that ${constraints.join(' or ')} rejects, and generated only ${tlc.generated} states for ${num} behaviours.`;
+  return { ...tlc, verdict: 'unknown', kind: 'unsupported', message };
 }

@@ -172,6 +172,15 @@ describe.skipIf(!isStable)('a trace spec', () => {
     expect(readFileSync(join(folder, 'out/n.csv'), 'utf8')).toBe('"a";1\n');
   });
 
+  it('does not pass a simulation whose behaviours a constraint ends at once', async () => {
+    const simulate = { num: 50, depth: 20, seed: 1 };
+    expect(await check('ACTION_CONSTRAINT Reset', '', { simulate })).toMatchObject({
+      exitCode: 4,
+      decidedBy: 'tlc',
+      message: expect.stringContaining('stalled'),
+    });
+  });
+
   it('stays with TLC where only the environment, the configuration and ALIAS are needed', async () => {
     expect(await check('INVARIANT Bounded ALIAS Shown', '')).toMatchObject({
       decidedBy: 'tlc',

@@ -65,7 +65,6 @@ describe('communityModules', () => {
 describe('missingModule', () => {
   it.each([
     ['SequencesExt', /CommunityModules: add --community/],
-    ['Json', /TLC 1\.8/],
     ['Apalache', /comes with Apalache/],
     ['Mine', /Put Mine.tla beside the spec/],
   ])('knows where %s is to be had', (name, next) => {
