@@ -84,6 +84,8 @@ interface Passed {
 }
 
 export class Feed {
+  /** Called with the group of each write, so that a missing feeder can be started. */
+  onWrite: ((group: number) => void) | undefined;
   readonly #items: Items;
   readonly #clock: Clock;
   readonly #newName: () => string;
@@ -116,6 +118,20 @@ export class Feed {
     const group = this.#items.groupOf(key);
     this.#woken.add(group);
     this.#resting.get(group)?.();
+    this.onWrite?.(group);
+  }
+
+  /** Applies all writes reported to `wake`. For an endpoint that does not call `run`. */
+  async drain(): Promise<void> {
+    for (const group of this.#woken) {
+      this.#woken.delete(group);
+      try {
+        while (await this.step(group));
+      } catch (error) {
+        this.#woken.add(group);
+        throw error;
+      }
+    }
   }
 
   /** Feeds from the items of a group until it is aborted. */

@@ -1,43 +1,56 @@
 /**
- * Which groups an endpoint feeds indexes from, of those that tables have for themselves. What must hold:
- * the groups of every table that has global indexes are fed, as long as it is there, and also while the
- * tables cannot be listed.
+ * Decides which of the tables' own groups this endpoint feeds indexes from. The groups of every table
+ * with global indexes are fed as long as it exists, also while the tables cannot be listed. A write
+ * starts its group's feeder at once; listing finds the updates that other endpoints left.
  */
+import { placedAfter } from '../../services/requests/keyLayout.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 
-/** A new table's indexes lack what is written in the meantime, and then get it. */
-const lookMs = 1_000;
+const listMs = 1_000;
+/** The listing under way and the next one, which may be cached, can both predate a new table. */
+const outdatedListings = 2;
 
-type Fed = Map<number, AbortController>;
+interface Feeder {
+  readonly stop: AbortController;
+  /** How many more listings may lack its group without stopping it. */
+  grace: number;
+}
 
-async function look({ tables, feed, items, later }: Context, fed: Fed): Promise<void> {
+async function indexedGroups({ tables, items }: Context): Promise<ReadonlySet<number>> {
   const groups = new Set<number>();
   for (const { id, parts, status, global } of await tables.all())
     if (status === 'ACTIVE' && global !== undefined && parts !== undefined)
       for (const group of items.groupsOf(id)) groups.add(group);
-  for (const [group, over] of fed) {
-    if (groups.has(group)) continue;
-    over.abort();
-    fed.delete(group);
-  }
-  for (const group of groups) {
-    if (fed.has(group)) continue;
-    const over = new AbortController();
-    fed.set(group, over);
-    later(() => feed.run(group, over.signal));
-  }
+  return groups;
 }
 
 /** Starts and stops index propagation as the groups of indexed tables come and go. */
 export async function runIndexPropagation(context: Context, signal: AbortSignal): Promise<void> {
-  const fed: Fed = new Map();
-  const end = (): void => fed.forEach((each) => each.abort());
-  signal.addEventListener('abort', end);
+  const { feed, later } = context;
+  const feeders = new Map<number, Feeder>();
+  const start = (group: number, grace: number): void => {
+    if (feeders.has(group) || signal.aborted) return;
+    const stop = new AbortController();
+    feeders.set(group, { stop, grace });
+    later(() => feed.run(group, stop.signal));
+  };
+  const update = (groups: ReadonlySet<number>): void => {
+    for (const [group, feeder] of feeders) {
+      feeder.grace -= 1;
+      if (groups.has(group) || feeder.grace >= 0) continue;
+      feeder.stop.abort();
+      feeders.delete(group);
+    }
+    for (const group of groups) start(group, 0);
+  };
+  feed.onWrite = (group) => {
+    // The groups of the config have permanent feeders.
+    if (group > placedAfter) start(group, outdatedListings);
+  };
+  signal.addEventListener('abort', () => feeders.forEach(({ stop }) => stop.abort()));
   while (!signal.aborted) {
-    await look(context, fed).catch(context.failed);
-    await sleep(context.clock, lookMs, signal);
+    await indexedGroups(context).then(update, context.failed);
+    await sleep(context.clock, listMs, signal);
   }
-  // The last look may have begun some after the signal.
-  end();
 }
