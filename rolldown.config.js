@@ -1,10 +1,11 @@
 /**
- * `bisim linearize` in few files: each one that is loaded costs a cold start about a millisecond of CPU,
+ * `bisim linearize` and triad's test mode in few files: each one that is loaded costs a cold start about a millisecond of CPU,
  * more than a short history takes. conformance/cli.ts takes them where nothing was built since. What must
  * hold: whatever the verb may load is in them, so that no class is there twice, and `import.meta.url` names
  * the place that a module had.
  */
-import { isAbsolute, relative, resolve } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { isAbsolute, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'rolldown';
 
@@ -24,7 +25,7 @@ const placesKept = {
   },
 };
 
-export default defineConfig({
+const linearize = defineConfig({
   input: { cli: resolve(built, 'commands/runCommandLine.js') },
   platform: 'node',
   plugins: [placesKept],
@@ -42,3 +43,41 @@ export default defineConfig({
     codeSplitting: { groups: [{ name: 'easy', test: easy }] },
   },
 });
+
+/** Writes the licences of inlined packages next to the bundle. */
+const licences = {
+  name: 'licences',
+  generateBundle() {
+    const packageOf = /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+    const matches = [...this.getModuleIds()].map((id) => packageOf.exec(id)).filter(Boolean);
+    const texts = [...new Map(matches)].sort().flatMap(([folder, name]) =>
+      readdirSync(folder)
+        .filter((file) => /^(licen[cs]e|notice)/i.test(file))
+        .map((file) => `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`),
+    );
+    this.emitFile({ type: 'asset', fileName: 'LICENSES.txt', source: texts.join('\n\n') });
+  },
+};
+
+/** Test mode never opens a store on disk, so it need not load the native addon. */
+const withoutDiskStore = {
+  name: 'without-disk-store',
+  resolveId: (id) => (id === 'classic-level' ? '\0no-disk-store' : null),
+  load: (id) => (id === '\0no-disk-store' ? 'export const ClassicLevel = undefined;' : null),
+};
+
+/** Loaded by src/main/testServer.ts. Dependencies are inlined: Chevrotain alone has hundreds of modules. */
+const testMode = defineConfig({
+  input: resolve(built, '../src/main/testEndpoint.js'),
+  platform: 'node',
+  plugins: [placesKept, withoutDiskStore, licences],
+  // A sibling of `quick`, so that the paths written by `placesKept` are the same.
+  output: {
+    dir: `${quick}-triad`,
+    cleanDir: true,
+    comments: false,
+    minify: { mangle: false, compress: false },
+  },
+});
+
+export default [linearize, testMode];

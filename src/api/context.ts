@@ -50,6 +50,8 @@ export interface Context {
         readonly transfers: JobQueue;
       }
     | undefined;
+  /** There is no other endpoint, and requests wait for their background work: see testMode/. */
+  readonly isTestMode?: boolean;
   /** See encryption.ts. */
   readonly acceptsSse: boolean;
   /** Told of what has gone wrong beside requests. */

@@ -62,6 +62,8 @@ export interface TableServiceOptions {
   readonly regions?: RegionWire | undefined;
   /** See encryption.ts. */
   readonly acceptsSse?: boolean | undefined;
+  /** Handles the requests of `triad dev --test`. */
+  readonly testMode?: { readonly answer: typeof answer } | undefined;
   /** Receives unexpected errors, with the worker's name if a background worker failed. */
   readonly warn: (error: unknown, worker?: string) => void;
 }
@@ -118,6 +120,7 @@ export class TableService {
         failed(error, 'transaction-recovery'),
       ),
       failed,
+      isTestMode: o.testMode !== undefined,
       regionMs: o.regionMs,
       acceptsSse: o.acceptsSse ?? false,
       archive: o.archive && {
@@ -141,7 +144,9 @@ export class TableService {
   }
 
   answer(operation: string, request: Json, caller?: Caller): Promise<Json> {
-    const answered = answer(operation, request, this.context, caller);
+    const answered =
+      this.#o.testMode?.answer(operation, request, this.context, caller) ??
+      answer(operation, request, this.context, caller);
     this.served?.watch(operation, request, answered);
     return answered;
   }
@@ -152,6 +157,7 @@ export class TableService {
       sharedGroups: this.#o.groups,
       hasTableGroups: this.context.groups !== undefined,
       hasArchive: this.context.archive !== undefined,
+      isTestMode: this.#o.testMode !== undefined,
       hasOtherRegions: this.#o.regions !== undefined,
     });
     for (const { name, run } of workers) {

@@ -26,6 +26,8 @@ export interface EndpointFeatures {
   readonly hasTableGroups: boolean;
   readonly hasArchive: boolean;
   readonly hasOtherRegions: boolean;
+  /** Requests delete tables and maintain indexes themselves. */
+  readonly isTestMode?: boolean;
 }
 
 const sharedGroupPropagation = (group: number): Worker => ({
@@ -36,16 +38,19 @@ const sharedGroupPropagation = (group: number): Worker => ({
 /** The workers to start. Reordering them changes what each simulation seed does. */
 export function workersFor(features: EndpointFeatures): readonly Worker[] {
   const { sharedGroups, hasTableGroups, hasArchive, hasOtherRegions } = features;
+  const defersWork = features.isTestMode !== true;
   const workers: readonly Worker[] = [
-    { name: 'table-deletion', run: runTableDeletion },
-    ...Array.from({ length: sharedGroups }, (_, i) => sharedGroupPropagation(i + 1)),
+    { name: 'table-deletion', run: runTableDeletion, enabled: defersWork },
+    ...Array.from({ length: defersWork ? sharedGroups : 0 }, (_, i) =>
+      sharedGroupPropagation(i + 1),
+    ),
     { name: 'contributor-insights', run: runInsightsReporting },
     { name: 'index-propagation', run: runIndexPropagation, enabled: hasTableGroups },
     { name: 'archive-jobs', run: runArchiveJobs, enabled: hasArchive },
     { name: 'retention', run: runRetention, enabled: hasArchive },
     { name: 'global-replication', run: runGlobalReplication, enabled: hasOtherRegions },
     { name: 'ttl-expiry', run: runTtlExpiry },
-    { name: 'index-builds', run: runIndexBuilds },
+    { name: 'index-builds', run: runIndexBuilds, enabled: defersWork },
     { name: 'transaction-recovery', run: runTransactionRecovery },
     { name: 'change-capture', run: runChangeCapture },
     { name: 'stream-trimming', run: runStreamTrimming },

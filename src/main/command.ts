@@ -10,6 +10,13 @@ import { BadConfig } from '../services/region/regionConfig.ts';
 
 export const portMax = 65_535;
 
+/** The values of TRIAD_LOG. */
+export const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
+
+export const heldBrief =
+  'Check a sample of live protocol steps against Membership.tla and ' +
+  'Replication.tla, and log violations (requires Java)';
+
 /** npx passes a Ctrl-C on that the terminal has sent here too: what comes so soon is the same one. */
 const echoMs = 200;
 

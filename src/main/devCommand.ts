@@ -1,33 +1,15 @@
-/** `triad dev`: a whole region on this machine, each role a process of this same program. */
+/** The flags of `triad dev`. Each mode loads only its own code, so that test mode starts quickly. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { controlPort, regionFile } from '../services/local/devLayout.ts';
-import type { DevLayout } from '../services/local/devLayout.ts';
-import { startDevRegion } from '../services/local/devRegion.ts';
-import { startInProcessRegion } from '../services/local/inProcessRegion.ts';
-import { accessOf, clientLine, loopback } from '../services/region/endpointAccess.ts';
-import { endpointFree } from '../services/region/portsFree.ts';
+import { controlPort } from '../services/local/devLayout.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import type { RegionConfig } from '../services/region/regionConfig.ts';
-import { operatorKeys } from '../services/region/regionKeys.ts';
-import { startCanariesOf } from './canaryCommand.ts';
-import { asked, portMax, text, until, within } from './command.ts';
-import { startEndpointOf } from './endpointCommand.ts';
-import { levels, logger } from './logger.ts';
-import { heldBrief } from './nodeCommand.ts';
-import { devRegions, regionsFlags } from './regionsFlags.ts';
+import { asked, heldBrief, levels, portMax, text, until, whole, within } from './command.ts';
+import { regionsFlags } from './regionsFlags.ts';
 import type { RegionsFlags } from './regionsFlags.ts';
-import { startWhole } from './startWhole.ts';
-import type { AtEnd } from './startWhole.ts';
 
 const groupsMax = 10_000;
-const main = fileURLToPath(new URL('../main.js', import.meta.url));
 
-interface DevFlags extends RegionsFlags {
+export interface DevFlags extends RegionsFlags {
   readonly data?: string;
   readonly inMemory: boolean;
   readonly groups: number;
@@ -39,97 +21,22 @@ interface DevFlags extends RegionsFlags {
   readonly record?: string;
   readonly held: boolean;
   readonly inProcess: boolean;
-}
-
-interface Starting {
-  readonly folder: string;
-  readonly others: ReturnType<typeof devRegions>;
-  readonly signal: AbortSignal;
-  readonly atEnd: AtEnd;
-}
-
-function layoutOf({ groups, inMemory, control, port }: DevFlags, folder: string): DevLayout {
-  return { folder, groups, inMemory, controlPort: control, hasMetadata: port !== undefined };
-}
-
-async function startProcesses(flags: DevFlags, o: Starting): Promise<RegionConfig> {
-  const { port, auth, throttle, record, held } = flags;
-  const started = await startDevRegion({
-    ...layoutOf(flags, o.folder),
-    logger: logger('dev'),
-    signal: o.signal,
-    held,
-    ...(record !== undefined && { record: resolve(record) }),
-    ...(port !== undefined && { endpoint: { port, auth, throttle, ...o.others } }),
-    program: [process.execPath, ...process.execArgv, main],
-  });
-  o.atEnd(() => started.close());
-  return started.region;
-}
-
-async function startInProcess(flags: DevFlags, o: Starting): Promise<RegionConfig> {
-  const { port, auth, throttle, record, held } = flags;
-  if (record !== undefined || held) {
-    const flag = held ? '--held' : '--record';
-    throw new BadConfig(`${flag} cannot be combined with --in-process`);
-  }
-  // Before a new region is made for nothing.
-  if (port !== undefined) await endpointFree({ host: loopback, port });
-  const started = await startInProcessRegion({
-    ...layoutOf(flags, o.folder),
-    logger: logger('dev'),
-  });
-  o.atEnd(() => started.close());
-  if (port === undefined) return started.region;
-  const endpoint = await startEndpointOf(
-    { config: regionFile(o.folder), host: loopback, port, throttle, acceptSse: true, ...o.others },
-    accessOf({ host: loopback, auth }),
-    logger('endpoint'),
-  );
-  o.atEnd(() => endpoint.close());
-  return started.region;
+  readonly test: boolean;
+  readonly stale?: number;
+  readonly host?: string;
+  readonly allowRemote: boolean;
 }
 
 async function dev(flags: DevFlags): Promise<void> {
-  const { data, port } = flags;
-  if (flags.canaries && port === undefined) throw new BadConfig('--canaries requires --port.');
-  const others = devRegions(flags);
-  const broken = new AbortController();
-  const ended = asked().then(() => broken.abort());
-  const folder = data ?? (await mkdtemp(join(tmpdir(), 'triad-')));
-  try {
-    const all = await startWhole(async (atEnd) => {
-      const start = flags.inProcess ? startInProcess : startProcesses;
-      const region = await start(flags, { folder, others, signal: broken.signal, atEnd });
-      if (flags.canaries)
-        await startCanariesOf(regionFile(folder), `http://${loopback}:${port}`, atEnd);
-      process.stdout.write(greeting(region, flags));
-    });
-    await ended;
-    await all.close();
-  } catch (error) {
-    if (!broken.signal.aborted) throw error;
-  } finally {
-    if (data === undefined) await rm(folder, { recursive: true, force: true });
-  }
+  if (flags.test || flags.stale !== undefined)
+    return (await import('./devTest.ts')).runTestMode(flags, asked());
+  if (flags.host !== undefined || flags.allowRemote)
+    throw new BadConfig(
+      '--host and --allow-remote require --test. To serve other machines from a full region, run triad endpoint.',
+    );
+  if (flags.port === 0) throw new BadConfig('--port 0 (any free port) requires --test.');
+  return (await import('./devCluster.ts')).runCluster(flags, asked());
 }
-
-function greeting(region: RegionConfig, { data, port }: DevFlags): string {
-  const { nodes, control } = region;
-  const addresses = nodes.map(({ address }) => `${address.host}:${address.port}`).join(' ');
-  const hasKeys = data !== undefined && operatorKeys(region, regionFile(data))?.isOffered === false;
-  const page = hasKeys ? `triad page --data ${data}` : `http://${control.host}:${control.port}/`;
-  return (
-    `A region of ${nodes.length} nodes is up: ${addresses}\n` +
-    `Watch it in a browser: ${page}\n` +
-    `Data: ${data ?? 'temporary, deleted on exit'}. ` +
-    `Status: triad status${whereControl(region)}. Stop: Ctrl-C.\n` +
-    (port === undefined ? '' : clientLine({ host: loopback, port }))
-  );
-}
-
-const whereControl = ({ control: { host, port } }: RegionConfig): string =>
-  port === controlPort ? '' : ` --control ${host}:${port}`;
 
 export const devCommand = buildCommand<DevFlags, [], CommandContext>({
   docs: {
@@ -140,6 +47,8 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       'stops everything. If the data folder already contains a region, it restarts with the ' +
       'groups, ports and archive in its region.json. Logs go to stderr as JSON lines; ' +
       `TRIAD_LOG sets the level: ${levels.join(', ')}.\n\n` +
+      'With --test it replaces DynamoDB Local instead: one process, in memory, with no control plane, so ' +
+      '--groups, --control and --auth have no effect.\n\n' +
       'Example: triad dev --data ./region --port 8000',
   },
   parameters: {
@@ -170,9 +79,35 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       },
       port: {
         kind: 'parsed',
-        parse: within(1, portMax),
-        brief: 'Serve the DynamoDB API on this port (default: no DynamoDB endpoint)',
+        parse: within(0, portMax),
+        brief:
+          'Serve the DynamoDB API on this port (default: none; with --test 8000, and 0 picks a free one)',
         optional: true,
+      },
+      test: {
+        kind: 'boolean',
+        brief:
+          'Serve a test suite: in memory, any credentials, and tables, indexes and reads up to date at once',
+        default: false,
+      },
+      stale: {
+        kind: 'parsed',
+        parse: whole,
+        placeholder: 'SEED',
+        brief:
+          'Like --test, but eventually consistent reads and indexes lag, reproducibly for this seed',
+        optional: true,
+      },
+      host: {
+        kind: 'parsed',
+        parse: text,
+        brief: 'Address for --test to listen on (default: 127.0.0.1)',
+        optional: true,
+      },
+      allowRemote: {
+        kind: 'boolean',
+        brief: 'Permit a non-loopback --host, without authentication or encryption',
+        default: false,
       },
       auth: {
         kind: 'boolean',
@@ -200,7 +135,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       held: { kind: 'boolean', brief: heldBrief, default: false },
       inProcess: {
         kind: 'boolean',
-        brief: 'Run all components in one process, for tests and debugging',
+        brief: 'Run all components in one process, for debugging',
         default: false,
       },
     },

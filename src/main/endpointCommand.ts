@@ -2,6 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import type { Logger } from 'pino';
+import type { ApiError } from '../api/errors.ts';
 import type { Endpoint } from '../api/http/endpoint.ts';
 import { sendReports } from '../services/availability/sendReports.ts';
 import { kinesisAt } from '../services/kinesis/kinesis.ts';
@@ -21,7 +22,13 @@ import { realClock, wallMs } from '../world/clock.ts';
 import type { KeyRing } from '../world/keys.ts';
 import { securedWire } from '../world/wire.ts';
 import { asked, portMax, text, until, within } from './command.ts';
-import { accessOf, clientLine, loopback } from '../services/region/endpointAccess.ts';
+import {
+  accessOf,
+  clientLine,
+  localKey,
+  localKeys,
+  loopback,
+} from '../services/region/endpointAccess.ts';
 import type { Access, AccessFlags } from '../services/region/endpointAccess.ts';
 import { letHeapGrow } from './heapGrowth.ts';
 import { otherRegions, regionsFlags } from './regionsFlags.ts';
@@ -54,6 +61,20 @@ function routerOf(
   if (metadata.length === 0) return undefined;
   const instances = metadata.map(({ address }) => address);
   return new Router({ instances, region, clock: realClock, wire: securedWire(keys, 'metadata') });
+}
+
+/** Clients only get AWS's error, which does not say which key would work. */
+function explainLocalKeyOnce(log: Logger): (error: unknown) => void {
+  let isExplained = false;
+  return (error) => {
+    if (isExplained) return;
+    isExplained = true;
+    log.warn(
+      { reason: (error as ApiError).code },
+      `refused a request's credentials. Sign with access key '${localKey}' and secret '${localKey}', ` +
+        'or accept any credentials with --no-auth or triad dev --test. Further refusals are not logged',
+    );
+  };
 }
 
 export function startEndpointOf(flags: Serving, access: Access, log: Logger): Promise<Endpoint> {
@@ -111,6 +132,7 @@ async function startParts(
       wake: () => void fetchPage(region.control, '/placing', { keys }).catch(() => undefined),
     },
     ...((secrets ?? asked) && { secrets: secrets ?? asked! }),
+    authFailed: secrets === localKeys ? explainLocalKeyOnce(log) : undefined,
     ...(certificate && { certificate }),
     warn: (err, worker) =>
       log.error(

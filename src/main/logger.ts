@@ -2,8 +2,7 @@
 import pino from 'pino';
 import type { Logger } from 'pino';
 import { BadConfig } from '../services/region/regionConfig.ts';
-
-export const levels = [...Object.keys(pino.levels.values), 'silent'];
+import { levels } from './command.ts';
 
 export function logger(role: string): Logger {
   const level = process.env['TRIAD_LOG'] ?? 'info';

@@ -5,16 +5,12 @@ import { dirname } from 'node:path';
 import { startNode } from '../services/node/nodeProcess.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
 import { keysFor } from '../services/region/regionKeys.ts';
-import { asked, text, until } from './command.ts';
+import { asked, heldBrief, text, until } from './command.ts';
 import { letHeapGrow } from './heapGrowth.ts';
 import { logger } from './logger.ts';
 import { nodeTrace } from './nodeTrace.ts';
 
 const ownerOnly = 0o077;
-
-export const heldBrief =
-  'Check a sample of live protocol steps against Membership.tla and ' +
-  'Replication.tla, and log violations (requires Java)';
 
 interface NodeFlags {
   readonly config: string;

@@ -25,13 +25,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { roleVariable } from '../../src/services/local/roleVariable.ts';
-import { officialClient, plainTable } from '../api/officialClient.ts';
+import { clientConfig, officialClient, plainTable } from '../api/officialClient.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 let region: ChildProcess;
 let client: DynamoDBClient;
 let port: number;
 let ended: Promise<unknown>;
+let logged = '';
 
 /** What a process has printed once it has printed this, or ended. */
 async function printed(child: ChildProcess, wanted: string): Promise<string> {
@@ -47,7 +48,8 @@ beforeAll(async () => {
   const [control = 0, own = 0] = await freePorts(2, '127.0.0.1');
   port = own;
   const args = ['dev', '--groups', '3', '--control', `${control}`, '--port', `${port}`];
-  region = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+  region = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  region.stderr!.on('data', (chunk: Buffer) => (logged += chunk.toString())).pipe(process.stderr);
   ended = once(region, 'exit');
   const text = await printed(region, 'AWS_SECRET_ACCESS_KEY=local\n');
   const set = new Map(
@@ -67,6 +69,17 @@ afterAll(async () => {
   client.destroy();
   region.kill('SIGINT');
   expect(await ended).toEqual([0, null]);
+});
+
+it('logs the first refused key with the way out', async () => {
+  const credentials = { accessKeyId: 'dummy', secretAccessKey: 'dummy' };
+  const stranger = new DynamoDBClient({ ...clientConfig(`http://127.0.0.1:${port}`), credentials });
+  for (let i = 0; i < 3; i += 1)
+    await expect(stranger.send(new DescribeTableCommand({ TableName: 'music' }))).rejects.toThrow(
+      'security token',
+    );
+  await expect.poll(() => logged, { timeout: 20_000 }).toContain('--no-auth');
+  expect(logged.match(/--no-auth/g)).toHaveLength(1);
 });
 
 it('keeps a table of items, from its making to its end', async () => {

@@ -31,7 +31,7 @@ const layers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['maintenance'],
     ['operation'],
     ['answer.ts', 'operations.ts', 'served.ts', 'tableService.ts', 'workers.ts'],
-    ['http'],
+    ['http', 'testMode'],
   ],
   'src/services/node/': [
     ['asideStores.ts', 'clockJumps.ts', 'routeNews.ts', 'storageNodeOptions.ts'],

@@ -157,6 +157,10 @@ describe('the packed package', () => {
     );
     const reports = "import('bisim/availability').then((one) => console.log(Object.keys(one)))";
     expect(run(process.execPath, ['-e', reports], production).out).toContain('reportAvailability');
+    // The process must also end by itself once the server is closed.
+    const serves =
+      "import('bisim/triad').then((one) => one.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
+    expect(run(process.execPath, ['-e', serves], production).out).toContain('http://127.0.0.1:');
     const triad = join(production, 'node_modules/.bin/triad');
     expect(run(triad, ['--help'], production).out).toContain('Run a complete region');
   });

@@ -5,7 +5,7 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { keysHealth } from '../../services/region/certificates.ts';
 import type { KeyRing } from '../../world/keys.ts';
@@ -63,6 +63,7 @@ const usual = {
 
 export interface EndpointOptions {
   readonly host: string;
+  /** 0 picks a free port. */
   readonly port: number;
   /** Of the region; it is closed by whoever made it. */
   readonly client: Client;
@@ -78,11 +79,14 @@ export interface EndpointOptions {
   /** For global tables; it is closed by whoever made it. */
   readonly regions?: HttpRegions | undefined;
   readonly acceptsSse?: TableServiceOptions['acceptsSse'];
+  readonly testMode?: TableServiceOptions['testMode'];
   /** Of the wall clock. */
   readonly nowMs: () => number;
   readonly regionMs?: TableServiceOptions['regionMs'];
   /** Secrets by the ids of their keys; undefined: whoever comes is served. */
   readonly secrets?: Secrets;
+  /** Called with the error of each request that fails authentication. */
+  readonly authFailed?: ((error: unknown) => void) | undefined;
   /** Those of `client`: /health tells what is to be done about them. */
   readonly regionKeys?: KeyRing | undefined;
   /** With it HTTPS is spoken; looked at for each connection. */
@@ -136,6 +140,7 @@ class RequestHandler {
     try {
       return this.#signatures?.check({ path, headers, body, nowMs: this.#o.nowMs() });
     } catch (thrown) {
+      this.#o.authFailed?.(thrown);
       return this.#refuse(headers, thrown);
     }
   }
@@ -290,14 +295,20 @@ function serverFor({ certificate, limits }: EndpointOptions, take: RequestListen
 }
 
 /** Rejects where the port is taken. */
-export function startEndpoint(o: EndpointOptions): Promise<Endpoint> {
-  const handler = new RequestHandler(o);
+export async function startEndpoint(
+  o: EndpointOptions,
+): Promise<Endpoint & { readonly port: number }> {
   const server = serverFor(o, (request, response) => handler.take(request, response));
   const limits = { ...usual, ...o.limits };
   server.maxConnections = limits.connectionsMax;
   server.headersTimeout = limits.headersMs;
   server.requestTimeout = limits.requestMs;
   server.keepAliveTimeout = limits.idleMs;
+  await new Promise<void>((done, failed) =>
+    server.once('error', failed).listen(o.port, o.host, done),
+  );
+  const { port } = server.address() as AddressInfo;
+  const handler = new RequestHandler({ ...o, port });
   const isPlain = o.certificate === undefined;
   server.on(isPlain ? 'connection' : 'secureConnection', (socket: Socket) =>
     handler.unread.watch(socket),
@@ -310,12 +321,7 @@ export function startEndpoint(o: EndpointOptions): Promise<Endpoint> {
     await closed;
     await handler.service.close();
   };
-  return new Promise((done, failed) => {
-    server.once('error', failed);
-    server.listen(o.port, o.host, () => {
-      handler.unread.begin();
-      handler.service.begin();
-      done({ close });
-    });
-  });
+  handler.unread.begin();
+  handler.service.begin();
+  return { port, close };
 }

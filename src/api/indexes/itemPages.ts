@@ -57,7 +57,7 @@ export interface PagesAsked {
 
 /** Ends early where the signal is aborted. */
 export async function* itemPages(
-  { items, clock }: Pick<Context, 'items' | 'clock'>,
+  { items, clock, isTestMode = false }: Pick<Context, 'items' | 'clock' | 'isTestMode'>,
   asked: PagesAsked,
 ): AsyncGenerator<ItemPage> {
   const { table, index, isEventual, restMs, signal } = asked;
@@ -81,7 +81,7 @@ export async function* itemPages(
       after = keys.at(-1) ?? after;
       isCut = page.isCut;
       yield { group: group ?? items.groupOf(start), after, items: found, keys };
-      await sleep(clock, restMs, signal);
+      if (!isTestMode) await sleep(clock, restMs, signal);
       if (signal.aborted) return;
     }
   }

@@ -32,7 +32,11 @@ function heldBytes(table: Table, index: Index, item: Attributes): number {
   return attributesBytes(entryOf(index, heldNames(table, index), item));
 }
 
-async function count(context: Context, table: Table, signal: AbortSignal): Promise<void> {
+export async function countItems(
+  context: Context,
+  table: Table,
+  signal: AbortSignal,
+): Promise<void> {
   const { tables, nowMs } = context;
   const beganMs = nowMs();
   const indexes = [...(table.local ?? []), ...(table.global ?? [])];
@@ -70,6 +74,6 @@ export function countIfDue(context: Context, table: Table): void {
       begun = { ...now, counts: { ...before, atMs } };
       return begun;
     });
-    if (begun !== undefined) await count(context, begun, signal);
+    if (begun !== undefined) await countItems(context, begun, signal);
   });
 }

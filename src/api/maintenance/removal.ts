@@ -41,7 +41,7 @@ export async function removeItems(
 
 async function removeEach(context: Context, table: Table, signal: AbortSignal): Promise<void> {
   const { local = [], global = [] } = table;
-  const forgotten = sleep(context.clock, knownMs, signal);
+  const forgotten = context.isTestMode === true ? undefined : sleep(context.clock, knownMs, signal);
   for (const each of [table, ...global]) await raiseFence(context.items, each.id, gone);
   // What local indexes have is found by way of the items, which go last.
   for (const index of [...local, ...global, undefined]) {

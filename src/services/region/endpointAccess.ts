@@ -13,6 +13,7 @@ import { isLoopback } from './regionKeys.ts';
 import { FileAgain } from '../../world/fileAgain.ts';
 import type { Warn } from '../../world/fileAgain.ts';
 import { readCertificate } from '../../world/keys.ts';
+import type { Address } from '../../world/wire.ts';
 
 /** Where an endpoint listens unless told otherwise. */
 export const loopback = '127.0.0.1';
@@ -41,7 +42,7 @@ export interface Access {
 
 /** Of a region on one machine: it keeps out who came by mistake, and nobody else. */
 export const localKey = 'local';
-const localKeys = clientKeysOf(() => local);
+export const localKeys = clientKeysOf(() => local);
 const local = [{ profile: localKey, keyId: localKey, secret: localKey }] as const;
 
 function fileOf<T>(
@@ -104,6 +105,12 @@ const shellWord = (text: string): string =>
 
 const everywhere = ['0.0.0.0', '::'];
 
+export function endpointUrl({ host, port }: Address, scheme = 'http'): string {
+  const name = everywhere.includes(host) ? hostname() : host;
+  const shown = name.includes(':') ? `[${name}]` : name;
+  return `${scheme}://${shown}:${port}`;
+}
+
 /** What sets up a client in a shell: the official ones all read it. */
 export function clientLine(
   {
@@ -113,12 +120,10 @@ export function clientLine(
   }: Pick<AccessFlags, 'host' | 'credentials'> & { readonly port: number },
   { certificate, profile, isAsked }: Pick<Access, 'certificate' | 'profile' | 'isAsked'> = {},
 ): string {
-  const name = everywhere.includes(host) ? hostname() : host;
-  const shown = name.includes(':') ? `[${name}]` : name;
   const scheme = certificate === undefined ? 'http' : 'https';
   // boto3 and version 1 of the AWS CLI know the region by the second name alone.
   const beginning =
-    `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${scheme}://${shown}:${port} ` +
+    `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${endpointUrl({ host, port }, scheme)} ` +
     'AWS_REGION=local AWS_DEFAULT_REGION=local';
   if (isAsked === true)
     return `${beginning}, with an access key from the control plane's credentials file\n`;

@@ -22,6 +22,32 @@ const entryMark = 0;
 export const placeRead = (key: string, { until }: RangeOp): string | undefined =>
   commonPlace(latin1Of(key), latin1Of(until));
 
+/** Returns the text of one page, and leaves the snapshot open. */
+export async function readRangePage(
+  snapshot: ItemSnapshot,
+  key: string,
+  op: RangeOp,
+): Promise<string> {
+  const [from, until] = [Buffer.from(key), Buffer.from(op.until)];
+  // One more tells whether the page is cut.
+  const range = { from, until, reverse: op.isReverse, atOnce: op.itemsMax + 1 };
+  const items: string[] = [];
+  let bytes = 0;
+  for await (const batch of snapshot.batches(range))
+    for (const { key: next, value } of batch) {
+      if (items.length >= op.itemsMax || bytes >= pageBytesMax) {
+        await snapshot.confirm(op.isReverse ? { from: next, until } : { from, until: next });
+        return pageText({ items, isCut: true });
+      }
+      const item = value[0] === entryMark ? await snapshot.get(value) : value;
+      // Whoever writes past the endpoint may have put there what is no entry.
+      if (item === undefined) continue;
+      items.push(Buffer.from(item.buffer, item.byteOffset, item.byteLength).toString());
+      bytes += item.length;
+    }
+  return pageText({ items, isCut: false });
+}
+
 export class Ranges {
   #open = 0;
 
@@ -33,24 +59,7 @@ export class Ranges {
   async read(snapshot: ItemSnapshot, key: string, op: RangeOp): Promise<string> {
     this.#open += 1;
     try {
-      const [from, until] = [Buffer.from(key), Buffer.from(op.until)];
-      // One more tells whether the page is cut.
-      const range = { from, until, reverse: op.isReverse, atOnce: op.itemsMax + 1 };
-      const items: string[] = [];
-      let bytes = 0;
-      for await (const batch of snapshot.batches(range))
-        for (const { key: next, value } of batch) {
-          if (items.length >= op.itemsMax || bytes >= pageBytesMax) {
-            await snapshot.confirm(op.isReverse ? { from: next, until } : { from, until: next });
-            return pageText({ items, isCut: true });
-          }
-          const item = value[0] === entryMark ? await snapshot.get(value) : value;
-          // Whoever writes past the endpoint may have put there what is no entry.
-          if (item === undefined) continue;
-          items.push(Buffer.from(item.buffer, item.byteOffset, item.byteLength).toString());
-          bytes += item.length;
-        }
-      return pageText({ items, isCut: false });
+      return await readRangePage(snapshot, key, op);
     } finally {
       this.#open -= 1;
       await snapshot.close();

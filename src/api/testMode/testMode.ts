@@ -1,0 +1,94 @@
+/**
+ * Request handling for `triad dev --test`. Requests run one at a time, so transactions never conflict,
+ * and each finishes the work that it would normally leave to the background. This must be the
+ * region's only endpoint.
+ */
+import { subjectOf } from '../../services/availability/subject.ts';
+import { answer } from '../answer.ts';
+import type { Caller, Context } from '../context.ts';
+import type { Json } from '../errors.ts';
+import { checkInput } from '../input/checkInput.ts';
+import { countItems } from '../maintenance/counting.ts';
+import { askedIn } from '../policy/authorization.ts';
+import type { Table } from '../table/table.ts';
+import { isTableName } from '../table/tableArn.ts';
+import type { StaleReads } from './staleReads.ts';
+
+interface Request {
+  readonly operation: string;
+  readonly json: Json;
+  readonly caller: Caller | undefined;
+}
+
+/** The work of a request is finite, and fails by itself once the region is closed. */
+const neverAborted = new AbortController().signal;
+
+/** The existing tables that a request names. Throws `ApiError` if it is malformed. */
+async function tablesOf({ operation, json }: Request, { tables }: Context): Promise<Table[]> {
+  checkInput(operation, json);
+  const names = new Set(askedIn(operation, json).map(({ table }) => table));
+  const found = await Promise.all(
+    [...names].filter(isTableName).map((name) => tables.lately(name)),
+  );
+  return found.filter((table) => table !== undefined);
+}
+
+async function runToCompletion(request: Request, context: Context): Promise<Json> {
+  const deferred: Parameters<Context['later']>[0][] = [];
+  const later: Context['later'] = (work) => void deferred.push(work);
+  try {
+    return await answer(request.operation, request.json, { ...context, later }, request.caller);
+  } finally {
+    for (const work of deferred) await work(neverAborted);
+    await context.feed.drain();
+  }
+}
+
+export class TestMode {
+  readonly #stale: StaleReads | undefined;
+  /** The IDs of tables that have changed since their items were last counted. */
+  readonly #uncounted = new Set<string>();
+  #previous: Promise<unknown> = Promise.resolve();
+
+  constructor(stale?: StaleReads) {
+    this.#stale = stale;
+  }
+
+  answer(operation: string, json: Json, context: Context, caller?: Caller): Promise<Json> {
+    const answered = this.#previous.then(() => this.#run({ operation, json, caller }, context));
+    this.#previous = answered.catch(() => undefined);
+    return answered;
+  }
+
+  async #run(request: Request, context: Context): Promise<Json> {
+    // TTL deletes items between requests.
+    await context.feed.drain();
+    const { operation, json } = request;
+    if (operation === 'DescribeTable') return this.#describe(request, context);
+    if (operation === 'DeleteTable') return this.#delete(request, context);
+    const items = this.#stale?.items() ?? context.items;
+    const run = (): Promise<Json> => runToCompletion(request, { ...context, items });
+    const writesItems = subjectOf(operation, json)?.kind === 'write';
+    if (!writesItems && operation !== 'UpdateTable') return run();
+    const tables = await tablesOf(request, context);
+    for (const { id } of tables) this.#uncounted.add(id);
+    return writesItems && this.#stale ? this.#stale.hide(tables, run) : run();
+  }
+
+  async #describe(request: Request, context: Context): Promise<Json> {
+    for (const table of await tablesOf(request, context))
+      if (this.#uncounted.delete(table.id) || table.timeToLive !== undefined)
+        await countItems(context, table, neverAborted);
+    return runToCompletion(request, context);
+  }
+
+  async #delete(request: Request, context: Context): Promise<Json> {
+    const tables = await tablesOf(request, context);
+    const response = await runToCompletion(request, context);
+    for (const table of tables) {
+      this.#uncounted.delete(table.id);
+      await this.#stale?.forget(table);
+    }
+    return response;
+  }
+}

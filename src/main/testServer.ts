@@ -1,0 +1,94 @@
+/**
+ * Starts triad as a stand-in for DynamoDB in tests, like `triad dev --test`.
+ *
+ * @module bisim/triad
+ */
+import { statSync } from 'node:fs';
+import { inspect } from 'node:util';
+import { endpointUrl, localKey, loopback } from '../services/region/endpointAccess.ts';
+import { endpointFree } from '../services/region/portsFree.ts';
+import { BadConfig } from '../services/region/regionConfig.ts';
+import { isLoopback } from '../services/region/regionKeys.ts';
+import { portMax } from './command.ts';
+import type * as testEndpoint from './testEndpoint.ts';
+
+/** Options for {@link startTestServer}. */
+export interface TestServerOptions {
+  /** Port to listen on. Default: 0, which picks a free one. */
+  readonly port?: number | undefined;
+  /** Address to listen on. Default: 127.0.0.1. A non-loopback address requires `allowRemote`. */
+  readonly host?: string | undefined;
+  /** Permits a `host` that other machines can reach, without authentication or encryption. */
+  readonly allowRemote?: boolean | undefined;
+  /** A seed (a whole number) that makes eventually consistent reads and indexes reproducibly stale. */
+  readonly stale?: number | undefined;
+  /** Throttles requests that exceed a table's capacity. Default: false. */
+  readonly throttle?: boolean | undefined;
+}
+
+/** A running in-memory DynamoDB endpoint. */
+export interface TestServer {
+  /** The URL for clients, such as `http://127.0.0.1:41234`. */
+  readonly endpoint: string;
+  /** The port that it listens on. */
+  readonly port: number;
+  /** Environment variables that point AWS's SDKs and CLI at the server, with dummy credentials. */
+  readonly env: Readonly<Record<string, string>>;
+  /** Stops the server and discards its data. */
+  readonly close: () => Promise<void>;
+}
+
+const isWhole = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
+
+function check({ host = loopback, port = 0, stale = 0, allowRemote }: TestServerOptions): void {
+  // Node would take a string for the path of a socket file.
+  if (!isWhole(port) || port > portMax)
+    throw new BadConfig(`port must be a whole number from 0 to ${portMax}, not ${inspect(port)}.`);
+  if (!isWhole(stale))
+    throw new BadConfig(`stale must be a whole number (the seed), not ${inspect(stale)}.`);
+  if (isLoopback(host) || allowRemote === true) return;
+  throw new BadConfig(
+    `${inspect(host)} is not a loopback address, and test mode has no authentication or ` +
+      'encryption. To listen there anyway, pass --allow-remote (allowRemote in code).',
+  );
+}
+
+const modifiedMs = (path: string): number | undefined =>
+  statSync(new URL(path, import.meta.url), { throwIfNoEntry: false })?.mtimeMs;
+
+/** Prefers the bundle, which loads several times faster, unless the sources were compiled after it. */
+function loadTestEndpoint(): Promise<typeof testEndpoint> {
+  const bundle = '../../quick-triad/testEndpoint.js';
+  const projects = ['.', 'api', 'item', 'protocol', 'services', 'storage', 'world'];
+  // An installed package has no build records.
+  const compiledMs = Math.max(
+    ...projects.map((each) => modifiedMs(`../${each}/.tsbuildinfo`) ?? 0),
+  );
+  return (modifiedMs(bundle) ?? -1) >= compiledMs
+    ? (import(new URL(bundle, import.meta.url).href) as Promise<typeof testEndpoint>)
+    : import('./testEndpoint.ts');
+}
+
+/**
+ * Starts an empty in-memory database in this process. It accepts any credentials, and finishes table
+ * changes and index updates before it responds. Servers are independent of each other.
+ *
+ * @throws If an option is invalid or the port is in use.
+ */
+export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
+  check(options);
+  const { host = loopback, port: wanted = 0, stale, throttle = false } = options;
+  if (wanted !== 0) await endpointFree({ host, port: wanted });
+  const { startTestEndpoint } = await loadTestEndpoint();
+  const { port, close } = await startTestEndpoint({ host, port: wanted, stale, throttle });
+  const endpoint = endpointUrl({ host, port });
+  const env = {
+    AWS_ENDPOINT_URL_DYNAMODB: endpoint,
+    AWS_ENDPOINT_URL_DYNAMODB_STREAMS: endpoint,
+    AWS_REGION: 'us-east-1',
+    AWS_DEFAULT_REGION: 'us-east-1',
+    AWS_ACCESS_KEY_ID: localKey,
+    AWS_SECRET_ACCESS_KEY: localKey,
+  };
+  return { endpoint, port, env, close };
+}
