@@ -15,8 +15,13 @@ export interface Target {
   close(): Promise<void>;
 }
 
+interface Missing {
+  readonly missing: string;
+}
+
 const repository = resolve(import.meta.dirname, '../..');
 const built = join(repository, 'dist/src');
+export const triadProgram = join(built, 'main.js');
 const host = '127.0.0.1';
 
 const freePort = async (): Promise<number> => {
@@ -47,7 +52,7 @@ export async function startTriad(o: RegionOptions): Promise<Target> {
     ...{ folder, groups, hasMetadata, inMemory: false, controlPort },
     endpoint: { port, auth: true, throttle: o.throttle === true },
     logger: pino({ level: 'silent' }),
-    program: [process.execPath, ...profiled, join(built, 'main.js')],
+    program: [process.execPath, ...profiled, triadProgram],
   });
   const { nodes, metadata = [] } = region.region;
   const roles = [...[...nodes, ...metadata].map(({ id }) => id), 'control', 'endpoint'];
@@ -67,16 +72,29 @@ const answers = (port: number): Promise<boolean> =>
   });
 
 /** It is installed beside its package.json when it is first asked for; a reason where that fails. */
-export async function startDynalite(): Promise<Target | { readonly missing: string }> {
+export function installDynalite(): { readonly command: readonly string[] } | Missing {
   const cwd = join(repository, 'bench/dynalite');
   const installed = spawnSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], {
     ...{ cwd, encoding: 'utf8' },
   });
   if (installed.status !== 0) return { missing: installed.error?.message ?? installed.stderr };
-  const port = await freePort();
-  const args = ['--host', host, '--port', `${port}`, '--createTableMs', '0'];
   const program = join(cwd, 'node_modules/.bin/dynalite');
-  const child = spawn(process.execPath, [program, ...args], { stdio: 'ignore' });
+  return { command: [program, '--createTableMs', '0', '--deleteTableMs', '0'] };
+}
+
+export async function startDynalite(): Promise<Target | Missing> {
+  const installed = installDynalite();
+  return 'missing' in installed ? installed : startServer('dynalite', installed.command);
+}
+
+/** Starts a Node program that takes --host and --port, and waits until it listens. */
+export async function startServer(
+  name: string,
+  command: readonly string[],
+): Promise<Target | Missing> {
+  const port = await freePort();
+  const args = [...command, '--host', host, '--port', `${port}`];
+  const child = spawn(process.execPath, args, { stdio: 'ignore' });
   const ended = new Promise<void>((done) => child.once('exit', () => done()));
   while (!(await answers(port))) {
     if (child.exitCode !== null) return { missing: `it ended with exit code ${child.exitCode}` };
@@ -86,5 +104,5 @@ export async function startDynalite(): Promise<Target | { readonly missing: stri
     child.kill();
     return ended;
   };
-  return { name: 'dynalite', at: { host, port }, pids: new Map([['dynalite', child.pid!]]), close };
+  return { name, at: { host, port }, pids: new Map([[name, child.pid!]]), close };
 }
