@@ -11,7 +11,7 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
-import { setMaxListeners } from 'node:events';
+import { hash } from 'node:crypto';
 import { realClock } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ObjectStore } from './objectStore.ts';
@@ -58,6 +58,10 @@ export function clientOf({ endpoint, region, forcePathStyle }: S3StoreOptions): 
   });
 }
 
+/** Buckets with Object Lock require a checksum, and Content-MD5 needs no framing of the body. */
+export const putCommand = (Bucket: string, Key: string, Body: Uint8Array): PutObjectCommand =>
+  new PutObjectCommand({ Bucket, Key, Body, ContentMD5: hash('md5', Body, 'base64') });
+
 function failureText(what: string, { bucket, endpoint }: S3StoreOptions, cause: Error): string {
   const where = endpoint === undefined ? bucket : `${bucket} at ${endpoint}`;
   return (
@@ -69,26 +73,34 @@ function failureText(what: string, { bucket, endpoint }: S3StoreOptions, cause: 
 /** Asks with a limit of time, which covers the content of an answer: the client's own do not. */
 export function limited(o: S3StoreOptions) {
   const { clock = realClock, limitMs = objectMs } = o;
-  const closed = new AbortController();
-  setMaxListeners(0, closed.signal);
+  // AbortSignal.any would leave an entry in a long-lived signal for every request.
+  const running = new Set<AbortController>();
+  let isClosed = false;
   const asked = async <T>(
     what: string,
     answer: (options: { readonly abortSignal: AbortSignal }) => Promise<T>,
   ): Promise<T> => {
-    const late = new AbortController();
+    const request = new AbortController();
+    running.add(request);
+    if (isClosed) request.abort();
     const timer = clock.after(limitMs, () => {
-      late.abort(new Error(`no complete response in ${limitMs / 1_000} s`));
+      request.abort(new Error(`no complete response in ${limitMs / 1_000} s`));
     });
     try {
-      return await answer({ abortSignal: AbortSignal.any([closed.signal, late.signal]) });
+      return await answer({ abortSignal: request.signal });
     } catch (error) {
-      const cause = (late.signal.aborted ? late.signal.reason : error) as Error;
+      const cause = (request.signal.aborted ? request.signal.reason : error) as Error;
       throw new S3Failed(failureText(what, o, cause), { cause });
     } finally {
       timer.cancel();
+      running.delete(request);
     }
   };
-  return { asked, close: () => closed.abort() };
+  const close = (): void => {
+    isClosed = true;
+    for (const request of running) request.abort();
+  };
+  return { asked, close };
 }
 
 export function s3Store(o: S3StoreOptions): ObjectStore {
@@ -97,7 +109,7 @@ export function s3Store(o: S3StoreOptions): ObjectStore {
   const { asked, close } = limited(o);
   return {
     async put(name, bytes) {
-      const put = new PutObjectCommand({ Bucket, Key: prefix + name, Body: bytes });
+      const put = putCommand(Bucket, prefix + name, bytes);
       await asked(`putting ${name}`, (options) => client.send(put, options));
     },
     get(name) {

@@ -2,8 +2,8 @@
  * Buckets within the bucket of an archive in S3. What must hold: no other bucket of that service is ever asked for.
  * Like s3Store.ts it is loaded only where a region's config asks for it.
  */
-import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
-import { clientOf, limited } from '../archive/s3Store.ts';
+import { GetObjectCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
+import { clientOf, limited, putCommand } from '../archive/s3Store.ts';
 import type { S3StoreOptions } from '../archive/s3Store.ts';
 import { BucketRefused, bucketsFolder } from './buckets.ts';
 import type { BucketFiles } from './buckets.ts';
@@ -29,7 +29,7 @@ export function s3Buckets(o: S3StoreOptions): BucketFiles {
   const { asked, close } = limited(o);
   return {
     async put(path, bytes) {
-      const put = new PutObjectCommand({ Bucket, Key: root + path, Body: bytes });
+      const put = putCommand(Bucket, root + path, bytes);
       await asked(`putting ${path}`, (options) => client.send(put, options)).catch((error: Error) =>
         refused(error, path),
       );

@@ -5,8 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
-import { s3Store } from '../../../src/storage/archive/s3Store.ts';
+import { limited, s3Store } from '../../../src/storage/archive/s3Store.ts';
 import { stalledMs, watchedStore } from '../../../src/storage/archive/watchedStore.ts';
+import { s3Buckets } from '../../../src/storage/buckets/s3Buckets.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
@@ -27,6 +28,35 @@ it('a bucket whose answer stops in its middle is given up, with the reason', asy
   store.close?.();
   server.closeAllConnections();
   server.close();
+});
+
+it('closing aborts running and later requests, and has forgotten finished ones', async () => {
+  const { asked, close } = limited({ bucket: 'some', prefix: '', forcePathStyle: true });
+  const signalOf = (): Promise<AbortSignal> =>
+    asked('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
+  const finished = await signalOf();
+  const running = signalOf();
+  close();
+  const signals = [finished, await running, await signalOf()];
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, true, true]);
+});
+
+it('a put carries the checksum that buckets with Object Lock require', async () => {
+  const checksums: unknown[] = [];
+  const server = createServer((request, response) => {
+    checksums.push(request.headers['content-md5']);
+    request.resume().on('end', () => response.end());
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' });
+  for (const open of [s3Store, s3Buckets]) {
+    const store = open({ bucket: 'some', prefix: '', forcePathStyle: true, endpoint });
+    await store.put('name', Buffer.from('abc'));
+    store.close?.();
+  }
+  server.close();
+  expect(checksums).toEqual(Array(2).fill('kAFQmDzST7DWlj99KOF/cg=='));
 });
 
 it('a store that is silent counts as failing after a while, and as working once it answers', async () => {
