@@ -2,6 +2,7 @@
  * From the name of an operation and the body of a request to what is answered. What must hold: whatever
  * comes in, there is an answer, and an error of AWS's kind where it is none.
  */
+import { errorInRegion, responseInRegion } from './callerRegion.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
 import { refuseForeignArns } from './policy/foreignArns.ts';
@@ -30,5 +31,10 @@ export async function answer(
   refuseForeignArns(context, request);
   const admitting = admit(context, request);
   if (admitting !== undefined) await admitting;
-  return operations.get(operation)!(new Parameters(json), context, caller);
+  try {
+    const response = await operations.get(operation)!(new Parameters(json), context, caller);
+    return responseInRegion(operation, response, caller.region);
+  } catch (error) {
+    throw errorInRegion(error, caller.region);
+  }
 }

@@ -101,7 +101,7 @@ it(
     await client.putItem({ TableName, Item: { ...Key, b: { B: Buffer.from('x') } } });
     await expect.poll(arrived, patience).toEqual([
       {
-        awsRegion: 'local',
+        awsRegion: 'eu-west-1',
         eventID: expect.stringMatching(/^\w{8}(-\w{4}){3}-\w{12}$/) as unknown,
         eventName: 'MODIFY',
         userIdentity: null,

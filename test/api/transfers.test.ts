@@ -96,6 +96,9 @@ it.concurrent(
     expect(await readFile(pathOf(ExportManifest.replace('.json', '.checksum')), 'utf8')).toBe(
       hash('md5', summary),
     );
+    expect(await readFile(pathOf(ExportManifest.replace('.json', '.md5')), 'utf8')).toBe(
+      hash('md5', summary, 'base64'),
+    );
     const [file] = parsed(await readFile(pathOf(parsed(summary)[0]!['manifestFilesS3Key']!)));
     const data = await readFile(pathOf(file!['dataFileS3Key']!));
     expect(file).toMatchObject({ itemCount: 21, md5Checksum: hash('md5', data, 'base64') });

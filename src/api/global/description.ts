@@ -36,7 +36,7 @@ function replicaDescription(table: Replica, member: Member): Json {
   return {
     RegionName: member.region,
     ReplicaStatus: statusOf(member),
-    ReplicaArn: arnOf(table.name).replace(':local:', `:${member.region}:`),
+    ReplicaArn: arnOf(table.name, member.region),
     ...settingsMode,
     ...overridesDescription(own),
     ...(tableClass !== undefined && { ReplicaTableClassSummary: { TableClass: tableClass } }),

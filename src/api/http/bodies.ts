@@ -3,8 +3,9 @@
  * and so are all together; small ones are taken however many large ones there are; whoever sends a large
  * one slowly keeps nobody else out.
  */
-import type { IncomingMessage } from 'node:http';
-import { crowded, tooLarge } from '../errors.ts';
+import type { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { crowded, serialization, tooLarge } from '../errors.ts';
 
 const bodyBytesMax = 16 << 20;
 /** So much of each is not counted: one read of a connection brings as much. */
@@ -96,7 +97,7 @@ export class Bodies {
     while (body.isKept && this.#bytes > this.#o.bytesMax) this.#drop(this.#slowest() ?? body);
   }
 
-  #read(request: IncomingMessage, body: Coming): Promise<Buffer> {
+  #read(request: Readable, body: Coming): Promise<Buffer> {
     return new Promise((done, failed) => {
       request.on('data', (chunk: Buffer) => {
         body.add(chunk);
@@ -115,12 +116,24 @@ export class Bodies {
   }
 
   /** Gives what `work` makes of the body, which is counted until then. Throws `ApiError`. */
-  async take<T>(request: IncomingMessage, work: (body: Buffer) => Promise<T>): Promise<T> {
+  async take<T>(request: Readable, work: (body: Buffer) => Promise<T>): Promise<T> {
     const body = new Coming(this.#o.nowMs());
     try {
       return await work(await this.#read(request, body));
     } finally {
       this.#drop(body);
+    }
+  }
+
+  /** Like `take`, for the content of a gzip body. Decompression stops at the size limit. */
+  async takeGzipped<T>(compressed: Buffer, work: (body: Buffer) => Promise<T>): Promise<T> {
+    const content = createGunzip({ chunkSize: smallBytesMax }).end(compressed);
+    try {
+      return await this.take(content, work);
+    } catch (error) {
+      throw error === content.errored ? serialization('The request body is not valid gzip') : error;
+    } finally {
+      content.destroy();
     }
   }
 }

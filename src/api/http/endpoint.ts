@@ -32,6 +32,7 @@ import {
   sendMetrics,
   sendUnknown,
 } from './response.ts';
+import { parseTarget } from './requestTarget.ts';
 import { regionSignedFor, Signatures } from './signature.ts';
 import type { Secrets, SignedRequest, Signer } from './signature.ts';
 import { TableService } from '../tableService.ts';
@@ -110,6 +111,17 @@ const types = ['application/x-amz-json-1.0', 'application/json'];
 const isApiContentType = (type: string | undefined): boolean =>
   types.includes(type?.split(';')[0]!.trim() ?? '');
 
+const isGzipped = ({ 'content-encoding': encoding }: SignedRequest['headers']): boolean =>
+  encoding !== undefined && /^(?:x-)?gzip$/i.test(String(encoding));
+
+/** Node joins repeated headers with ", " or drops them, but a signature covers each value. */
+function headersOf(request: IncomingMessage): SignedRequest['headers'] {
+  const hasRepeats = request.rawHeaders.length > 2 * Object.keys(request.headers).length;
+  if (!hasRepeats) return request.headers;
+  const entries = Object.entries(request.headersDistinct);
+  return Object.fromEntries(entries.map(([name, values]) => [name, values?.join(',')]));
+}
+
 class RequestHandler {
   readonly #o: EndpointOptions;
   readonly #signatures: Signatures | undefined;
@@ -154,22 +166,34 @@ class RequestHandler {
     this.service.served?.turnedAway(operationIn(headers['x-amz-target']) ?? '', thrown);
   }
 
-  async #answer(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
-    // AWS tells of wrong JSON first. But a stranger's large body is not worth parsing.
-    const early = request.body.length > smallBytesMax ? this.#signerOf(request) : undefined;
+  #answer(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
+    const { headers, body } = request;
+    const isCompressed = isGzipped(headers);
+    // AWS reports malformed JSON first, but an unauthenticated body is not worth much work.
+    const early = isCompressed || body.length > smallBytesMax ? this.#signerOf(request) : undefined;
+    if (!isCompressed) return this.#dispatch(request, body, early);
+    return this.#bodies.takeGzipped(body, (content) => this.#dispatch(request, content, early));
+  }
+
+  /** `early` is the signer, if the signature has already been checked. */
+  async #dispatch(
+    request: Omit<SignedRequest, 'nowMs'>,
+    content: Buffer,
+    early: Signer | undefined,
+  ): Promise<Json> {
     const target = request.headers['x-amz-target'];
     const operation = operationIn(target);
-    if (isCostlyToParse(request.body)) {
+    if (isCostlyToParse(content)) {
       if (operation === undefined && target !== reportTarget) throw unknownOperation();
-      screenBody(operation ?? reportTarget, request.body);
+      screenBody(operation ?? reportTarget, content);
     }
-    const json = parseBody(request.body.toString());
+    const json = parseBody(content.toString());
     const { served } = this.service;
     if (target === reportTarget && served)
       return served.pass(json, (early ?? this.#signerOf(request))?.rights);
     if (operation === undefined) throw unknownOperation();
     const isSecure = this.#o.certificate !== undefined;
-    const region = regionSignedFor(request.headers);
+    const region = regionSignedFor(request);
     const signer = early ?? this.#signerOf(request);
     if (this.#isEnding) this.#refuse(request.headers, unavailable());
     this.#answering += 1;
@@ -190,7 +214,7 @@ class RequestHandler {
   }
 
   #answerTo(request: IncomingMessage): Promise<Json> {
-    const { headers, url: path = '/' } = request;
+    const [headers, path] = [headersOf(request), request.url ?? '/'];
     let isRead = false;
     const answered = this.#bodies.take(request, (body) => {
       isRead = true;
@@ -232,7 +256,7 @@ class RequestHandler {
   }
 
   #get(request: IncomingMessage, response: ServerResponse): void {
-    const [path = '/'] = (request.url ?? '/').split('?');
+    const { path } = parseTarget(request.url ?? '/');
     if (path === '/health') return this.#health(response);
     if (path === '/metrics')
       return void this.#metrics.text().then(

@@ -12,9 +12,12 @@ import {
   unknownClient,
   wrongSignature,
 } from '../errors.ts';
+import { canonicalTarget, parseTarget } from './requestTarget.ts';
 
 export interface SignedRequest {
+  /** The request target, with any query. */
   readonly path: string;
+  /** The values of a repeated header are joined by commas, without spaces. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: Buffer;
   readonly nowMs: number;
@@ -38,9 +41,8 @@ interface Authorization {
   readonly signature: string;
 }
 
-const parts = ['Credential', 'SignedHeaders', 'Signature'].map(
-  (name) => new RegExp(`(?:^|[ ,])${name}=([^, ]+)`),
-);
+const fieldNames = ['Credential', 'SignedHeaders', 'Signature'];
+const parts = fieldNames.map((name) => new RegExp(`(?:^|[ ,])${name}=([^, ]+)`));
 
 /** All that is missing is told at once. */
 function authorizationOf(header: string, hasDate: boolean): Authorization {
@@ -69,11 +71,42 @@ function authorizationOf(header: string, hasDate: boolean): Authorization {
   return { keyId: id, region, service, headers: headers.split(';'), listed: headers, signature };
 }
 
-const regionPattern = /Credential=[^/]{0,256}\/\d{8}\/([^/]+)/;
+interface Authentication {
+  /** In the format of the Authorization header. */
+  readonly authorization: string;
+  readonly date: string | undefined;
+  /** Only presigned URLs have one. */
+  readonly lifetimeMs?: number;
+}
 
-/** Whether or not the signature is right. Undefined: the request has none. */
-export const regionSignedFor = ({ authorization }: SignedRequest['headers']): string | undefined =>
-  regionPattern.exec(String(authorization))?.[1];
+type RequestHead = Pick<SignedRequest, 'path' | 'headers'>;
+
+/** A Date header may be in HTTP's format, but is signed in the basic format of ISO 8601. */
+function dateIn({ date, 'x-amz-date': amzDate }: SignedRequest['headers']): string | undefined {
+  const ms = amzDate === undefined ? Date.parse(String(date)) : NaN;
+  return Number.isNaN(ms) ? (amzDate ?? date)?.toString() : shownTime(ms);
+}
+
+/** From the headers, or else from the query of a presigned URL. */
+function authenticationOf({ path, headers }: RequestHead): Authentication {
+  const { authorization } = headers;
+  if (authorization !== undefined || !path.includes('?'))
+    return { authorization: String(authorization ?? ''), date: dateIn(headers) };
+  const query = new URLSearchParams(parseTarget(path).query);
+  const get = (name: string): string | undefined => query.get(`X-Amz-${name}`) ?? undefined;
+  const fields = fieldNames.map((name) => `${name}=${get(name) ?? ''}`);
+  return {
+    authorization: `${get('Algorithm') ?? ''} ${fields.join(', ')}`,
+    date: get('Date'),
+    lifetimeMs: 1_000 * Number(get('Expires') ?? Infinity),
+  };
+}
+
+const regionPattern = /Credential=[^/]{0,256}\/\d{8}\/([a-z0-9-]{1,64})\//;
+
+/** The signature is not verified. Undefined if the request names no region that is valid in an ARN. */
+export const regionSignedFor = (request: RequestHead): string | undefined =>
+  regionPattern.exec(authenticationOf(request).authorization)?.[1];
 
 const datePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
@@ -106,21 +139,13 @@ export interface Secrets {
   readonly isBlind?: boolean;
 }
 
-/** Once more than a client did for the request itself, as all services but one want it. */
-const escaped = (path: string): string =>
-  path === '/'
-    ? path
-    : encodeURIComponent(path)
-        .replaceAll('%2F', '/')
-        .replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`);
-
-const isSpaced = /^\s|\s\s|\s$/;
+const isSpaced = /^\s|\s\s|\t|\s$/;
 const trimmed = (value: string): string =>
   isSpaced.test(value) ? value.trim().replace(/\s+/g, ' ') : value;
 
 /** What the signature is of, beside its date and scope. */
 function canonicalOf({ path, headers }: SignedRequest, by: Authorization, body: string): string {
-  let lines = `POST\n${escaped(path)}\n\n`;
+  let lines = `POST\n${canonicalTarget(path)}\n`;
   for (const name of by.headers) lines += `${name}:${trimmed(String(headers[name] ?? ''))}\n`;
   return `${lines}\n${by.listed}\n${body}`;
 }
@@ -185,10 +210,8 @@ export class Signatures {
 
   /** Gives whose key it is, and what that may do. Throws `ApiError`. */
   check(request: SignedRequest): Signer {
-    const { authorization } = request.headers;
-    if (typeof authorization !== 'string' || !authorization.startsWith(algorithm))
-      throw missingToken();
-    const given = request.headers['x-amz-date'] ?? request.headers['date'];
+    const { authorization, date: given, lifetimeMs = Infinity } = authenticationOf(request);
+    if (!authorization.startsWith(algorithm)) throw missingToken();
     const before = authorization.slice(0, -signatureLength);
     const last = authorization.slice(-signatureLength);
     const known = given !== undefined && isHex.test(last) ? this.#signings.get(before) : undefined;
@@ -198,6 +221,9 @@ export class Signatures {
     const isSame = known?.date === date && known.secret === secret;
     const signing = isSame ? known : this.#signing(signedBy, date, secret);
     checkSignature(request, signing, known === undefined ? signedBy.signature : last);
+    const isCurrent = request.nowMs - signing.dateMs <= lifetimeMs;
+    if (!isCurrent)
+      throw wrongSignature(`Signature expired: X-Amz-Expires has passed since ${date}`);
     // Only where the header tells of a signature once is that surely the one at its end.
     if (!isSame && before.endsWith(signatureMark) && before.split(signatureMark).length === 2)
       keep(this.#signings, before, signing);

@@ -8,13 +8,13 @@ const shardId = text({ min: 28, max: 65 });
 export const streamInputs: Inputs = {
   DescribeStream: {
     'StreamArn!': longArn,
-    Limit: integer({ min: 1 }),
+    Limit: integer({ min: 1, max: 100 }),
     ExclusiveStartShardId: shardId,
-    ShardFilter: structure('ShardFilter', { Type: oneOf('CHILD_SHARDS'), ShardId: shardId }),
+    ShardFilter: structure('ShardFilter', { 'Type!': oneOf('CHILD_SHARDS'), 'ShardId!': shardId }),
   },
   GetRecords: {
     'ShardIterator!': text({ min: 1, max: 2_048 }),
-    Limit: integer({ min: 1 }),
+    Limit: integer({ min: 1, max: 1_000 }),
   },
   GetShardIterator: {
     'StreamArn!': longArn,
@@ -31,7 +31,7 @@ export const streamInputs: Inputs = {
   },
   ListStreams: {
     TableName: tableName,
-    Limit: integer({ min: 1 }),
+    Limit: integer({ min: 1, max: 100 }),
     ExclusiveStartStreamArn: longArn,
   },
 };

@@ -8,6 +8,7 @@ import type { StreamRecord } from '../../item/streamRecord.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import type { KinesisRecord } from '../../services/kinesis/kinesis.ts';
 import type { Destination } from '../table/table.ts';
+import { regionInArn } from '../table/tableArn.ts';
 
 /** What every data stream takes, with room for the partition key. */
 const dataBytesMax = (1 << 20) - 64;
@@ -42,7 +43,7 @@ function dataOf(
   const { sequence, event, atMs, images } = record;
   const { id, precision } = destination;
   const json = {
-    awsRegion: 'local',
+    awsRegion: regionInArn(destination.arn),
     eventID: uuidOf(`${id} ${group} ${sequence}`),
     eventName: event === 'EXPIRE' ? 'REMOVE' : event,
     userIdentity: event === 'EXPIRE' ? service : null,

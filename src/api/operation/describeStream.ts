@@ -32,7 +32,7 @@ async function described(given: Parameters, { table, stream, reader }: FoundStre
     .filter((shard) => shardId(shard) > after)
     .filter(({ parent }) => wanted === undefined || (parent && shardId(parent)) === wanted)
     .sort((a, b) => (shardId(a) < shardId(b) ? -1 : 1));
-  const page = all.slice(0, Math.min(pageMax, given.whole('Limit') ?? pageMax));
+  const page = all.slice(0, given.whole('Limit') ?? pageMax);
   return {
     StreamDescription: {
       StreamArn: streamArn(table, stream),

@@ -3,7 +3,6 @@ import { attributesJson } from '../../item/json.ts';
 import { recordBytes, secondsOf } from '../../item/streamRecord.ts';
 import type { StreamRecord } from '../../item/streamRecord.ts';
 import type { Operation } from '../context.ts';
-import { limitExceeded } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import {
   checkAge,
@@ -14,19 +13,20 @@ import {
 } from '../stream/shardIterator.ts';
 import { readStream } from '../stream/streams.ts';
 import type { Stream } from '../table/table.ts';
+import { describedRegion } from '../table/tableArn.ts';
 
 const pageMax = 1_000;
 const idDigits = 32;
 const service = { PrincipalId: 'dynamodb.amazonaws.com', Type: 'Service' };
 
-function recordJson(record: StreamRecord, stream: Stream, group: number): Json {
+function recordJson(record: StreamRecord, stream: Stream, group: number, region: string): Json {
   const { sequence, event, images } = record;
   return {
     eventID: hash('sha256', `${stream.id} ${group} ${sequence}`).slice(0, idDigits),
     eventName: event === 'EXPIRE' ? 'REMOVE' : event,
     eventVersion: '1.1',
     eventSource: 'aws:dynamodb',
-    awsRegion: 'local',
+    awsRegion: region,
     dynamodb: {
       ApproximateCreationDateTime: secondsOf(record),
       ...Object.fromEntries([...images].map(([name, image]) => [name, attributesJson(image)])),
@@ -38,9 +38,8 @@ function recordJson(record: StreamRecord, stream: Stream, group: number): Json {
   };
 }
 
-export const getRecords: Operation = async (given, context) => {
+export const getRecords: Operation = async (given, context, { region = describedRegion }) => {
   const limit = given.whole('Limit') ?? pageMax;
-  if (limit > pageMax) throw limitExceeded(`Limit may be ${pageMax} at most`);
   const iterator = readIterator(given.neededText('ShardIterator'));
   if (iterator === undefined) throw invalidIterator();
   checkAge(iterator, context.nowMs());
@@ -54,7 +53,7 @@ export const getRecords: Operation = async (given, context) => {
   const { records, next: cursor, isCut } = page;
   const goesOn = isCut || (cursor.last === undefined && stream.status !== 'DISABLED');
   return {
-    Records: records.map((record) => recordJson(record, stream, cursor.group)),
+    Records: records.map((record) => recordJson(record, stream, cursor.group, region)),
     ...(goesOn && {
       NextShardIterator: iteratorText({ ...iterator, madeMs: context.nowMs(), cursor }),
     }),

@@ -3,7 +3,7 @@ import { tableNotThere } from '../errors.ts';
 import { listKept } from '../stream/keptStreams.ts';
 import type { KeptStream } from '../stream/keptStreams.ts';
 import { labelOf, readableStreams, streamArn } from '../stream/streams.ts';
-import { nameOfTable } from '../table/tableArn.ts';
+import { describedRegion, nameOfTable, withRegion } from '../table/tableArn.ts';
 
 const pageMax = 100;
 
@@ -26,7 +26,7 @@ async function streamsOf(
 }
 
 export const listStreams: Operation = async (given, context) => {
-  const after = given.text('ExclusiveStartStreamArn') ?? '';
+  const after = withRegion(given.text('ExclusiveStartStreamArn') ?? '', describedRegion);
   const all = (await streamsOf(context, given.text('TableName')))
     .map(({ table, stream }) => ({
       StreamArn: streamArn(table, stream),
@@ -35,7 +35,7 @@ export const listStreams: Operation = async (given, context) => {
     }))
     .filter(({ StreamArn }) => StreamArn > after)
     .sort((a, b) => (a.StreamArn < b.StreamArn ? -1 : 1));
-  const page = all.slice(0, Math.min(pageMax, given.whole('Limit') ?? pageMax));
+  const page = all.slice(0, given.whole('Limit') ?? pageMax);
   return {
     Streams: page,
     ...(page.length < all.length && { LastEvaluatedStreamArn: page.at(-1)!.StreamArn }),

@@ -73,7 +73,7 @@ function check(
     throw deniedByPolicy({
       user: callerArn(caller) ?? 'anonymous',
       action: denied.action ?? operation,
-      resource: arnOf(denied.table) + partOf(denied),
+      resource: arnOf(denied.table, caller.region) + partOf(denied),
     });
   if (caller.rights !== undefined)
     authorize(operation, json, caller.rights, (asked) => verdict(asked) === 'Allow');

@@ -15,7 +15,7 @@ import type { Json } from '../errors.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
 import { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
-import { arnOf } from '../table/tableArn.ts';
+import { arnOf, regionInArn, withRegion } from '../table/tableArn.ts';
 import { idOf } from '../tableDescription.ts';
 import { exportFilter } from './exportFilter.ts';
 import { jobArn } from './job.ts';
@@ -96,19 +96,22 @@ async function putManifest(
   lines: readonly Json[],
 ): Promise<void> {
   const text = lines.map((json) => `${JSON.stringify(json)}\n`).join('');
+  // Real exports have .md5 files. AWS's guide describes .checksum files, which triad has always written.
+  await put(context, job, `${exportFolder(job)}${name}.md5`, hash('md5', text, 'base64'));
   await put(context, job, `${exportFolder(job)}${name}.checksum`, hash('md5', text));
   await put(context, job, `${exportFolder(job)}${name}.json`, text);
 }
 
 function summaryOf(job: Job): Json {
   const { atMs, fromMs } = job.source!;
+  const region = regionInArn(job.request['TableArn'] as string);
   const time = (ms: number): string => new Date(ms).toISOString();
   return {
     version: fromMs === undefined ? '2020-06-30' : '2023-08-01',
-    exportArn: jobArn(job),
+    exportArn: withRegion(jobArn(job), region),
     startTime: time(job.startMs),
     endTime: time(job.endMs!),
-    tableArn: arnOf(job.table.name),
+    tableArn: arnOf(job.table.name, region),
     tableId: idOf(job.table),
     ...(fromMs === undefined
       ? { exportTime: time(atMs) }

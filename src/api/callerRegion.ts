@@ -1,0 +1,48 @@
+/**
+ * Clients may sign for any region, and AWS's libraries expect it back in ARNs. No ARN that triad
+ * generates is stored with the caller's region, so responses are translated as they leave.
+ */
+import { isObject } from '../item/jsonTypes.ts';
+import { ApiError, emptyResponse } from './errors.ts';
+import type { Json } from './errors.ts';
+import { account, describedRegion, withRegion } from './table/tableArn.ts';
+
+/** Their responses hold users' items and no ARNs. */
+const itemOperation = /^(?:Batch|Transact|Execute|Query|Scan|SearchVectors|GetRecords)|Item$/;
+/** A replica's ARN names the replica's region. `resource` is part of a throttling reason. */
+const arnMember = /^(?:(?!Replica)[A-Za-z]+Arn|resource)$/;
+const ownArn = new RegExp(`^arn:aws:(?:dynamodb|kms):${describedRegion}:${account}:`);
+
+/** ARNs are near the top, while job descriptions echo parameters of any depth. */
+const depthMax = 8;
+
+function translate(json: unknown, region: string, member = '', depth = 0): unknown {
+  if (depth > depthMax) return json;
+  if (typeof json === 'string')
+    return arnMember.test(member) && ownArn.test(json) ? withRegion(json, region) : json;
+  if (Array.isArray(json)) return json.map((each) => translate(each, region, '', depth + 1));
+  if (!isObject(json)) return json;
+  return Object.fromEntries(
+    Object.entries(json).map(([name, each]) => [name, translate(each, region, name, depth + 1)]),
+  );
+}
+
+export function responseInRegion(
+  operation: string,
+  response: Json,
+  region = describedRegion,
+): Json {
+  if (region === describedRegion || response === emptyResponse || itemOperation.test(operation))
+    return response;
+  return translate(response, region) as Json;
+}
+
+export function errorInRegion(error: unknown, region = describedRegion): unknown {
+  if (region === describedRegion || !(error instanceof ApiError && error.isThrottling))
+    return error;
+  const { body, message, status } = error;
+  return new ApiError(String(body['__type']), message, {
+    status,
+    more: translate(body, region) as Json,
+  });
+}

@@ -1,0 +1,169 @@
+/** The forms that a signed request can take, and the region that its response names. */
+import { once } from 'node:events';
+import { request } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { errorInRegion } from '../../src/api/callerRegion.ts';
+import { throttled } from '../../src/api/errors.ts';
+import type { Json } from '../../src/api/errors.ts';
+import { table } from './cases/vectorParts.ts';
+import { signerOf } from './signer.ts';
+import { headersFor, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+const signer = signerOf('app', 'secret');
+type Unsigned = Parameters<typeof signer.presign>[0];
+
+let endpoint: StartedEndpoint;
+beforeAll(async () => {
+  endpoint = await startedEndpoint({ secrets: new Map([['app', 'secret']]), hasArchive: true });
+});
+afterAll(async () => {
+  await endpoint.close();
+  expect(endpoint.warned).toEqual([]);
+});
+
+function unsigned(more: Partial<Unsigned> = {}, operation = 'ListTables'): Unsigned {
+  const { host, hostname, protocol } = new URL(endpoint.url);
+  const headers = { host, ...headersFor(operation), ...more.headers };
+  return { method: 'POST', protocol, hostname, path: '/', body: '{}', ...more, headers };
+}
+
+async function send(signed: Unsigned, path = '/', more: OutgoingHttpHeaders = {}): Promise<Json> {
+  const headers = { ...signed.headers, ...more };
+  const sent = request(endpoint.url, { method: 'POST', path, headers }).end(signed.body);
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  return JSON.parse((await text(response)) || '{}') as Json;
+}
+
+const outcome = async (...args: Parameters<typeof send>): Promise<string> =>
+  String((await send(...args))['__type']).split('#')[1] ?? 'ok';
+
+describe('Signature Version 4', () => {
+  it.each<readonly [string, Partial<Unsigned>]>([
+    ['/?b=2&a-b=%7e&b=1&a&c=x%20%2a', { query: { b: ['2', '1'], 'a-b': '~', a: '', c: 'x *' } }],
+    ['//', {}],
+    ['/a/./b/..//c%20d/', { path: '/a/c%20d/' }],
+    ['http://127.0.0.1?a=1', { query: { a: '1' } }],
+  ])('covers the target %s', async (target, parts) => {
+    const signed = await signer.sign(unsigned(parts));
+    expect(await outcome(signed, target)).toBe('ok');
+    expect(await outcome(signed, `${target}x`)).toBe('InvalidSignatureException');
+  });
+
+  it('covers each value of a repeated header, in order', async () => {
+    const signed = await signer.sign(unsigned({ headers: { tag: 'a, b,c d' } }));
+    expect(await outcome(signed, '/', { tag: ['a, b', 'c\td'] })).toBe('ok');
+    expect(await outcome(signed, '/', { tag: ['c d', 'a, b'] })).toBe('InvalidSignatureException');
+  });
+
+  it.each([
+    [200, '{}', 'ok'],
+    [5, '{}', 'InvalidSignatureException'],
+    [200, '{"Limit":1}', 'InvalidSignatureException'],
+  ])('checks a URL presigned for %i s and sent with %s', async (expiresIn, body, expected) => {
+    const signed = await signer.presign(unsigned(), {
+      expiresIn,
+      signingDate: new Date(Date.now() - 10_000),
+      unhoistableHeaders: new Set(['x-amz-target']),
+    });
+    const query = new URLSearchParams(signed.query as Record<string, string>).toString();
+    expect(await outcome({ ...signed, body }, `/?${query}`)).toBe(expected);
+  });
+});
+
+describe('gzip bodies', () => {
+  const headers = { 'content-encoding': 'gzip' };
+  const padding = gzipSync(Buffer.alloc(1 << 20, ' '));
+  const padded = (megabytes: number): Buffer =>
+    Buffer.concat([gzipSync('{}'), ...Array<Buffer>(megabytes).fill(padding)]);
+
+  it.each([
+    ['within the size limit', padded(15), 'ok'],
+    ['just above it', padded(16), 'RequestEntityTooLargeException'],
+    ['of 4 GB', padded(4_096), 'RequestEntityTooLargeException'],
+    ['with too many nodes', gzipSync(`{"a":[${'0,'.repeat(1 << 20)}0]}`), 'ValidationException'],
+    ['that is truncated', padded(0).subarray(0, -3), 'SerializationException'],
+    ['that is not compressed', Buffer.from('{}'), 'SerializationException'],
+  ])('handles content %s', async (_, body, expected) => {
+    expect(await outcome(await signer.sign(unsigned({ headers, body })))).toBe(expected);
+  });
+
+  it('checks the signature before decompressing', async () => {
+    expect(await outcome(unsigned({ headers, body: padded(16) }))).toBe(
+      'MissingAuthenticationTokenException',
+    );
+  });
+});
+
+describe('ARNs', () => {
+  const signingRegion = 'eu-west-1';
+  const call = async (operation: string, input: object): Promise<Json> =>
+    send(
+      await signer.sign(unsigned({ body: JSON.stringify(input) }, operation), { signingRegion }),
+    );
+  const valuesOf = (json: Json, name: string): string[] =>
+    [...JSON.stringify(json).matchAll(new RegExp(`"${name}":"([^"]*)"`, 'g'))].map(
+      (match) => match[1]!,
+    );
+  const older = (arn: string): string => arn.replace(signingRegion, 'local');
+  const arn = `arn:aws:dynamodb:${signingRegion}:000000000000:table/first`;
+  const Item = { k: { S: older(arn) } };
+
+  beforeAll(async () => {
+    const StreamSpecification = { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' };
+    for (const TableName of ['first', 'second']) {
+      await call('CreateTable', table(TableName, [], { StreamSpecification }));
+      expect(await call('PutItem', { TableName, Item })).toEqual({});
+    }
+  });
+
+  it.each([arn, older(arn)])('name the signing region in responses about %s', async (TableName) => {
+    expect(await call('DescribeTable', { TableName })).toHaveProperty('Table.TableArn', arn);
+    const [backup] = valuesOf(
+      await call('CreateBackup', { TableName, BackupName: 'copy' }),
+      'BackupArn',
+    );
+    const described = await call('DescribeBackup', { BackupArn: backup!.replace(arn, TableName) });
+    expect(valuesOf(described, '\\w+Arn')).toEqual([
+      expect.stringContaining(`${arn}/backup/`),
+      arn,
+    ]);
+
+    const [stream] = valuesOf(await call('ListStreams', { Limit: 1 }), 'LastEvaluatedStreamArn');
+    expect(stream).toContain(`${arn}/stream/`);
+    const StreamArn = stream!.replace(arn, TableName);
+    expect(
+      valuesOf(await call('ListStreams', { ExclusiveStartStreamArn: StreamArn }), 'TableName'),
+    ).toEqual(['second']);
+    const records: unknown[] = [];
+    for (const ShardId of valuesOf(await call('DescribeStream', { StreamArn }), 'ShardId')) {
+      const iterator = await call('GetShardIterator', {
+        StreamArn,
+        ShardId,
+        ShardIteratorType: 'TRIM_HORIZON',
+      });
+      records.push((await call('GetRecords', iterator))['Records']);
+    }
+    expect(records.flat()).toMatchObject([{ awsRegion: signingRegion, dynamodb: { Keys: Item } }]);
+  });
+
+  it('are still enforced in policies that name the region "local"', async () => {
+    const Statement = [
+      { Effect: 'Deny', Principal: '*', Action: 'dynamodb:Scan', Resource: older(arn) },
+    ];
+    const Policy = JSON.stringify({ Version: '2012-10-17', Statement });
+    await call('PutResourcePolicy', { ResourceArn: older(arn), Policy });
+    expect((await call('GetResourcePolicy', { ResourceArn: arn }))['Policy']).toContain(older(arn));
+    expect((await call('Scan', { TableName: arn }))['Message']).toContain(
+      `${arn} with an explicit deny`,
+    );
+  });
+
+  it('name the signing region in throttling reasons', () => {
+    const error = errorInRegion(throttled({ reason: 'why', resource: older(arn) }), signingRegion);
+    expect(error).toHaveProperty('body', throttled({ reason: 'why', resource: arn }).body);
+  });
+});
