@@ -43,6 +43,16 @@ function billingSummary({ throughput, onDemandMs, createdMs }: Table, isNew: boo
   };
 }
 
+function classSummary({ tableClass, tableClassMs }: Table): Json {
+  if (tableClass === undefined) return {};
+  return {
+    TableClassSummary: {
+      TableClass: tableClass,
+      ...(tableClassMs !== undefined && { LastUpdateDateTime: tableClassMs / 1_000 }),
+    },
+  };
+}
+
 type Limited = Pick<Table, 'throughput' | 'onDemand' | 'warm'>;
 
 function limitsDescription(limited: Limited, isNew: boolean): Json {
@@ -168,6 +178,10 @@ export const deletionDescription = (table: Table): Json => ({
   ItemCount: table.counts?.items ?? 0,
   TableArn: arnOf(table.name),
   TableId: idOf(table),
+  ...billingSummary(table, false),
+  ...classSummary(table),
+  ...latestDescription(table),
+  ...encryptionDescription(table),
   DeletionProtectionEnabled: table.isProtected,
 });
 
@@ -188,12 +202,7 @@ export function tableDescription(table: Table, occasion: Occasion = {}): Json {
     ...latestDescription(table),
     ...restoreDescription(table),
     ...replicasDescription(table),
-    ...(table.tableClass !== undefined && {
-      TableClassSummary: {
-        TableClass: table.tableClass,
-        ...(table.tableClassMs !== undefined && { LastUpdateDateTime: table.tableClassMs / 1_000 }),
-      },
-    }),
+    ...classSummary(table),
     ...indexDescriptions(table, occasion),
     ...encryptionDescription(table),
     DeletionProtectionEnabled: table.isProtected,

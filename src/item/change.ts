@@ -3,7 +3,7 @@
  * follows from the change and the item that is seen alone, so that whoever is told that item finds
  * the same; only the result stands in the log.
  */
-import { checkHolders, updated } from './expressions/applyUpdate.ts';
+import { checkHolders, checkNesting, updated, updateTooLarge } from './expressions/applyUpdate.ts';
 import { holds } from './expressions/evaluate.ts';
 import type { Condition, Update } from './expressions/tree.ts';
 import { bytesWithEntries, checkIndexedItem, checkIndexedResult } from './indexChecks.ts';
@@ -41,7 +41,7 @@ const onlyRemoves = ({ set, add, remove, delete: taken }: Update): boolean =>
 
 /**
  * Throws Refused where it cannot be done to this item. `isDone`: a leader has done it, and that stands, though
- * one of an earlier version passes over paths that lead nowhere.
+ * one of an earlier version passes over paths that lead nowhere, and allows one more level of nesting.
  */
 export function outcomeOf(
   change: Change,
@@ -49,17 +49,18 @@ export function outcomeOf(
   { isDone = false } = {},
 ): Outcome {
   const outcome = unindexed(change, seen);
-  if (change.kind === 'update' && outcome.kind === 'changed' && !isDone)
-    checkHolders(change.update, seen ?? nothing);
+  if (outcome.kind !== 'changed' || outcome.item === undefined) return outcome;
+  if (change.kind === 'update' && !isDone) {
+    const item = seen ?? change.key;
+    checkHolders(change.update, item);
+    checkNesting(change.update, { item, values: change.values });
+  }
   const { indexing } = change;
-  if (indexing === undefined || outcome.kind !== 'changed' || outcome.item === undefined)
-    return outcome;
+  if (indexing === undefined) return outcome;
   if (change.kind === 'put') checkIndexedItem(indexing, outcome.item);
   else checkUpdated(indexing, seen, outcome.item);
   return outcome;
 }
-
-const tooLarge = 'Item size to update has exceeded the maximum allowed size';
 
 function checkUpdated(indexing: Indexing, before: Attributes | undefined, after: Attributes): void {
   checkIndexedResult(indexing, before, after);
@@ -67,7 +68,7 @@ function checkUpdated(indexing: Indexing, before: Attributes | undefined, after:
   const bytes = bytesWithEntries(indexing, after);
   // Earlier versions took larger items: these may stay as large as they are.
   if (bytes > itemBytesMax && bytes > bytesWithEntries(indexing, before ?? nothing))
-    throw new Refused(tooLarge);
+    throw new Refused(updateTooLarge);
 }
 
 function unindexed(change: Change, seen: Attributes | undefined): Outcome {
@@ -78,7 +79,7 @@ function unindexed(change: Change, seen: Attributes | undefined): Outcome {
   if (change.kind === 'put') return { kind: 'changed', item: change.item };
   if (seen === undefined && onlyRemoves(change.update)) return { kind: 'changed', item: undefined };
   const item = updated(change.update, { item: seen ?? change.key, values });
-  if (attributesBytes(item) > itemBytesMax) throw new Refused(tooLarge);
+  if (attributesBytes(item) > itemBytesMax) throw new Refused(updateTooLarge);
   return { kind: 'changed', item };
 }
 

@@ -9,6 +9,9 @@ import { invalidValues as invalid, Refused } from './refused.ts';
 import { nestingMax, tooDeep } from './value.ts';
 import type { Attributes, SetValue, Value } from './value.ts';
 
+/** An attribute value with no type, or with several. */
+export class UntypedValue extends Refused {}
+
 /** Each has other words for it. */
 const sets = {
   SS: {
@@ -45,7 +48,7 @@ function typeOf(json: JsonObject | null): string | undefined {
   for (const type in json) {
     if (json[type] === null || !types.has(type)) continue;
     if (found !== undefined)
-      throw new Refused(
+      throw new UntypedValue(
         'Supplied AttributeValue has more than one datatypes set, must contain exactly one of the supported datatypes',
       );
     found = type;
@@ -56,7 +59,7 @@ function typeOf(json: JsonObject | null): string | undefined {
 export function valueOf(json: unknown, depth = 0): Value {
   const given = json as JsonObject | null;
   const type = typeOf(given);
-  if (depth > nestingMax) throw new Refused(tooDeep);
+  if (depth >= nestingMax) throw new Refused(tooDeep);
   const value = type === undefined ? undefined : given![type];
   switch (type) {
     case 'S':
@@ -79,7 +82,7 @@ export function valueOf(json: unknown, depth = 0): Value {
     case 'M':
       return { type, value: attributesOf(value, depth + 1) };
     default:
-      throw new Refused(
+      throw new UntypedValue(
         'Supplied AttributeValue is empty, must contain exactly one of the supported datatypes',
       );
   }

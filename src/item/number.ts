@@ -13,19 +13,30 @@ const exponentMin = -130;
 /** Most numbers are such, and are their own text. */
 const isShort = /^(?:0|[1-9]\d{0,14})$/;
 
+function checkExponent(exponent: number): void {
+  if (exponent > exponentMax)
+    throw new Refused(
+      'Number overflow. Attempting to store a number with magnitude larger than supported range',
+    );
+  if (exponent < exponentMin)
+    throw new Refused(
+      'Number underflow. Attempting to store a number with magnitude smaller than supported range',
+    );
+}
+
 function checked(big: Big): string {
   if (big.c[0] === 0) return '0';
   if (big.c.length > digitsMax)
     throw new Refused('Attempting to store more than 38 significant digits in a Number');
-  if (big.e > exponentMax)
-    throw new Refused(
-      'Number overflow. Attempting to store a number with magnitude larger than supported range',
-    );
-  if (big.e < exponentMin)
-    throw new Refused(
-      'Number underflow. Attempting to store a number with magnitude smaller than supported range',
-    );
+  checkExponent(big.e);
   return numberFrom(big.s < 0 ? '-' : '', big.c.join(''), big.e);
+}
+
+/** big.js discards the exponent of a zero, but DynamoDB checks its range. */
+function checkZero(text: string): void {
+  const [mantissa = '', exponent] = text.split(/e/i);
+  const [, fraction = ''] = mantissa.split('.');
+  if (exponent !== undefined) checkExponent(Number(exponent) - fraction.length);
 }
 
 /** The text that is kept of a number that somebody wrote. */
@@ -38,6 +49,7 @@ export function numberOf(text: string): string {
     const what = text === '' ? '' : `: ${text}`;
     throw new Refused(`The parameter cannot be converted to a numeric value${what}`);
   }
+  if (big.c[0] === 0) checkZero(text);
   return checked(big);
 }
 

@@ -18,14 +18,14 @@ export type Value =
 export type Attributes = ReadonlyMap<string, Value>;
 export type SetValue = Extract<Value, { type: 'SS' | 'NS' | 'BS' }>;
 
-/** Maps and lists may stand in one another so deep. */
+/** The innermost value counts as a level, so it can be inside 31 maps or lists. */
 export const nestingMax = 32;
 export const tooDeep =
   'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit';
 
-/** Of maps and lists, the value included. */
+/** A scalar, set or empty container has one level. */
 export function levelsOf(value: Value): number {
-  if (value.type !== 'L' && value.type !== 'M') return 0;
+  if (value.type !== 'L' && value.type !== 'M') return 1;
   let levels = 0;
   for (const each of value.value.values()) levels = Math.max(levels, levelsOf(each));
   return levels + 1;

@@ -85,6 +85,9 @@ async function isActive(TableName: string): Promise<void> {
   await vi.waitFor(isThere, patience);
 }
 
+const prefix = '1 validation error detected: ';
+const prefixing = ['PutItem', 'UpdateItem', 'DeleteItem', 'Query'];
+
 let cases = 0;
 
 async function check({ steps, answer, part, refused, isEventual }: Case): Promise<void> {
@@ -106,7 +109,9 @@ async function check({ steps, answer, part, refused, isEventual }: Case): Promis
     const [name, message = ''] = refused;
     expect([status, String(json['__type']).split('#')[1]]).toEqual([400, name]);
     const told = String(json['message'] ?? json['Message']);
-    expect(told.slice(0, message.length)).toBe(message);
+    // Not every AWS region adds this prefix. requestRules.test.ts checks where triad does.
+    const hasPrefix = told.startsWith(prefix + message) && prefixing.includes(steps.at(-1)![0]);
+    if (!hasPrefix) expect(told.slice(0, message.length)).toBe(message);
   };
   await (isEventual ? vi.waitFor(checkLast, patience) : checkLast());
 }

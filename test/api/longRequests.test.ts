@@ -32,5 +32,5 @@ it('tells what is wrong in the last part of a batch that is one too long', () =>
   const requests = [...Array<object>(25).fill({ DeleteRequest }), { PutRequest: {} }];
   const message = told('BatchWriteItem', { RequestItems: { abc: requests } });
   expect(message).toMatch(/^2 validation errors detected: /);
-  expect(message).toContain("at 'requestItems.abc.member.26.member.putRequest.item'");
+  expect(message).toContain("at 'RequestItems.abc.member.26.member.PutRequest.Item'");
 });

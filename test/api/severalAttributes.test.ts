@@ -91,15 +91,19 @@ it.each([
 it.each([
   ['without a part of the partition key', 'game = :game', 'missed key schema element: year'],
   ['with a range of the partition key', 'game = :game AND #year > :year', 'not supported'],
-  ['past a sort attribute', `${partition} AND points = :ten`, 'missed key schema element: round'],
+  [
+    'past a sort attribute',
+    `${partition} AND points = :ten`,
+    'attributes round must have equality',
+  ],
   [
     'with a range before the last attribute',
     `${partition} AND round > :round AND points = :ten`,
-    'not supported',
+    'attributes round must have equality',
   ],
 ])('refuses a query %s', async (_, condition, message) => {
   const { message: told } = await query(condition);
-  expect(told).toMatch(/^Query (key )?condition/);
+  expect(told).toMatch(/^(Query (key )?condition|RANGE key)/);
   expect(told).toContain(message);
 });
 

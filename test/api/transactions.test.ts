@@ -213,7 +213,7 @@ describe('TransactWriteItems', () => {
     expect(await read(...all)).toEqual(all.map((k) => item(k, n(1))));
   });
 
-  it('takes 4 MB and not a byte more, of what it brings or of what it finds', async () => {
+  it('takes 4 MB and not a byte more, of what it sends or returns', async () => {
     const all = keys('L', 16);
     const sized = (k: string, more = 0): TransactWriteItem =>
       put(k, { t: { S: 'x'.repeat((256 << 10) - 'kL100t'.length + more) } });
@@ -221,12 +221,13 @@ describe('TransactWriteItems', () => {
       invalid('4 MB'),
     );
     await write(all.map((k) => sized(k)));
-    await expect(write(all.map(count))).rejects.toMatchObject(invalid('4 MB'));
     expect((await read(...all)).map((each) => Object.keys(each!).join())).toEqual(
       all.map(() => 'k,t'),
     );
     await write([put('more')]);
     await expect(read(...all, 'more')).rejects.toMatchObject(invalid('4 MB'));
+    await write([...all, 'more'].map(count));
+    expect(await read('more')).toEqual([item('more', n(1))]);
   });
 
   it('does once what comes twice under a token, and refuses other content', async () => {

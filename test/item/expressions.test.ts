@@ -143,7 +143,7 @@ describe('what is no expression', () => {
     ['a BETWEEN :n2 AND :n1', 'upper bound to be greater than or equal to lower bound'],
     ['begins_with(a, :n1)', 'operator or function: begins_with, operand type: N'],
     ['other(a)', 'Invalid function name; function: other'],
-    [deep(101), 'nested more than 100 deep'],
+    [deep(400), 'too many operators; operator count: 301'],
     [deep(4_000), 'Expression size has exceeded the maximum allowed size'],
   ])('%s', (text, why) => {
     const read = (): unknown => new Expressions(noNames, four).condition('FilterExpression', text);
@@ -152,7 +152,7 @@ describe('what is no expression', () => {
   });
 
   it('at the greatest depth it is one', () => {
-    const read = new Expressions(noNames, four).condition('FilterExpression', deep(100));
+    const read = new Expressions(noNames, four).condition('FilterExpression', deep(298));
     expect(holds(read, { item: itemOf({ a: 1 }), values: four })).toBe(true);
   });
 });

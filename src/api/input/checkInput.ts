@@ -12,10 +12,6 @@ const ofTables = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'];
 function checkTableName(name: string | null | undefined): void {
   if (name === undefined || name === null)
     throw validation("The parameter 'TableName' is required but was not present in the request");
-  if ((name.length < 3 || name.length > 255) && !name.startsWith('arn:'))
-    throw validation(
-      'TableName must be at least 3 characters long and at most 255 characters long',
-    );
 }
 
 /** A batch of the most items has no more, if each has one. */

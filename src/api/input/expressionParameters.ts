@@ -5,6 +5,7 @@
 import { Expressions } from '../../item/expressions/expressions.ts';
 import type { Condition, Path } from '../../item/expressions/tree.ts';
 import { valueOf } from '../../item/json.ts';
+import { Refused } from '../../item/refused.ts';
 import { attributesBytes, textBytes } from '../../item/size.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { validation } from '../errors.ts';
@@ -47,9 +48,10 @@ function valueIn(json: unknown, key: string): Value {
   try {
     return valueOf(json);
   } catch (error) {
-    if ((error as Error).name !== 'Refused') throw error;
-    throw validation(
-      `ExpressionAttributeValues contains invalid value: ${(error as Error).message} for key ${key}`,
+    if (!(error instanceof Refused)) throw error;
+    throw new Refused(
+      `ExpressionAttributeValues contains invalid value: ${error.message} for key ${key}`,
+      { cause: error },
     );
   }
 }

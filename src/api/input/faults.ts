@@ -107,35 +107,63 @@ const hasParts = (shape: Shape): boolean =>
 /** Of a key in a place; no name or ARN that is right is longer. */
 const keyMax = 1_024;
 
-function* faultsIn(shape: Shape, json: unknown, place: string): Generator<string> {
+/** For these members and their contents, DynamoDB keeps the case of names and does not echo values. */
+const terseMembers = new Map([
+  ['Query', 'Limit'],
+  ['BatchGetItem', 'RequestItems'],
+  ['BatchWriteItem', 'RequestItems'],
+]);
+
+export const isTerse = (operation: string, member: string): boolean =>
+  terseMembers.get(operation) === member;
+
+interface Location {
+  readonly path: string;
+  readonly isTerse: boolean;
+}
+
+const inside = (parent: Location, step: string): Location => ({
+  path: `${parent.path}.${step}`,
+  isTerse: parent.isTerse,
+});
+
+function memberLocation(structure: string, name: string, parent: Location | undefined): Location {
+  if (parent !== undefined) return inside(parent, parent.isTerse ? name : lowered(name));
+  return isTerse(structure, name)
+    ? { path: name, isTerse: true }
+    : { path: lowered(name), isTerse: false };
+}
+
+function* faultsIn(shape: Shape, json: unknown, at: Location): Generator<string> {
   if (!isGiven(json)) {
-    yield faultText('null', place, notNull);
+    yield faultText('null', at, notNull);
     return;
   }
   if (!hasParts(shape)) return;
   if (shape.is === 'list')
     for (const [i, each] of partsOf(json as unknown[], shape).entries())
-      yield* faultsIn(shape.of, each, `${place}.${i + 1}.member`);
+      yield* faultsIn(shape.of, each, inside(at, `${i + 1}.member`));
   if (shape.is === 'map')
     for (const key of partsOf(Object.keys(json as Json), shape))
-      yield* faultsIn(shape.of, (json as Json)[key], `${place}.${cut(key, keyMax)}.member`);
-  if (shape.is === 'structure') yield* faultsOf(shape, json as Json, `${place}.`);
+      yield* faultsIn(shape.of, (json as Json)[key], inside(at, `${cut(key, keyMax)}.member`));
+  if (shape.is === 'structure') yield* faultsOf(shape, json as Json, at);
 }
 
-/** `beginning`: of the places that are told. */
-export function* faultsOf({ members }: Structure, json: Json, beginning = ''): Generator<string> {
-  for (const { name, shape, isNeeded } of members.values()) {
+/** `parent` is undefined for the request itself. */
+export function* faultsOf(structure: Structure, json: Json, parent?: Location): Generator<string> {
+  for (const { name, shape, isNeeded } of structure.members.values()) {
     const member = json[name];
     if (isGiven(member)) {
       const own = ownFaults(shape, member);
       if (own.length === 0 && !hasParts(shape)) continue;
-      const place = beginning + lowered(name);
-      const shown = own.length === 0 ? '' : `'${cut(shownAs(shape, member))}'`;
-      for (const fault of own) yield faultText(shown, place, fault);
-      if (hasParts(shape)) yield* faultsIn(shape, member, place);
-    } else if (isNeeded) yield faultText('null', beginning + lowered(name), notNull);
+      const at = memberLocation(structure.name, name, parent);
+      const shown = own.length === 0 || at.isTerse ? '' : `'${cut(shownAs(shape, member))}'`;
+      for (const fault of own) yield faultText(shown, at, fault);
+      if (hasParts(shape)) yield* faultsIn(shape, member, at);
+    } else if (isNeeded)
+      yield faultText('null', memberLocation(structure.name, name, parent), notNull);
   }
 }
 
-const faultText = (shown: string, place: string, fault: string): string =>
-  `Value ${shown} at '${place}' failed to satisfy constraint: ${fault}`;
+const faultText = (shown: string, at: Location, fault: string): string =>
+  `Value ${at.isTerse ? '' : `${shown} `}at '${at.path}' failed to satisfy constraint: ${fault}`;

@@ -114,8 +114,7 @@ export class OlderParameters {
   keyCondition(): Condition | undefined {
     const comparisons = this.comparisons('KeyConditions');
     if (comparisons === undefined) return undefined;
-    if (comparisons.length < 1 || comparisons.length > 2)
-      throw validation('Conditions can be of length 1 or 2 only');
+    if (comparisons.length === 0) throw validation('Conditions can be of length 1 or 2 only');
     const isOfKeys = ({ operator }: Comparison): boolean =>
       /^(EQ|L[ET]|G[ET]|BEGINS_WITH|BETWEEN)$/.test(operator);
     if (!comparisons.every(isOfKeys))

@@ -4,10 +4,13 @@
  * finds malformed JSON, wrong types and exceeded size limits, and stops at the first fault. Its errors
  * are those of the full checks, without the values and sizes that only parsing would reveal.
  */
+import { updateTooLarge } from '../../item/expressions/applyUpdate.ts';
 import { Refused } from '../../item/refused.ts';
 import { itemBytesMax } from '../../item/size.ts';
 import { tooDeep } from '../../item/value.ts';
 import { itemTooLarge, serialization, transactionTooLarge, validation } from '../errors.ts';
+import { addErrorPrefix, prefixedError, prefixingOperations } from './errorPrefix.ts';
+import { isTerse } from './faults.ts';
 import { inputs } from './inputs.ts';
 import {
   closeBrace,
@@ -53,8 +56,6 @@ const other = {
   tokenLengthMax: 1_024,
 };
 
-const updateTooLarge = 'Item size to update has exceeded the maximum allowed size';
-
 const keyNames = ['Key', 'Keys', 'ExclusiveStartKey'];
 const transactions = ['TransactWriteItems', 'ExecuteTransaction'];
 /** Batches limit their items across all tables. */
@@ -87,7 +88,7 @@ const keyBudget = (name: string): ValueBudget => ({
 const variablesBudget = (): ValueBudget => ({
   bytes: variablesBytesMax,
   elements: Number.MAX_SAFE_INTEGER,
-  exceeded: () => validation(variablesTooLarge),
+  exceeded: () => new Refused(variablesTooLarge),
   isStrict: false,
 });
 
@@ -162,7 +163,7 @@ class BodyScreen implements OtherJson {
     this.spend(0);
     let length = 0;
     for (let more = cursor.enter(closeBracket); more; more = cursor.next(closeBracket)) {
-      checkLength(shape, (length += 1), name);
+      this.#checkLength(shape, (length += 1), name);
       if (shape.of.is === 'structure') this.#operands = undefined;
       this.read(shape.of, name);
     }
@@ -179,7 +180,7 @@ class BodyScreen implements OtherJson {
     if (name === 'ExpressionAttributeValues') return this.#variables();
     let length = 0;
     for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
-      checkLength(shape, (length += 1), name);
+      this.#checkLength(shape, (length += 1), name);
       this.spend(cursor.name());
       this.read(shape.of, name);
     }
@@ -219,14 +220,14 @@ class BodyScreen implements OtherJson {
     new ValueScreen(this.#cursor, this, budget)[what]();
     if ((this.#valueBytesLeft -= before - budget.bytes) < 0) throw transactionTooLarge();
   }
-}
 
-function checkLength({ max = Infinity }: ListOf | MapOf, length: number, name: string): void {
-  if (length <= max) return;
-  throw validation(
-    `1 validation error detected: Value at '${lowered(name)}' failed to satisfy constraint: ` +
-      `Member must have length less than or equal to ${max}`,
-  );
+  #checkLength({ max = Infinity }: ListOf | MapOf, length: number, name: string): void {
+    if (length <= max) return;
+    throw prefixedError(
+      `Value at '${isTerse(this.#operation, name) ? name : lowered(name)}' failed to satisfy constraint: ` +
+        `Member must have length less than or equal to ${max}`,
+    );
+  }
 }
 
 /** Throws if the request must be rejected. A body that passes can still fail the usual checks. */
@@ -237,7 +238,12 @@ export function screenBody(operation: string, body: Buffer): void {
   if (first !== openBrace) throw serialization();
   const screen = new BodyScreen(operation, cursor);
   const input = inputs.get(operation);
-  if (input === undefined) screen.skip();
-  else screen.read(input, '');
+  try {
+    if (input === undefined) screen.skip();
+    else screen.read(input, '');
+  } catch (error) {
+    const isPrefixed = error instanceof Refused && prefixingOperations.includes(operation);
+    throw isPrefixed ? addErrorPrefix(error) : error;
+  }
   cursor.end();
 }

@@ -70,7 +70,7 @@ export class ValueScreen {
 
   value(depth = 0): void {
     const cursor = this.#cursor;
-    if (depth > nestingMax) {
+    if (depth >= nestingMax) {
       if (this.#budget.isStrict) throw new Refused(tooDeep);
       return void this.#other.skip();
     }

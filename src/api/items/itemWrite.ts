@@ -26,7 +26,8 @@ import {
   validation,
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkExpressions } from '../input/expressionParameters.ts';
+import { withErrorPrefix } from '../input/errorPrefix.ts';
+import { checkExpressions, conditionIn, expressionsOf } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
 import { changeStrongly } from '../global/strong.ts';
 import { collectionOf, wantsCollection } from './itemCollection.ts';
@@ -92,7 +93,7 @@ export function writeParameters(
 const nameBytesMax = 65_535;
 
 export function checkName(name: string): void {
-  if (name === '') throw invalidValues('An attribute name may not be empty');
+  if (name === '') throw invalidValues('Empty attribute name');
   if (textBytes(name) > nameBytesMax)
     throw invalidValues(`An attribute name may not be longer than ${nameBytesMax} bytes`);
 }
@@ -105,13 +106,26 @@ export function checkItem(item: Attributes): void {
   if (bytes > nameBytesMax || item.has('')) for (const name of item.keys()) checkName(name);
 }
 
-/** Of what replaces an item whole, only the old one can be told. */
-export function refuseNew({ returned }: WriteParameters): void {
-  if (returned !== undefined && returned !== 'ALL_OLD' && returned !== 'NONE')
+/** The parameters of PutItem or DeleteItem, which can return only the old item. */
+export function replacementParameters(given: Parameters, of: 'Item' | 'Key'): WriteParameters {
+  return withErrorPrefix(() => {
+    const parameters = writeParameters(given, of, ['ConditionExpression']);
+    const { returned = 'NONE' } = parameters;
+    if (returned === 'ALL_OLD' || returned === 'NONE') return parameters;
     throw validation('ReturnValues can only be ALL_OLD or NONE');
+  });
 }
 
 export const conditionNames = ['ConditionExpression', 'Expected'] as const;
+
+export function replacementCondition(given: Parameters): Pick<Change, 'condition' | 'values'> {
+  return withErrorPrefix(() => {
+    const all = expressionsOf(given);
+    const condition = conditionIn(given, all, conditionNames);
+    all.expressions.finish();
+    return { condition, values: all.values };
+  });
+}
 
 export function writeAnswer(
   { name, wanted, attributes, ...asked }: WriteParameters,

@@ -15,6 +15,7 @@ import type { Wanted } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
+import { withErrorPrefix } from '../input/errorPrefix.ts';
 import { checkExpressions, conditionIn, pathsIn } from '../input/expressionParameters.ts';
 import type { GivenExpressions } from '../input/expressionParameters.ts';
 import { isStrong } from '../table/replication.ts';
@@ -67,7 +68,13 @@ export interface Shown extends GivenExpressions {
 }
 
 /** All that reading needs of it. */
-export type Sight = Pick<Shown, 'values' | 'filter' | 'paths'>;
+export interface Sight extends Pick<Shown, 'values' | 'filter' | 'paths'> {
+  /** Applies `paths`. The default keeps the item's structure, as `ProjectionExpression` does. */
+  readonly project?: (item: Attributes, paths: readonly Path[]) => Json;
+}
+
+const projectedJson = (item: Attributes, paths: readonly Path[]): Json =>
+  attributesJson(projected(item, paths));
 
 const conditionsOfKeys = ['KeyConditionExpression'];
 
@@ -98,7 +105,8 @@ export function checkShown(
 ): void {
   const others = olderFilter === 'QueryFilter' ? conditionsOfKeys : [];
   checkExpressions(given, ['ProjectionExpression', 'FilterExpression', ...others]);
-  checkSelect(given, select);
+  if (olderFilter === 'QueryFilter') withErrorPrefix(() => checkSelect(given, select));
+  else checkSelect(given, select);
 }
 
 /** `olderFilter`: the parameter that `FilterExpression` took the place of. */
@@ -122,12 +130,15 @@ interface Reading {
   readonly shown: Sight;
   /** The partition key of a query that has one. */
   readonly key?: Attributes | undefined;
+  /** PartiQL charges each part as its own read, and ends without a token at the last possible key. */
+  readonly isStatement?: boolean;
 }
 
 interface Page {
   readonly items: readonly Attributes[];
   readonly scanned: number;
-  readonly bytes: number;
+  /** One entry for each part that was read. */
+  readonly partBytes: readonly number[];
   /** Of the items that were fetched beside a local index, whether the filter left them or not. */
   readonly fetchedBytes: number;
   readonly last: Attributes | undefined;
@@ -144,7 +155,9 @@ async function pageOf(
   const items: Attributes[] = [];
   const needsItems = source.needsItems(o, shown);
   let [scanned, bytes, fetchedBytes] = [0, 0, 0];
+  const partBytes: number[] = [];
   for (const { group, ...part } of parts) {
+    const bytesBefore = bytes;
     if (o.isConsistent && isStrong(table)) await learnRange(context, table, part);
     let { from, until } = part;
     for (let isCut = true; isCut;) {
@@ -158,11 +171,18 @@ async function pageOf(
         scanned += 1;
         const held = source.held(item);
         bytes += attributesBytes(held);
-        const isLeft = shown.filter === undefined || holds(shown.filter, { ...shown, item });
-        if (isLeft) items.push(needsItems ? item : held);
+        const visible = needsItems ? item : held;
+        const { filter, values } = shown;
+        if (filter === undefined || holds(filter, { values, item: visible })) items.push(visible);
         if (needsItems) fetchedBytes += Math.ceil(attributesBytes(item) / fetchBytes) * fetchBytes;
         if (scanned >= o.limit || bytes + fetchedBytes >= pageBytes)
-          return { items, scanned, bytes, fetchedBytes, last: item };
+          return {
+            items,
+            scanned,
+            partBytes: [...partBytes, bytes - bytesBefore],
+            fetchedBytes,
+            last: item,
+          };
         last = item;
       }
       if (!isCut || last === undefined) continue;
@@ -170,28 +190,46 @@ async function pageOf(
       if (isReverse) until = key;
       else from = `${key}\u0000`;
     }
+    partBytes.push(bytes - bytesBefore);
   }
-  return { items, scanned, bytes, fetchedBytes, last: undefined };
+  return { items, scanned, partBytes, fetchedBytes, last: undefined };
 }
+
+/** Whether no key can follow this item's key in the last part. */
+function isFinalKey(
+  { items }: Context,
+  { source, parts, isReverse }: Reading,
+  item: Attributes,
+): boolean {
+  const { text } = source.place(items, item);
+  const { from, until } = parts.at(-1)!;
+  return isReverse ? text === from : `${text}\u0000` === until;
+}
+
+const total = (numbers: readonly number[]): number => numbers.reduce((sum, each) => sum + each, 0);
 
 export async function readItems(context: Context, o: ReadParameters, r: Reading): Promise<Json> {
   const payer = { kind: 'read', key: r.key, ...r.source.payer } as const;
   const meter = new RangeMeter(context, payer, readUnits(0, o.isConsistent));
-  const { items, scanned, bytes, fetchedBytes, last } = await pageOf(context, o, r, meter);
-  const { paths } = r.shown;
+  const { items, scanned, partBytes, fetchedBytes, last } = await pageOf(context, o, r, meter);
+  const { paths, project = projectedJson } = r.shown;
   // A local index tells of the whole item, if it is asked to.
   const held = (item: Attributes): Attributes =>
     o.select === 'ALL_ATTRIBUTES' ? item : r.source.held(item);
   const units = (bytes: number): number => readUnits(bytes, o.isConsistent);
   const ofItems = fetchedBytes === 0 ? 0 : units(fetchedBytes);
-  meter.settle(units(bytes) + ofItems);
+  const { isStatement = false } = r;
+  const read =
+    isStatement && partBytes.length > 1 ? total(partBytes.map(units)) : units(total(partBytes));
+  const hasMore = last !== undefined && !(isStatement && isFinalKey(context, r, last));
+  meter.settle(read + ofItems);
   const shown = (item: Attributes): Json =>
-    attributesJson(paths === undefined ? held(item) : projected(item, paths));
+    paths === undefined ? attributesJson(held(item)) : project(item, paths);
   return {
     Count: items.length,
     ...(o.select !== 'COUNT' && { Items: items.map(shown) }),
     ScannedCount: scanned,
-    ...(last && { LastEvaluatedKey: attributesJson(r.source.keyOf(last)) }),
-    ...consumed(o.wanted, o.name, r.source.units(units(bytes), ofItems)),
+    ...(hasMore && { LastEvaluatedKey: attributesJson(r.source.keyOf(last)) }),
+    ...consumed(o.wanted, o.name, r.source.units(read, ofItems)),
   };
 }

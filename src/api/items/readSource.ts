@@ -23,7 +23,7 @@ import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Units } from '../capacity/capacity.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { entryKey, heldNames } from '../indexes/indexing.ts';
-import { keyAttributes, keyOf, keyOfItem, notOfSchema, partitionOf } from '../table/itemKeys.ts';
+import { keyAttributes, keyOfItem, notOfSchema, partitionOf } from '../table/itemKeys.ts';
 import type { Part, ReadParameters, Sight } from './itemsRead.ts';
 import type { Index, KeyAttribute, Table } from '../table/table.ts';
 
@@ -46,27 +46,32 @@ export interface Place {
 
 const afterPlaces = '\u007f';
 const notToStart = 'The provided starting key is invalid';
-export const wrongStart = `${notToStart}: ${notOfSchema}`;
+const wrongStart = `${notToStart}: ${notOfSchema}`;
 
 type Asked = Pick<ReadParameters, 'isConsistent' | 'select'>;
 
-type Reader = 'Query' | 'Scan' | 'SearchVectors';
+type Reader = 'Query' | 'Scan' | 'SearchVectors' | 'Select';
 
 export class Source {
   readonly #table: Table;
   readonly #index: Index | undefined;
   readonly #isGlobal: boolean;
+  readonly #operation: Reader;
 
   constructor(table: Table, name: string | undefined, operation: Reader) {
     const { local = [], global = [] } = table;
     this.#table = table;
+    this.#operation = operation;
+    const isSelect = operation === 'Select';
     this.#index = [...local, ...global].find((index) => index.name === name);
     this.#isGlobal = this.#index !== undefined && global.includes(this.#index);
     const phase = this.#index?.work?.phase;
     if (name !== undefined && (this.#index === undefined || phase === 'gone'))
-      throw validation(`The table does not have the specified index: ${name}`);
+      throw validation(`The table does not have the specified index${isSelect ? '' : `: ${name}`}`);
     if (this.#index?.vector !== undefined && operation !== 'SearchVectors')
-      throw validation(`${operation} operation not supported on this index type.`);
+      throw validation(
+        `${isSelect ? 'Scan' : operation} operation not supported on this index type.`,
+      );
     if (phase !== undefined)
       throw validation(`Cannot read from backfilling global secondary index: ${name}`);
   }
@@ -81,6 +86,10 @@ export class Source {
   /** Throws where an index cannot give what is asked for. */
   check(asked: Asked, shown: Sight): void {
     if (this.#isGlobal) this.#checkGlobal(asked, shown);
+  }
+
+  /** Only reads by key reject such a filter. A scan treats unprojected attributes as missing. */
+  checkFilter(asked: Asked, shown: Sight): void {
     const { filter } = shown;
     const missing = filter === undefined ? [] : this.#missing(attributesIn(filter));
     if (missing.length > 0 && !this.needsItems(asked, shown))
@@ -92,7 +101,11 @@ export class Source {
   #checkGlobal({ isConsistent, select }: Asked, { paths = [] }: Sight): void {
     const { name, projection } = this.#index!;
     if (isConsistent)
-      throw validation('Consistent reads are not supported on global secondary indexes');
+      throw validation(
+        this.#operation === 'Select'
+          ? 'Strongly consistent read is not supported on Global Secondary Indexes'
+          : 'Consistent reads are not supported on global secondary indexes',
+      );
     if (select === 'ALL_ATTRIBUTES' && projection !== 'ALL')
       throw invalidValues(
         `Select type ALL_ATTRIBUTES is not supported for global secondary index ${name} because its projection type is not ALL`,
@@ -152,7 +165,9 @@ export class Source {
   /** All that one partition has. */
   whole(items: ItemClient, key: readonly KeyValue[]): Part {
     const { text, group } = this.partition(items, key);
-    return { group, from: text, until: endOfBeginning({ type: 'S', value: text })! };
+    const hasOneItem = this.#index === undefined && this.#table.sort === undefined;
+    const until = hasOneItem ? ofTable.after(text) : endOfBeginning({ type: 'S', value: text })!;
+    return { group, from: text, until };
   }
 
   #textOf(item: Attributes): string {
@@ -166,15 +181,16 @@ export class Source {
     return { text, group: items.fixedGroupOf(isOwn ? text : keyOfItem(this.#table, item)) };
   }
 
-  /** Of an `ExclusiveStartKey`. `wrong`: what is told of one that is none. */
-  start(items: ItemClient, key: Attributes, wrong = notToStart): Place {
-    if (this.#index === undefined) {
-      const { text } = keyOf(this.#table, key, wrong);
-      return { text, group: items.fixedGroupOf(text) };
-    }
+  /** Validates and locates an `ExclusiveStartKey`. */
+  start(items: ItemClient, key: Attributes): Place {
+    const isQuery = this.#operation === 'Query';
     const names = this.#keyNames();
-    const isWhole = key.size === names.size && [...names].every((name) => key.has(name));
-    if (!isWhole || indexedValues(this.#index, key) === undefined) throw validation(wrong);
+    if (key.size !== names.size || [...names].some((name) => !key.has(name)))
+      throw validation(isQuery ? notToStart : wrongStart);
+    if (this.keys.some(({ name, type }) => key.get(name)!.type !== type))
+      throw validation(isQuery ? notOfSchema : wrongStart);
+    if (this.#index !== undefined && indexedValues(this.#index, key) === undefined)
+      throw validation(isQuery ? notToStart : wrongStart);
     if (keyAttributes(this.#table).some(({ name, type }) => key.get(name)!.type !== type))
       throw validation(wrongStart);
     return this.place(items, key);

@@ -39,6 +39,8 @@ function keysOf(given: Parameters, newId: () => string): Keys {
   const schema = readSchema(given);
   const local = readIndexes(given, 'LocalSecondaryIndexes');
   const global = readIndexes(given, 'GlobalSecondaryIndexes');
+  if (definitions.length < schema.length)
+    throw validation('Invalid KeySchema: Some index key attribute have no definition');
   checkSchema(schema);
   const types = new Map(definitions.map(({ name, type }) => [name, type]));
   if (types.size < definitions.length)
@@ -73,8 +75,6 @@ function checkDefinitions(
 ): void {
   const defined = `AttributeDefinitions: [${[...types.keys()].join(', ')}]`;
   const missing = schemas.find((keys) => keys.some((name) => !types.has(name)));
-  if (types.size < schemas[0]!.length)
-    throw validation('Invalid KeySchema: Some index key attribute have no definition');
   if (missing !== undefined)
     throw invalidValues(
       'Some index key attributes are not defined in AttributeDefinitions. ' +

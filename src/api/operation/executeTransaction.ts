@@ -9,15 +9,15 @@ import { validation } from '../errors.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { parametersIn, tellsFailedIn } from './statementParameters.ts';
-import { oneItemIn, picked, writeOf } from './statements.ts';
+import { selectedJson } from './selectStatement.ts';
+import type { Select } from './selectStatement.ts';
+import { oneItemIn, writeOf } from './statements.ts';
 import type { Table } from '../table/table.ts';
 import type { Asked } from '../transaction/members.ts';
 import { readAll } from '../transaction/readAll.ts';
 import type { Read } from '../transaction/readAll.ts';
 import { writeAll } from '../transaction/writeAll.ts';
 import type { Write } from '../transaction/writeAll.ts';
-
-type Select = Extract<Statement, { is: 'select' }>;
 
 function statementIn(given: Parameters, at: number): Statement {
   try {
@@ -45,7 +45,7 @@ function readOf(table: Table, statement: Select): Read {
     );
   const show: Read['show'] = (item) => {
     if (!one.others.every((condition) => holds(condition, { item, values }))) return undefined;
-    return paths === undefined ? attributesJson(item) : picked(attributesJson(item), paths);
+    return paths === undefined ? attributesJson(item) : selectedJson(item, paths);
   };
   return { key: keyOf(table, one.key).text, attributes: one.key, show };
 }

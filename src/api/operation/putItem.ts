@@ -1,26 +1,21 @@
 import type { Operation } from '../context.ts';
-import { conditionIn, expressionsOf } from '../input/expressionParameters.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import {
   checkItem,
-  conditionNames,
-  refuseNew,
+  replacementCondition,
+  replacementParameters,
   writeAnswer,
   writeItem,
-  writeParameters,
 } from '../items/itemWrite.ts';
 
 export const putItem: Operation = async (given, context) => {
-  const parameters = writeParameters(given, 'Item', ['ConditionExpression']);
-  refuseNew(parameters);
+  const parameters = replacementParameters(given, 'Item');
   const { name, attributes: item, returned, tellsFailed, wanted } = parameters;
   checkItem(item);
-  const all = expressionsOf(given);
-  const condition = conditionIn(given, all, conditionNames);
-  all.expressions.finish();
+  const { condition, values } = replacementCondition(given);
   const table = await context.tables.get(name);
   const needsSeen = returned === 'ALL_OLD';
-  const change = { kind: 'put', item, condition, values: all.values } as const;
+  const change = { kind: 'put', item, condition, values } as const;
   const key = keyOfItem(table, item);
   const written = await writeItem(context, {
     table,

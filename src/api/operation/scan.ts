@@ -6,7 +6,7 @@ import { expressionsOf } from '../input/expressionParameters.ts';
 import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
 import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
 import type { Parameters } from '../input/parameters.ts';
-import { Source, wrongStart } from '../items/readSource.ts';
+import { Source } from '../items/readSource.ts';
 
 interface Segment {
   readonly number: number;
@@ -43,7 +43,7 @@ function partsOf(
   const until = number + 1 === total ? undefined : placeAfter(number + 1, total);
   const all = source.between(items, from, until);
   if (startKey === undefined) return all;
-  const { text, group } = source.start(items, startKey, wrongStart);
+  const { text, group } = source.start(items, startKey);
   const at = all.findIndex((part) => part.group === group);
   const part = all[at];
   if (part === undefined || text < part.from || text >= part.until)
@@ -61,21 +61,21 @@ export const scan: Operation = async (given, context) => {
   const startKey = startKeyIn(given);
   const shown = shownIn(given, expressionsOf(given), 'ScanFilter');
   shown.expressions.finish();
-  return scanItems(context, { ...parameters, startKey }, { shown, segment });
+  const source = new Source(await context.tables.get(parameters.name), parameters.index, 'Scan');
+  return scanItems(context, { ...parameters, startKey }, { source, shown, segment });
 };
 
 interface Scan {
+  readonly source: Source;
   readonly shown: Sight;
   readonly segment?: Segment;
 }
 
-export async function scanItems(
+export function scanItems(
   context: Context,
   parameters: ReadParameters,
-  { shown, segment = { number: 0, total: 1 } }: Scan,
+  { source, shown, segment = { number: 0, total: 1 } }: Scan,
 ): Promise<Json> {
-  const table = await context.tables.get(parameters.name);
-  const source = new Source(table, parameters.index, 'Scan');
   source.check(parameters, shown);
   const parts = partsOf(context, source, parameters, segment);
   return readItems(context, parameters, { source, parts, isReverse: false, shown });

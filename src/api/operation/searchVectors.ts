@@ -1,3 +1,4 @@
+import { holds } from '../../item/expressions/evaluate.ts';
 import { projected } from '../../item/expressions/project.ts';
 import type { Path } from '../../item/expressions/tree.ts';
 import { attributesJson, valueOf } from '../../item/json.ts';
@@ -11,7 +12,7 @@ import { checkExpressions, expressionsOf, pathsIn } from '../input/expressionPar
 import type { Parameters } from '../input/parameters.ts';
 import type { Table, VectorIndex } from '../table/table.ts';
 import { nearest } from '../vector/nearest.ts';
-import { hashIn, soughtBy } from '../vector/searchCondition.ts';
+import { hashIn, searchTests } from '../vector/searchCondition.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
 
 const topKMax = 100;
@@ -71,13 +72,15 @@ export const searchVectors: Operation = async (given, context) => {
   const all = expressionsOf(given);
   const text = given.text(conditionName);
   const condition = text === undefined ? undefined : all.expressions.condition(conditionName, text);
-  const sought = soughtBy(condition, all.values);
+  const tests = searchTests(condition, all.values);
   const paths = pathsIn(given, all);
   all.expressions.finish();
   const table = await context.tables.get(given.neededText('TableName'));
   const index = indexIn(table, given.neededText('IndexName'), vector);
-  const hash = hashIn(index, sought);
-  const { found, bytes } = await nearest(context, { table, index, vector, topK, hash, sought });
+  const hash = hashIn(index, tests);
+  const matches = (item: Attributes): boolean =>
+    condition === undefined || holds(condition, { item, values: all.values });
+  const { found, bytes } = await nearest(context, { table, index, vector, topK, hash, matches });
   const items = found.map(({ entry }) => shownOf(index, entry, paths));
   const shownBytes = items.reduce((sum, item) => sum + attributesBytes(item), 0);
   if (shownBytes > answerBytesMax)

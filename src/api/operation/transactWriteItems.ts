@@ -11,7 +11,7 @@ import type { Table } from '../table/table.ts';
 import type { Asked } from '../transaction/members.ts';
 import { writeAll } from '../transaction/writeAll.ts';
 import type { Write } from '../transaction/writeAll.ts';
-import { refuseKeys } from './updateItem.ts';
+import { checkUpdate } from './updateItem.ts';
 
 const kinds = ['ConditionCheck', 'Put', 'Delete', 'Update'] as const;
 type Kind = (typeof kinds)[number];
@@ -37,7 +37,7 @@ function changeIn(given: Parameters, kind: Kind, attributes: Attributes): Change
 
 function keyIn(table: Table, change: Change, attributes: Attributes): string {
   const key = change.kind === 'put' ? keyOfItem(table, attributes) : keyOf(table, attributes).text;
-  if (change.kind === 'update') refuseKeys(table, change.update);
+  if (change.kind === 'update') checkUpdate(table, change.update, change.values);
   // What no index can have is refused whatever its condition says.
   indexed(change, indexingOf(table, key, 0));
   return key;

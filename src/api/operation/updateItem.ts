@@ -1,11 +1,13 @@
 import { projected } from '../../item/expressions/project.ts';
-import { wrongType } from '../../item/expressions/applyUpdate.ts';
-import type { Update } from '../../item/expressions/tree.ts';
+import { checkOperandSize, wrongType } from '../../item/expressions/applyUpdate.ts';
+import type { Condition, Update } from '../../item/expressions/tree.ts';
 import { Refused } from '../../item/refused.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
+import { withErrorPrefix } from '../input/errorPrefix.ts';
 import { conditionIn, expressionsOf } from '../input/expressionParameters.ts';
+import type { Parameters } from '../input/parameters.ts';
 import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import {
   checkName,
@@ -22,11 +24,13 @@ const nothing: Update = { set: [], remove: [], add: [], delete: [] };
 const pathsOf = ({ set, remove, add, delete: taken }: Update) =>
   [...set, ...add, ...taken].map(({ path }) => path).concat(remove);
 
-export function refuseKeys(table: Table, update: Update): void {
+/** The checks of an update that do not depend on the stored item. */
+export function checkUpdate(table: Table, update: Update, values: Attributes): void {
   for (const { name } of keyAttributes(table)) {
     if (!pathsOf(update).some(([first]) => first === name)) continue;
     throw invalidValues(`Cannot update attribute ${name}. This attribute is part of the key`);
   }
+  checkOperandSize(update, values);
 }
 
 export function returnedOf(
@@ -41,9 +45,13 @@ export function returnedOf(
   return changed.size === 0 ? undefined : changed;
 }
 
-export const updateItem: Operation = async (given, context) => {
-  const parameters = writeParameters(given, 'Key', ['UpdateExpression', 'ConditionExpression']);
-  const { name, attributes, returned, tellsFailed, wanted } = parameters;
+interface UpdateExpressions {
+  readonly update: Update;
+  readonly condition: Condition | undefined;
+  readonly values: Attributes;
+}
+
+function updateExpressions(given: Parameters): UpdateExpressions {
   for (const each of given.members('AttributeUpdates')?.keys() ?? []) checkName(each);
   const all = expressionsOf(given);
   const text = given.text('UpdateExpression');
@@ -51,14 +59,23 @@ export const updateItem: Operation = async (given, context) => {
     text === undefined ? (all.older.update() ?? nothing) : all.expressions.update(text);
   const condition = conditionIn(given, all, conditionNames);
   all.expressions.finish();
+  return { update, condition, values: all.values };
+}
+
+export const updateItem: Operation = async (given, context) => {
+  const parameters = withErrorPrefix(() =>
+    writeParameters(given, 'Key', ['UpdateExpression', 'ConditionExpression']),
+  );
+  const { name, attributes, returned, tellsFailed, wanted } = parameters;
+  const { update, condition, values } = withErrorPrefix(() => updateExpressions(given));
   const table = await context.tables.get(name);
   const { text: place, key } = keyOf(table, attributes);
-  refuseKeys(table, update);
+  checkUpdate(table, update, values);
   const writing = writeItem(context, {
     table,
     key: place,
     attributes,
-    change: { kind: 'update', key, update, condition, values: all.values },
+    change: { kind: 'update', key, update, condition, values },
     needsSeen: returned !== undefined && returned !== 'NONE',
     tellsFailed,
     wanted,

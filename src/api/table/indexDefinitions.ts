@@ -104,6 +104,9 @@ export function checkProjection({ projection, included }: GivenProjection): void
   if (projection === 'INCLUDE') {
     if (included === undefined || included.length === 0)
       throw invalidValues('ProjectionType is INCLUDE, but NonKeyAttributes is not specified');
+    const repeated = included.find((name, i) => included.indexOf(name) < i);
+    if (repeated !== undefined)
+      throw invalidValues(`Duplicate element in NonKeyAttributes: ${repeated}`);
   } else if (included !== undefined)
     throw invalidValues(`ProjectionType is ${projection}, but NonKeyAttributes is specified`);
 }

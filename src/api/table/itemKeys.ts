@@ -49,15 +49,14 @@ export function keyOfItem(table: Table, item: Attributes): string {
 
 export { notOfSchema };
 
-/** Of a `Key` of a request: it has nothing else. `wrong`: what is told of one that is none. */
+/** Of a `Key` of a request: it has nothing else. */
 export function keyOf(
   table: Table,
   key: Attributes,
-  wrong = notOfSchema,
 ): { readonly text: string; readonly key: Attributes } {
   const attributes = keyAttributes(table);
   const isRight = ({ name, type }: KeyAttribute): boolean => key.get(name)?.type === type;
-  if (key.size !== attributes.length || !attributes.every(isRight)) throw validation(wrong);
+  if (key.size !== attributes.length || !attributes.every(isRight)) throw validation(notOfSchema);
   const values = attributes.map(({ name }) => key.get(name)!).filter(isKeyValue);
   return { text: textOf(table, values), key };
 }

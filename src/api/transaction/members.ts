@@ -18,6 +18,9 @@ import type { Paying } from '../capacity/metering.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
+/** Rejects the whole request instead of cancelling the transaction. */
+export class InvalidMember extends Refused {}
+
 interface Keyed {
   readonly key: string;
   /** The item, or its key. */
@@ -43,6 +46,7 @@ function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | A
   try {
     return { name: asked.name, table, ...asked.in(table) };
   } catch (thrown) {
+    if (thrown instanceof InvalidMember) throw thrown;
     const error = thrown instanceof Refused ? validation(thrown.message) : thrown;
     // An empty key is no key of any table.
     if (!(error instanceof ApiError) || error.message.includes('cannot contain an empty'))

@@ -222,7 +222,6 @@ export async function writeAll(
   const outcome = await context.transactions.coordinator.write({
     parts: writes.map((write) => partOf(context, write, wanted)),
     request: requestOf(given),
-    bytesMax: transactionBytesMax,
     ageMs,
   });
   if (!('votes' in outcome)) {
@@ -232,7 +231,6 @@ export async function writeAll(
   }
   const units = writes.map((write, i) => unitsOf(write, outcome.votes[i]!));
   for (const [i, { settle }] of writes.entries()) settle(unitsOfTable(units[i]!));
-  if (outcome.is === 'tooLarge') throw transactionTooLarge();
   if (outcome.is === 'cancelled') throw cancellation(context, writes, outcome.votes);
   for (const { table, key } of writes) if (table.global !== undefined) context.feed.wake(key);
   for (const { table } of writes) context.regions.wake(table);

@@ -4,7 +4,6 @@
  */
 import type { KeyValue } from '../../item/keyText.ts';
 import { readStored } from '../../item/storedText.ts';
-import { equalValues } from '../../item/value.ts';
 import type { Attributes } from '../../item/value.ts';
 import { measures, unpack } from '../../item/vectors.ts';
 import { readUnits } from '../capacity/capacity.ts';
@@ -22,8 +21,7 @@ export interface Search {
   readonly topK: number;
   /** The one partition that is looked at; undefined: all are. */
   readonly hash: KeyValue | undefined;
-  /** What entries are to have. */
-  readonly sought: Attributes;
+  readonly matches: (entry: Attributes) => boolean;
 }
 
 export interface Found {
@@ -53,15 +51,12 @@ async function* entriesOf(
   }
 }
 
-const has = (entry: Attributes, sought: Attributes): boolean =>
-  [...sought].every(([name, value]) => entry.has(name) && equalValues(entry.get(name)!, value));
-
 /** The nearest first, and the bytes of the vectors that were read for it. */
 export async function nearest(
   context: Context,
   search: Search,
 ): Promise<{ readonly found: readonly Found[]; readonly bytes: number }> {
-  const { table, index, vector, topK, sought } = search;
+  const { table, index, vector, topK, matches } = search;
   const measure = measures[index.vector.distance];
   const meter = new RangeMeter(context, { table, index, kind: 'read' }, readUnits(0, false));
   const other = new Float32Array(vector.length);
@@ -70,7 +65,7 @@ export async function nearest(
   for await (const entries of entriesOf(context, search, meter)) {
     bytes += entries.length * vector.byteLength;
     for (const entry of entries) {
-      if (!has(entry, sought) || !unpack(entry.get(index.vector.attribute), other)) continue;
+      if (!matches(entry) || !unpack(entry.get(index.vector.attribute), other)) continue;
       const score = measure.score(vector, other);
       const at = found.findLastIndex((each) => !measure.isNearer(score, each.score)) + 1;
       if (at === topK) continue;

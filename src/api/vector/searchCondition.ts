@@ -1,8 +1,8 @@
 /**
  * Which entries of a vector index a search is among. What must hold: attributes of the search schema are
- * compared for equality alone, each once; the `HASH` is among them where there is one.
+ * compared once each, and only number filters by order; the `HASH` is among them where there is one.
  */
-import type { Condition } from '../../item/expressions/tree.ts';
+import type { Condition, Operand } from '../../item/expressions/tree.ts';
 import { isKeyValue } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
@@ -11,48 +11,81 @@ import type { ApiError } from '../errors.ts';
 import { checkKeyValue } from '../table/itemKeys.ts';
 import type { VectorIndex } from '../table/table.ts';
 
+const invalidComparator = 'Invalid comparator used in SearchConditionExpression';
 const invalid = (why: string): ApiError => validation(`Invalid SearchConditionExpression: ${why}`);
 
-const comparisons: readonly Condition['op'][] = ['<>', '<', '<=', '>', '>=', 'in', 'between'];
+/** A comparison of one attribute with values of the request. */
+export interface SearchTest {
+  readonly name: string;
+  readonly isEquality: boolean;
+  readonly values: readonly Value[];
+}
 
-function equalitiesOf(condition: Condition, values: Attributes): (readonly [string, Value])[] {
-  if (condition.op === 'and') return condition.of.flatMap((each) => equalitiesOf(each, values));
-  if (condition.op !== '=') {
-    const what = comparisons.includes(condition.op) ? 'comparator' : 'operator';
-    throw invalid(`Invalid ${what} used in SearchConditionExpression`);
+/** The attribute is expected first. */
+function operandsOf(condition: Condition): readonly Operand[] {
+  switch (condition.op) {
+    case '=':
+    case '<':
+    case '<=':
+    case '>':
+    case '>=': {
+      const { left, right } = condition;
+      return left.op === 'value' ? [right, left] : [left, right];
+    }
+    case 'between':
+      return [condition.operand, condition.low, condition.high];
+    case '<>':
+    case 'in':
+      throw invalid(invalidComparator);
+    default:
+      throw invalid('Invalid operator used in SearchConditionExpression');
   }
-  const { left, right } = condition;
-  const [attribute, value] = left.op === 'value' ? [right, left] : [left, right];
-  if (attribute.op !== 'path' || value.op !== 'value')
+}
+
+function testsOf(condition: Condition, values: Attributes): readonly SearchTest[] {
+  if (condition.op === 'and') return condition.of.flatMap((each) => testsOf(each, values));
+  const [attribute, ...operands] = operandsOf(condition);
+  if (attribute?.op !== 'path' || !operands.every((each) => each.op === 'value'))
     throw invalid('Each condition must compare one attribute with one value');
   if (attribute.path.length > 1) throw invalid('Only top-level attributes can be referenced');
-  return [[String(attribute.path[0]), values.get(value.name)!]];
+  const compared = operands.map(({ name }) => values.get(name)!);
+  return [{ name: String(attribute.path[0]), isEquality: condition.op === '=', values: compared }];
 }
 
-/** The values that entries are to have, by the names of their attributes. */
-export function soughtBy(condition: Condition | undefined, values: Attributes): Attributes {
-  const equalities = condition === undefined ? [] : equalitiesOf(condition, values);
-  const sought = new Map(equalities);
-  if (sought.size < equalities.length) throw invalid('Only one condition per attribute is allowed');
-  return sought;
+export function searchTests(
+  condition: Condition | undefined,
+  values: Attributes,
+): readonly SearchTest[] {
+  const tests = condition === undefined ? [] : testsOf(condition, values);
+  if (new Set(tests.map(({ name }) => name)).size < tests.length)
+    throw invalid('Only one condition per attribute is allowed');
+  return tests;
 }
 
-/** Holds them to the search schema. Gives the value of its `HASH`; undefined: it has none. */
-export function hashIn({ vector }: VectorIndex, sought: Attributes): KeyValue | undefined {
+/** Checks the tests against the search schema, and returns the value of its `HASH` if it has one. */
+export function hashIn(
+  { vector }: VectorIndex,
+  tests: readonly SearchTest[],
+): KeyValue | undefined {
   const hash = vector.schema.find(({ isHash }) => isHash);
-  if (hash !== undefined && sought.size === 0)
+  if (hash !== undefined && tests.length === 0)
     throw validation('SearchConditionExpression must be provided when SearchSchema has a HASH key');
-  for (const [name, { type }] of sought) {
+  for (const { name, isEquality, values } of tests) {
     const element = vector.schema.find((each) => each.name === name);
     if (element === undefined)
       throw validation(
         `SearchConditionExpression must not contain any attributes that are not in SearchSchema. Invalid attribute: ${name}`,
       );
-    if (element.type !== type)
+    if (!isEquality && element.isHash) throw invalid(invalidComparator);
+    if (!isEquality && element.type !== 'N')
+      throw invalid(
+        `${invalidComparator}. An INLINE_FILTER allows this operator only on Number (N) attributes: ${name}`,
+      );
+    if (values.some(({ type }) => type !== element.type))
       throw invalidValues('Condition parameter type does not match schema type');
   }
   if (hash === undefined) return undefined;
-  const value = sought.get(hash.name);
+  const value = tests.find(({ name }) => name === hash.name)?.values[0];
   if (value === undefined || !isKeyValue(value))
     throw validation(`SearchConditionExpression missed the HASH key of SearchSchema: ${hash.name}`);
   checkKeyValue(hash, value, false);

@@ -4,6 +4,7 @@
  */
 import { difference, sum } from '../number.ts';
 import { Refused } from '../refused.ts';
+import { itemBytesMax, valueBytes } from '../size.ts';
 import { isSet, levelsOf, nestingMax, tooDeep } from '../value.ts';
 import type { Attributes, Value } from '../value.ts';
 import { Draft, invalidPath } from './draft.ts';
@@ -11,6 +12,7 @@ import { valueAt } from './paths.ts';
 import type { Scope, SetOperand, Update } from './tree.ts';
 
 export const wrongType = 'An operand in the update expression has an incorrect data type';
+export const updateTooLarge = 'Item size to update has exceeded the maximum allowed size';
 const notThere = 'The provided expression refers to an attribute that does not exist in the item';
 
 function valueOf(operand: SetOperand, scope: Scope): Value {
@@ -66,14 +68,31 @@ export function checkHolders({ remove, delete: taken }: Update, item: Attributes
   }
 }
 
+/** Without this, many small updates could nest an item without limit. */
+export function checkNesting({ set }: Update, scope: Scope): void {
+  for (const { path, to } of set)
+    if (path.length - 1 + levelsOf(valueOf(to, scope)) > nestingMax) throw new Refused(tooDeep);
+}
+
+function operandBytes(operand: SetOperand, values: Attributes): number {
+  if (operand.op === 'path') return 0;
+  if (operand.op === 'value') return valueBytes(values.get(operand.name)!);
+  if (operand.op === 'ifNotExists') return operandBytes(operand.other, values);
+  return operandBytes(operand.left, values) + operandBytes(operand.right, values);
+}
+
+/** Every use of a value counts towards the item size limit, even if it would not be stored. */
+export function checkOperandSize({ set }: Update, values: Attributes): void {
+  let bytes = 0;
+  for (const { to } of set) {
+    bytes += operandBytes(to, values);
+    if (bytes > itemBytesMax) throw new Refused(updateTooLarge);
+  }
+}
+
 export function updated({ set, remove, add, delete: taken }: Update, scope: Scope): Attributes {
   const draft = new Draft(scope.item);
-  for (const { path, to } of set) {
-    const value = valueOf(to, scope);
-    // Many small updates would make an item deeper than whoever reads it can bear.
-    if (path.length - 1 + levelsOf(value) > nestingMax) throw new Refused(tooDeep);
-    draft.set(path, value);
-  }
+  for (const { path, to } of set) draft.set(path, valueOf(to, scope));
   for (const { path, value } of add)
     draft.set(path, added(valueAt(scope.item, path), scope.values.get(value)!));
   for (const { path, value } of taken) {

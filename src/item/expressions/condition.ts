@@ -28,7 +28,7 @@ const inMax = 100;
 
 type Call = Extract<RawOperand, { is: 'call' }>;
 
-const wrongOperand = (name: string, type: string): Refused =>
+export const wrongOperand = (name: string, type: string): Refused =>
   new Refused(
     `Incorrect operand type for operator or function; operator or function: ${name}, operand type: ${type}`,
   );
@@ -154,8 +154,8 @@ export class ConditionReader {
         );
       return { op: 'exists', path: left!.path, is: name === 'attribute_exists' };
     }
-    if (name === 'attribute_type') return this.#type(left!, right);
     checkDistinct(name, left!, [right]);
+    if (name === 'attribute_type') return this.#type(left!, right);
     if (name === 'contains') return { op: 'contains', left: left!, right };
     for (const type of [this.#typeOf(left!), this.#typeOf(right)])
       if (type !== undefined && type !== 'S' && type !== 'B') throw wrongOperand(name, type);

@@ -113,15 +113,30 @@ function testOn(tests: readonly KeyTest[], name: string): KeyTest {
   return test;
 }
 
+/** Sort key attributes are used from left to right, and only the last one used can have a range. */
+function checkSortPrefix(tests: readonly KeyTest[], sort: readonly string[]): void {
+  const operators = sort.map((name) => tests.find((test) => test.name === name)?.op);
+  const last = operators.findLastIndex((op) => op !== undefined);
+  const unpinned = sort.filter((_, i) => i < last && operators[i] !== '=');
+  if (unpinned.length === 0) return;
+  throw new Refused(
+    `RANGE key attributes ${unpinned.join(', ')} must have equality conditions specified in the query ` +
+      `because a condition is present on key attribute ${sort[last]}`,
+  );
+}
+
 export function keyCondition(tests: readonly KeyTest[], names: KeyNames): KeyCondition {
   const { partition, sort } = names;
-  if (tests.length > Math.max(testsMax, partition.length + sort.length))
-    throw new Refused('Conditions can be of length 1 or 2 only');
+  const attributes = partition.length + sort.length;
+  if (tests.length > Math.max(testsMax, attributes))
+    throw new Refused(
+      `The number of query conditions (${tests.length}) exceeds the number of key attributes defined in the schema (${attributes})`,
+    );
   const ones = partition.map((name) => testOn(tests, name));
+  checkSortPrefix(tests, sort);
   const left = tests.length - ones.length;
   const ranges = sort.slice(0, left).map((name) => testOn(tests, name));
-  // Whoever stands at the end of a range has no place in the order of what follows.
-  const isOpen = [...ones, ...ranges.slice(0, -1)].some(({ op }) => op !== '=');
+  const isOpen = ones.some(({ op }) => op !== '=');
   if (isOpen || ranges.length < left) throw new Refused(notSupported);
   return {
     partition: ones.map(({ values }) => values[0]!),

@@ -4,6 +4,8 @@ import { Refused } from '../refused.ts';
 import * as t from './tokens.ts';
 
 const operatorsMax = 300;
+/** Bounds recursion. Only the innermost parentheses can lack an operator without being redundant. */
+export const bracketDepthMax = operatorsMax + 1;
 const counted = [t.Comparator, t.Equals, t.And, t.Or, t.Not, t.Between, t.In, t.Plus, t.Minus];
 
 /** `isUpdate`: its `=` sets, and compares nothing. */
@@ -15,7 +17,11 @@ export function checkOperators(tokens: readonly IToken[], isUpdate: boolean): vo
       count += 1;
     // Its AND is a part of it.
     if (tokenType === t.Between) count -= 1;
-    if (count > operatorsMax)
-      throw new Refused(`The expression contains too many operators; operator count: ${count}`);
+    checkOperatorCount(count);
   }
+}
+
+export function checkOperatorCount(count: number): void {
+  if (count > operatorsMax)
+    throw new Refused(`The expression contains too many operators; operator count: ${count}`);
 }

@@ -7,23 +7,19 @@ import { Refused } from '../refused.ts';
 import { textBytes } from '../size.ts';
 import { grammar } from './grammar.ts';
 import type { RawCondition, RawPath, RawSection } from './grammar.ts';
-import { checkOperators } from './operators.ts';
+import { bracketDepthMax, checkOperators } from './operators.ts';
 import { Close, Identifier, In, Name, Open, tokensOf, Value } from './tokens.ts';
 
 const expressionBytesMax = 4 << 10;
-/** Parentheses in one another: the parser and who walks what it made recurse no deeper. */
-const depthMax = 100;
 
-function checkParentheses(tokens: readonly IToken[]): void {
+function checkParentheses(tokens: readonly IToken[], isUpdate: boolean): void {
+  let depth = 0;
   const open: number[] = [];
   /** Where the last parentheses that were closed began and ended. */
   let inner = { from: -1, to: -1 };
   for (const [i, { tokenType }] of tokens.entries()) {
     if (tokenType === Open) open.push(i);
-    if (open.length > depthMax)
-      throw new Refused(
-        `The expression has parentheses that are nested more than ${depthMax} deep`,
-      );
+    depth = Math.max(depth, open.length);
     if (tokenType !== Close) continue;
     const from = open.pop() ?? -1;
     // Those of a function, and of IN, cannot be left out.
@@ -32,6 +28,11 @@ function checkParentheses(tokens: readonly IToken[]): void {
       throw new Refused('The expression has redundant parentheses;');
     inner = { from, to: i };
   }
+  if (depth <= bracketDepthMax) return;
+  checkOperators(tokens, isUpdate);
+  throw new Refused(
+    `The expression has parentheses that are nested more than ${bracketDepthMax} deep`,
+  );
 }
 
 function syntaxError(text: string, tokens: readonly IToken[], at: number): Refused {
@@ -73,7 +74,7 @@ function parseNew<K extends keyof Rules>(rule: K, text: string): Rules[K] {
       `Expression size has exceeded the maximum allowed size; expression size: ${bytes}`,
     );
   const tokens = tokensOf(text);
-  checkParentheses(tokens);
+  checkParentheses(tokens, rule === 'update');
   grammar.input = tokens;
   const parsed = grammar[rule]() as Rules[K];
   const [error] = grammar.errors;

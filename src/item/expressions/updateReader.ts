@@ -79,8 +79,8 @@ export class UpdateReader {
   }
 
   #checkType(name: string, operand: SetOperand, wanted: string): void {
-    if (operand.op !== 'value') return;
-    const { type } = this.#placeholders.valueOf(operand.name);
+    if (operand.op !== 'value' && operand.op !== 'listAppend') return;
+    const type = operand.op === 'value' ? this.#placeholders.valueOf(operand.name).type : 'L';
     if (type !== wanted)
       throw new Refused(
         `Incorrect operand type for operator or function; operator or function: ${name}, operand type: ${type}`,
@@ -104,6 +104,10 @@ export class UpdateReader {
     const [left, right] = args.map((each) => this.#operand(each)) as [SetOperand, SetOperand];
     if (name === 'list_append') {
       for (const operand of [left, right]) this.#checkType(name, operand, 'L');
+      if (left.op === 'listAppend' || right.op === 'listAppend')
+        throw new Refused(
+          `The function is not allowed to be used this way in an expression; function: ${name}`,
+        );
       return { op: 'listAppend', left, right };
     }
     if (left.op !== 'path')

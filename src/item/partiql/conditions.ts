@@ -8,15 +8,17 @@ function exists(path: RawOperand, is: boolean): RawCondition {
   return { is: 'test', first: { is: 'call', name, args: [path] } };
 }
 
-/** By the names that statements call them by. */
-const types = new Map([
+/** The PartiQL types that `IS` accepts besides MISSING, with their DynamoDB types. */
+export const testableTypes: ReadonlyMap<string, string> = new Map([
   ['null', 'NULL'],
+  ['bool', 'BOOL'],
   ['boolean', 'BOOL'],
-  ['number', 'N'],
+  ['numeric', 'N'],
   ['string', 'S'],
-  ['binary', 'B'],
+  ['blob', 'B'],
   ['list', 'L'],
-  ['map', 'M'],
+  ['struct', 'M'],
+  ['tuple', 'M'],
 ]);
 
 export class ConditionGrammar extends LiteralGrammar {
@@ -90,7 +92,7 @@ export class ConditionGrammar extends LiteralGrammar {
             { ALT: () => this.CONSUME(t.Identifier).image.toLowerCase() },
           ]);
           if (name === 'missing') return exists(first, isDenied);
-          const type = this.valued({ is: 'json', json: { S: types.get(name) ?? name } });
+          const type = this.valued({ is: 'json', json: { S: testableTypes.get(name) } });
           const call = { is: 'call', name: 'attribute_type', args: [first, type] } as const;
           const of: RawCondition = { is: 'test', first: call };
           return isDenied ? { is: 'not', of } : of;
@@ -173,14 +175,15 @@ export class ConditionGrammar extends LiteralGrammar {
   });
 
   readonly call = this.RULE('call', (): RawOperand => {
-    const name = this.CONSUME(t.Identifier).image.toLowerCase();
+    const start = this.CONSUME(t.Identifier);
     this.CONSUME(t.Open);
-    const args = this.SUBRULE(this.operands);
+    const args = this.OPTION(() => this.SUBRULE(this.operands)) ?? [];
     this.CONSUME(t.Close);
-    return { is: 'call', name, args };
+    return this.located({ is: 'call', name: start.image.toLowerCase(), args }, start);
   });
 
   readonly path = this.RULE('path', (): RawPath => {
+    const start = this.LA(1);
     const parts: (string | number)[] = [this.named(this.SUBRULE(this.name))];
     this.MANY(() => {
       this.OR([
@@ -204,6 +207,6 @@ export class ConditionGrammar extends LiteralGrammar {
         },
       ]);
     });
-    return { is: 'path', parts };
+    return this.located({ is: 'path', parts }, start);
   });
 }

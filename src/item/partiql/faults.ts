@@ -3,9 +3,12 @@
  * first fault is told, and by what stands before it: an expression that is complete, or one that is not.
  */
 import type { IToken, TokenType } from 'chevrotain';
+import { Refused } from '../refused.ts';
+import { testableTypes } from './conditions.ts';
+import { isKeyword } from './keywords.ts';
 import * as t from './tokens.ts';
 
-export const ending: readonly TokenType[] = [
+const ending: readonly TokenType[] = [
   t.Identifier,
   t.Quoted,
   t.Text,
@@ -23,7 +26,7 @@ const joining: readonly TokenType[] = [t.Comparator, t.Equals, t.And, t.Or, t.Pl
 const operators: readonly TokenType[] = [t.Comparator, t.Equals, t.Plus, t.Minus, t.Star];
 
 /** `at`: of the first token that nothing allows; beyond the last one where the statement ends too early. */
-export function faultAt(tokens: readonly IToken[], at: number): string {
+function faultAt(tokens: readonly IToken[], at: number): string {
   const [first, before, wrong] = [0, at - 1, at].map((place) => tokens[place]?.tokenType);
   const isThere = (...types: readonly TokenType[]): boolean =>
     tokens.slice(0, at).some(({ tokenType }) => types.includes(tokenType));
@@ -31,7 +34,7 @@ export function faultAt(tokens: readonly IToken[], at: number): string {
   if (first === t.Delete && at === 1) return 'Expected FROM after DELETE';
   if (first === t.Insert && at === 1) return 'Unexpected keyword';
   if (first === t.Insert && wrong === undefined) return 'Unexpected term';
-  if (first === t.Update && isComplete && !isThere(t.Set, t.Remove))
+  if ((first === t.Update || first === t.From) && isComplete && !isThere(t.Set, t.Remove))
     return 'Expected data manipulation';
   if (first === t.Select && isComplete && !isThere(t.From))
     return 'Expected FROM after SELECT list';
@@ -42,4 +45,66 @@ export function faultAt(tokens: readonly IToken[], at: number): string {
   return wrong !== undefined && operators.includes(wrong)
     ? 'Unexpected operator'
     : 'Unexpected term';
+}
+
+export const notWellFormed = (why: string): Refused =>
+  new Refused(`Statement wasn't well formed, can't be processed: ${why}`);
+
+/** Formats a token's position as LINE:COLUMN:LENGTH. */
+export function positionOf(text: string, { image, startOffset }: IToken): string {
+  const lines = text.slice(0, startOffset).split('\n');
+  return [lines.length, lines.at(-1)!.length + 1, image.length].join(':');
+}
+
+const isName = (token: IToken | undefined): boolean =>
+  token?.tokenType === t.Quoted || (token?.tokenType === t.Identifier && !isKeyword(token.image));
+
+const untestableTypes =
+  /^(?:(?:small|big)?int|integer|dec|decimal|float|real|(?:var)?char|character|symbol|clob|date|time|timestamp|sexp|bag)$/;
+
+function checkTypeName(token: IToken | undefined): void {
+  const name = token?.image.toLowerCase() ?? '';
+  if (name === 'missing' || testableTypes.has(name)) return;
+  if (!untestableTypes.test(name)) throw notWellFormed('Expected type name');
+  throw new Refused(
+    `Unsupported data type for IS operator: ${name.toUpperCase()}. Supported data types are ` +
+      '[MISSING, NULL, BOOLEAN, BLOB, STRING, NUMERIC, STRUCT, TUPLE, LIST]',
+  );
+}
+
+/** Checks the names that the grammar takes on trust. Tokens from `end` on were not parsed. */
+export function checkNames(tokens: readonly IToken[], end: number): void {
+  for (const [i, { tokenType, image }] of tokens.slice(0, end).entries()) {
+    const next = tokens[i + 1];
+    if (image === '""') throw new Refused('Path component cannot be an empty string');
+    if (tokenType === t.Dot && !isName(next)) throw notWellFormed('Invalid path dot component');
+    if (tokenType === t.Is) checkTypeName(next?.tokenType === t.Not ? tokens[i + 2] : next);
+  }
+}
+
+/** Recognizes valid PartiQL that DynamoDB does not support. */
+function unsupportedAt(text: string, tokens: readonly IToken[], at: number): string | undefined {
+  const [before, wrong] = [tokens[at - 1], tokens[at]];
+  if (before === undefined || wrong === undefined) return undefined;
+  const word = wrong.image.toUpperCase();
+  const clause = tokens
+    .slice(0, at)
+    .findLast(({ tokenType }) => t.keywords.includes(tokenType))?.tokenType;
+  const followsTable = (clause === t.From || clause === t.Update) && isName(before);
+  const endsClause = [undefined, t.Where, t.Order, t.Set, t.Remove].includes(
+    tokens[at + 1]?.tokenType,
+  );
+  if (word === 'LIMIT') return `Unsupported clause: LIMIT at ${positionOf(text, wrong)}`;
+  if (word === 'AS' || (followsTable && isName(wrong) && endsClause))
+    return 'Aliasing is not supported';
+  if (followsTable && word === '.' && tokens[at - 2]?.tokenType === t.Dot)
+    return 'A path may contain at most 2 components in the FROM clause';
+  if (clause === t.Select && word === '(' && before.tokenType === t.Identifier)
+    return `Unexpected path component at ${positionOf(text, before)}`;
+  return undefined;
+}
+
+export function syntaxError(text: string, tokens: readonly IToken[], at: number): Refused {
+  const unsupported = unsupportedAt(text, tokens, at);
+  return unsupported === undefined ? notWellFormed(faultAt(tokens, at)) : new Refused(unsupported);
 }

@@ -24,12 +24,12 @@ export type RawStatement = { readonly table: string } & (
   | {
       readonly is: 'update';
       readonly sections: readonly RawSection[];
-      readonly where: RawCondition;
+      readonly where: RawCondition | undefined;
       readonly returning: Returning | undefined;
     }
   | {
       readonly is: 'delete';
-      readonly where: RawCondition;
+      readonly where: RawCondition | undefined;
       readonly returning: Returning | undefined;
     }
 );
@@ -45,6 +45,7 @@ class Grammar extends ConditionGrammar {
       { ALT: () => this.SUBRULE(this.select) },
       { ALT: () => this.SUBRULE(this.insert) },
       { ALT: () => this.SUBRULE(this.change) },
+      { ALT: () => this.SUBRULE(this.changeFrom) },
       { ALT: () => this.SUBRULE(this.removal) },
     ]);
   });
@@ -103,9 +104,26 @@ class Grammar extends ConditionGrammar {
   });
 
   readonly change = this.RULE('change', (): RawStatement => {
-    const sections: RawSection[] = [];
     this.CONSUME(t.Update);
     const table = this.SUBRULE(this.name);
+    const sections = this.SUBRULE(this.sections);
+    const where = this.OPTION(() => this.SUBRULE(this.where));
+    const returning = this.OPTION1(() => this.SUBRULE(this.returning));
+    return { is: 'update', table, sections, where, returning };
+  });
+
+  /** `FROM t WHERE … SET …` is another spelling of UPDATE. */
+  readonly changeFrom = this.RULE('changeFrom', (): RawStatement => {
+    this.CONSUME(t.From);
+    const table = this.SUBRULE(this.name);
+    const where = this.OPTION(() => this.SUBRULE(this.where));
+    const sections = this.SUBRULE(this.sections);
+    const returning = this.OPTION1(() => this.SUBRULE(this.returning));
+    return { is: 'update', table, sections, where, returning };
+  });
+
+  readonly sections = this.RULE('sections', (): RawSection[] => {
+    const sections: RawSection[] = [];
     this.AT_LEAST_ONE(() => {
       sections.push(
         this.OR([
@@ -114,9 +132,7 @@ class Grammar extends ConditionGrammar {
         ]),
       );
     });
-    const where = this.SUBRULE(this.where);
-    const returning = this.OPTION(() => this.SUBRULE(this.returning));
-    return { is: 'update', table, sections, where, returning };
+    return sections;
   });
 
   readonly sets = this.RULE('sets', (): RawSection => {
@@ -176,7 +192,7 @@ class Grammar extends ConditionGrammar {
     this.CONSUME(t.Delete);
     this.CONSUME(t.From);
     const table = this.SUBRULE(this.name);
-    const where = this.SUBRULE(this.where);
+    const where = this.OPTION1(() => this.SUBRULE(this.where));
     const returning = this.OPTION(() => this.SUBRULE(this.returning));
     return { is: 'delete', table, where, returning };
   });

@@ -1,7 +1,8 @@
 /** What a WHERE says of the keys of a table. */
-import type { KeyNames as SeveralNames } from '../expressions/keyCondition.ts';
+import { keyTests } from '../expressions/keyCondition.ts';
+import type { KeyNames, KeyTest } from '../expressions/keyCondition.ts';
 import type { Condition, Operand } from '../expressions/tree.ts';
-import { compareValues, equalValues } from '../value.ts';
+import { Refused } from '../refused.ts';
 import type { Attributes, Value } from '../value.ts';
 
 const isAttribute = (operand: Operand, name: string | undefined): boolean =>
@@ -33,86 +34,66 @@ function isRange(condition: Condition, name: string | undefined): boolean {
   }
 }
 
-/** Those that a query could look up, of any of these attributes. */
-export const rangesIn = (
-  where: readonly Condition[],
-  names: readonly string[],
-): readonly Condition[] => where.filter((each) => names.some((name) => isRange(each, name)));
+const isValueList = (condition: Condition, name: string): boolean =>
+  condition.op === 'in' && isAttribute(condition.operand, name) && condition.among.every(isValue);
 
-/** The values that the partition key may have; undefined: any. */
-function partitionsIn(condition: Condition, name: string): readonly Operand[] | undefined {
-  if (condition.op === '=' && isRange(condition, name))
-    return [condition.left, condition.right].filter(isValue);
-  if (condition.op === 'in' && isAttribute(condition.operand, name))
-    return condition.among.every(isValue) ? condition.among : undefined;
+/** Whether every alternative of the condition gives the attribute one value. */
+function pins(condition: Condition, name: string): boolean {
+  if (condition.op === 'and') return condition.of.some((each) => pins(each, name));
+  if (condition.op === 'or') return condition.of.every((each) => pins(each, name));
+  return (condition.op === '=' && isRange(condition, name)) || isValueList(condition, name);
+}
+
+/** Tests of key attributes that must all hold. */
+export type KeyBranch = readonly KeyTest[];
+
+const branchesMax = 50;
+
+function limited(branches: readonly KeyBranch[]): readonly KeyBranch[] {
+  if (branches.length <= branchesMax) return branches;
+  throw new Refused('Too many decomposed read operations for a given query.');
+}
+
+/** The disjunctive normal form, in which everything but a key test counts as true. */
+function branchesOf(
+  condition: Condition,
+  values: Attributes,
+  names: KeyNames,
+): readonly KeyBranch[] {
+  const expand = (each: Condition): readonly KeyBranch[] => branchesOf(each, values, names);
   if (condition.op === 'and')
-    return condition.of.map((each) => partitionsIn(each, name)).find((all) => all !== undefined);
-  if (condition.op !== 'or') return undefined;
-  const all = condition.of.map((each) => partitionsIn(each, name));
-  return all.includes(undefined) ? undefined : all.flatMap((each) => each ?? []);
+    return condition.of
+      .map(expand)
+      .reduce((left, right) => limited(left.flatMap((a) => right.map((b) => [...a, ...b]))));
+  if (condition.op === 'or') {
+    const branches = condition.of.flatMap(expand);
+    return branches.every((tests) => tests.length === 0) ? [[]] : limited(branches);
+  }
+  if (condition.op === 'in' && condition.among.every(isValue)) {
+    const { operand: left, among } = condition;
+    return expand({ op: 'or', of: among.map((right) => ({ op: '=', left, right })) });
+  }
+  const usable = condition.op === '=' ? [...names.partition, ...names.sort] : names.sort;
+  return [usable.some((name) => isRange(condition, name)) ? keyTests(condition, values) : []];
 }
 
-/** Whether it asks for more than the values that `partitionsIn` finds. */
-const saysMore = (condition: Condition): boolean =>
-  condition.op === 'and' || (condition.op === 'or' && condition.of.some(saysMore));
-
-/** Each value once, in their order. */
-function inOrder(operands: readonly Operand[], values: Attributes): readonly Operand[] {
-  const valueOf = (operand: Operand): Value => values.get((operand as { name: string }).name)!;
-  return operands
-    .filter((one, i) => {
-      const isSame = (other: Operand): boolean => equalValues(valueOf(one), valueOf(other));
-      return operands.findIndex(isSame) === i;
-    })
-    .sort((a, b) => compareValues(valueOf(a), valueOf(b)) ?? 0);
-}
-
-export interface Split {
-  /** One for each value of the partition key, in their order; undefined: it may have any. */
-  readonly keys: readonly Condition[] | undefined;
-  readonly others: readonly Condition[];
-}
-
-interface KeyNames {
-  readonly partition: string;
-  readonly sort?: string | undefined;
-}
-
-export function splitKeys(
+/**
+ * Every item that matches `where` matches one of the returned branches, each of which pins the
+ * partition key. Returns undefined if the statement needs a scan.
+ */
+export function keyBranches(
   where: readonly Condition[],
   values: Attributes,
   { partition, sort }: KeyNames,
-): Split {
-  const isOne = (each: Condition): boolean => partitionsIn(each, partition)?.length === 1;
-  const found = where.find(isOne) ?? where.find((each) => partitionsIn(each, partition));
-  if (found === undefined) return { keys: undefined, others: where };
-  const range = where.find((each) => each !== found && isRange(each, sort));
-  const left: Operand = { op: 'path', path: [partition] };
-  const keys = inOrder(partitionsIn(found, partition)!, values).map((right): Condition => {
-    const one: Condition = { op: '=', left, right };
-    return range === undefined ? one : { op: 'and', of: [one, range] };
+): readonly KeyBranch[] | undefined {
+  const condition: Condition = { op: 'and', of: where };
+  if (!partition.every((name) => pins(condition, name))) return undefined;
+  // A sort key attribute narrows a range only if all those before it have one value.
+  const open = sort.findIndex((name) => !pins(condition, name));
+  return branchesOf(condition, values, {
+    partition,
+    sort: open < 0 ? sort : sort.slice(0, open + 1),
   });
-  const used = saysMore(found) ? [range] : [found, range];
-  return { keys, others: where.filter((each) => !used.includes(each)) };
-}
-
-/** Of an index whose keys are made of several attributes: all but the last that is looked up have one value. */
-export function splitSeveral(
-  where: readonly Condition[],
-  { partition, sort }: SeveralNames,
-): Split {
-  const found: Condition[] = [];
-  for (const name of [...partition, ...sort]) {
-    const ranges = where.filter((each) => isRange(each, name));
-    const one = ranges.find(({ op }) => op === '=');
-    if (one === undefined && partition.includes(name)) return { keys: undefined, others: where };
-    found.push(...(one === undefined ? ranges.slice(0, 1) : [one]));
-    if (one === undefined) break;
-  }
-  return {
-    keys: [{ op: 'and', of: found }],
-    others: where.filter((each) => !found.includes(each)),
-  };
 }
 
 export interface OneItem {

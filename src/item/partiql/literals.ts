@@ -17,6 +17,8 @@ export class LiteralGrammar extends EmbeddedActionsParser {
   names: string[] = [];
   values: Literal[] = [];
   parameters = 0;
+  /** The first token of each call and path, for error messages. */
+  starts = new Map<RawOperand, IToken>();
 
   constructor() {
     super(t.tokens, { maxLookahead: 2, recoveryEnabled: false });
@@ -25,6 +27,12 @@ export class LiteralGrammar extends EmbeddedActionsParser {
   begin(tokens: IToken[]): void {
     this.input = tokens;
     [this.names, this.values, this.parameters] = [[], [], 0];
+    this.starts = new Map();
+  }
+
+  protected located<T extends RawOperand>(operand: T, start: IToken): T {
+    this.starts.set(operand, start);
+    return operand;
   }
 
   protected named(name: string): string {

@@ -4,16 +4,20 @@
  */
 import { ConditionReader } from '../expressions/condition.ts';
 import type { RawCondition, RawOperand, RawSection, RawSet } from '../expressions/grammar.ts';
+import { checkOperatorCount } from '../expressions/operators.ts';
 import { pathText } from '../expressions/paths.ts';
 import { Placeholders } from '../expressions/placeholders.ts';
 import type { Condition, Path, Update } from '../expressions/tree.ts';
 import { UpdateReader } from '../expressions/updateReader.ts';
 import { valueOf } from '../json.ts';
 import { Refused } from '../refused.ts';
+import { isSet } from '../value.ts';
 import type { Attributes } from '../value.ts';
 import type { Literal } from './literals.ts';
+import { rewritePredicates } from './predicates.ts';
 import { checkSelectList } from './selectList.ts';
 import { parse } from './syntax.ts';
+import type { Parsed } from './syntax.ts';
 
 /** `where`: conditions that must all hold. */
 export type Statement = { readonly table: string; readonly values: Attributes } & (
@@ -44,6 +48,7 @@ export type Statement = { readonly table: string; readonly values: Attributes } 
 type Json = Readonly<Record<string, unknown>>;
 
 function setJson(elements: readonly Json[]): Json {
+  if (elements.length === 0) throw new Refused('Empty bags are not supported');
   const types = new Set(elements.map((each) => valueOf(each).type));
   const [type = ''] = types;
   if (types.size !== 1 || !['S', 'N', 'B'].includes(type))
@@ -72,51 +77,85 @@ function jsonOf(literal: Literal, parameters: readonly unknown[]): Json {
 const partsOf = (condition: Condition): readonly Condition[] =>
   condition.op === 'and' ? condition.of.flatMap(partsOf) : [condition];
 
+function operatorsIn(node: RawCondition | RawOperand): number {
+  const total = (nodes: readonly (RawCondition | RawOperand)[]): number =>
+    nodes.reduce((sum, each) => sum + operatorsIn(each), 0);
+  switch (node.is) {
+    case 'path':
+    case 'value':
+      return 0;
+    case 'call':
+      return 1 + total(node.args);
+    case 'not':
+      return 1 + operatorsIn(node.of);
+    case 'test':
+      return operatorsIn(node.first) + (node.compared ? 1 + total(node.compared.operands) : 0);
+    default:
+      return node.of.length - 1 + total(node.of);
+  }
+}
+
 const setFunctions = new Map([
   ['set_add', 'ADD'],
   ['set_delete', 'DELETE'],
 ]);
 
 /** `SET a = set_add(a, …)` is what `ADD a …` is in an expression. */
-function sectionsOf(sections: readonly RawSection[], placeholders: Placeholders): RawSection[] {
+function sectionsOf(
+  sections: readonly RawSection[],
+  placeholders: Placeholders,
+  locate: Parsed['locate'],
+): RawSection[] {
   const all = new Map<string, RawSet[]>();
   for (const { name, clauses } of sections)
     for (const clause of clauses) {
       const [first] = clause.operands;
       const change = first?.is === 'call' ? setFunctions.get(first.name) : undefined;
       const section = change ?? name;
-      const kept = change === undefined ? clause : elementOf(clause, placeholders);
+      const kept = change === undefined ? clause : elementOf(clause, placeholders, locate);
       all.set(section, [...(all.get(section) ?? []), kept]);
     }
   return [...all].map(([name, clauses]) => ({ name, clauses }));
 }
 
-function elementOf({ path, operands, by }: RawSet, placeholders: Placeholders): RawSet {
-  const { name, args } = operands[0] as Extract<RawOperand, { is: 'call' }>;
-  const [set, element] = args;
-  const isOwn =
-    set?.is === 'path' &&
-    pathText(placeholders.pathOf(set)) === pathText(placeholders.pathOf(path));
-  if (!isOwn || element?.is !== 'value' || args.length !== 2 || by !== undefined)
-    throw new Refused(
-      `The function ${name} takes the attribute that it is to change, and a set; attribute: ${pathText(placeholders.pathOf(path))}`,
-    );
+function elementOf(
+  { path, operands, by }: RawSet,
+  placeholders: Placeholders,
+  locate: Parsed['locate'],
+): RawSet {
+  const call = operands[0] as Extract<RawOperand, { is: 'call' }>;
+  const name = call.name.toUpperCase();
+  const fault = (message: string, at: RawOperand = call): Refused =>
+    new Refused(`${message} at ${locate(at)}`);
+  const [set, element] = call.args;
+  if (by !== undefined) throw fault(`Unrecognized function: ${call.name}`);
+  if (call.args.length !== 2) throw fault(`${name} must have exactly two arguments`);
+  if (
+    set?.is !== 'path' ||
+    pathText(placeholders.pathOf(set)) !== pathText(placeholders.pathOf(path))
+  )
+    throw fault(`The first argument to ${name} must equal the assignment value`);
+  if (element?.is !== 'value' || !isSet(placeholders.valueOf(element.name)))
+    throw fault(`The second argument to ${name} must be a value with type SET`, set);
   return { path, operands: [element] };
 }
 
 /** `parameters`: values as AWS writes them in JSON. */
 export function statementOf(text: string, parameters: readonly unknown[]): Statement {
-  const { raw, isCheck, names, values: literals, parameters: count } = parse(text);
+  const { raw, isCheck, names, values: literals, parameters: count, locate } = parse(text);
   if (count !== parameters.length)
     throw new Refused("Number of parameters in request and statement don't match.");
   // An item is no value itself: its levels begin with its attributes.
   const depth = raw.is === 'insert' ? -1 : 0;
-  const values: Attributes = new Map(
+  const values = new Map(
     literals.map((literal, i) => [`:${i}`, valueOf(jsonOf(literal, parameters), depth)]),
   );
   const placeholders = new Placeholders(names, values);
-  const conditionsOf = (where: RawCondition | undefined): readonly Condition[] =>
-    where === undefined ? [] : partsOf(new ConditionReader(placeholders).read(where));
+  const conditionsOf = (where: RawCondition | undefined): readonly Condition[] => {
+    if (where === undefined) return [];
+    checkOperatorCount(operatorsIn(where));
+    return partsOf(new ConditionReader(placeholders).read(rewritePredicates(where, values)));
+  };
   const { table } = raw;
   switch (raw.is) {
     case 'select': {
@@ -134,7 +173,9 @@ export function statementOf(text: string, parameters: readonly unknown[]): State
       return { is: 'insert', table, values: new Map(), item: item.value };
     }
     case 'update': {
-      const update = new UpdateReader(placeholders).read(sectionsOf(raw.sections, placeholders));
+      const update = new UpdateReader(placeholders).read(
+        sectionsOf(raw.sections, placeholders, locate),
+      );
       const { returning } = raw;
       const of = returning?.of === 'ALL' ? 'ALL' : 'UPDATED';
       const returned = returning && `${of}_${returning.when}`;
@@ -142,8 +183,10 @@ export function statementOf(text: string, parameters: readonly unknown[]): State
     }
     case 'delete': {
       const { returning } = raw;
-      const isOld = returning === undefined || `${returning.of} ${returning.when}` === 'ALL OLD';
-      if (!isOld) throw new Refused('A DELETE statement can only return ALL OLD *');
+      if (returning !== undefined && (returning.of !== 'ALL' || returning.when !== 'OLD'))
+        throw new Refused(
+          `Invalid returning clause: RETURNING ${returning.of} ${returning.when} *. Only RETURNING ALL OLD * is allowed in DELETE statements.`,
+        );
       const returned = returning && 'ALL_OLD';
       return { is: 'delete', table, values, where: conditionsOf(raw.where), returned };
     }

@@ -3,25 +3,22 @@
  * refused before it is parsed.
  */
 import type { IToken } from 'chevrotain';
+import type { RawOperand } from '../expressions/grammar.ts';
+import { bracketDepthMax } from '../expressions/operators.ts';
 import { Refused } from '../refused.ts';
-import { ending, faultAt } from './faults.ts';
+import { checkNames, notWellFormed, positionOf, syntaxError } from './faults.ts';
 import { grammar } from './grammar.ts';
 import type { RawStatement } from './grammar.ts';
 import type { Literal } from './literals.ts';
+import { predicates } from './predicates.ts';
 import * as t from './tokens.ts';
-
-const notWellFormed = (why: string): Refused =>
-  new Refused(`Statement wasn't well formed, can't be processed: ${why}`);
-
-/** Brackets of all kinds in one another: who walks what the parser made recurses no deeper. */
-const depthMax = 100;
 
 function checkDepth(tokens: readonly IToken[]): void {
   let depth = 0;
   for (const { tokenType } of tokens) {
     if (t.opening.includes(tokenType)) depth += 1;
     if (t.closing.includes(tokenType)) depth -= 1;
-    if (depth > depthMax) throw notWellFormed(`Nested more than ${depthMax} deep`);
+    if (depth > bracketDepthMax) throw notWellFormed(`Nested more than ${bracketDepthMax} deep`);
   }
 }
 
@@ -33,26 +30,20 @@ export interface Parsed {
   readonly values: readonly Literal[];
   /** So many values the request brings. */
   readonly parameters: number;
-}
-
-/** What AWS's dialect leaves out, told by its place: line, column and length. */
-function unsupported(text: string, { image, startOffset }: IToken): Refused | undefined {
-  if (image.toUpperCase() !== 'LIMIT') return undefined;
-  const lines = text.slice(0, startOffset).split('\n');
-  const at = [lines.length, lines.at(-1)!.length + 1, image.length].join(':');
-  return new Refused(`Unsupported clause: ${image.toUpperCase()} at ${at}`);
+  /** The position of a call or path, for error messages. */
+  readonly locate: (operand: RawOperand) => string;
 }
 
 export const noKey = 'Where clause does not contain a mandatory equality on all key attributes';
 
-/** Such a statement is well-formed, and means no item. */
-function withoutWhere(tokens: readonly IToken[], at: number): Refused | undefined {
-  const types = tokens.map(({ tokenType }) => tokenType);
-  const isDeletion = types[0] === t.Delete && types.length === 3;
-  const isUpdate = types[0] === t.Update && (types.includes(t.Set) || types.includes(t.Remove));
-  const isComplete = at < 0 && !types.includes(t.Where) && ending.includes(types.at(-1)!);
-  return isComplete && (isDeletion || isUpdate) ? new Refused(noKey) : undefined;
-}
+const functions = new Set([
+  ...predicates,
+  'size',
+  'if_not_exists',
+  'list_append',
+  'set_add',
+  'set_delete',
+]);
 
 /** It is no keyword: attributes may be called so. */
 const isExists = (tokens: readonly IToken[]): boolean =>
@@ -64,22 +55,25 @@ function parseNew(text: string): Parsed {
   const isCheck = isExists(all);
   const tokens = isCheck ? all.slice(2, -1) : all;
   const first = tokens[0]?.tokenType;
-  if (![t.Select, t.Insert, t.Update, t.Delete].some((each) => each === first))
+  if (![t.Select, t.Insert, t.Update, t.From, t.Delete].some((each) => each === first))
     throw notWellFormed('Expected data manipulation');
   checkDepth(tokens);
   grammar.begin(tokens);
   const raw = grammar.statement();
   const [error] = grammar.errors;
-  if (error !== undefined) {
-    const at = tokens.indexOf(error.token);
-    throw (
-      unsupported(text, error.token) ??
-      withoutWhere(tokens, at) ??
-      notWellFormed(faultAt(tokens, at < 0 ? tokens.length : at))
-    );
-  }
+  const at = error === undefined ? -1 : tokens.indexOf(error.token);
+  const end = at < 0 ? tokens.length : at;
+  checkNames(tokens, tokens[end]?.tokenType === t.Dot ? end + 1 : end);
+  if (error !== undefined) throw syntaxError(text, tokens, end);
+  const { starts } = grammar;
+  const locate = (operand: RawOperand): string => positionOf(text, starts.get(operand)!);
+  for (const operand of starts.keys())
+    if (operand.is === 'call' && !functions.has(operand.name))
+      throw new Refused(`Unrecognized function: ${operand.name} at ${locate(operand)}`);
+  if ((raw.is === 'update' || raw.is === 'delete') && raw.where === undefined)
+    throw new Refused(noKey);
   const names = new Map(grammar.names.map((name, i) => [`#${i}`, name]));
-  return { raw, isCheck, names, values: grammar.values, parameters: grammar.parameters };
+  return { raw, isCheck, names, values: grammar.values, parameters: grammar.parameters, locate };
 }
 
 /** Programs send the same few statements again and again, with other parameters. */

@@ -43,7 +43,7 @@ export const Null = keyword('NULL');
 export const True = keyword('TRUE');
 export const False = keyword('FALSE');
 
-export const Quoted = createToken({ name: 'Quoted', pattern: /"(?:[^"]|"")+"/ });
+export const Quoted = createToken({ name: 'Quoted', pattern: /"(?:[^"]|"")*"/ });
 export const Text = createToken({ name: 'Text', pattern: /'(?:[^']|'')*'/ });
 export const NumberText = createToken({
   name: 'NumberText',

@@ -22,14 +22,12 @@ export interface WriteAsk {
   readonly parts: readonly WritePart[];
   /** The client's token, and a text that is the same for the same request alone. */
   readonly request: { readonly token: string; readonly content: string } | undefined;
-  /** Of all its items together. */
-  readonly bytesMax: number;
   /** How long ago the request came, at most. */
   readonly ageMs: () => number;
 }
 
 export type Outcome =
-  | { readonly is: 'committed' | 'cancelled' | 'tooLarge'; readonly votes: readonly Vote[] }
+  | { readonly is: 'committed' | 'cancelled'; readonly votes: readonly Vote[] }
   /** Its token is known: of the same request, which was done or still runs, or of another one. */
   | { readonly is: 'repeated' | 'running' | 'mismatch' };
 
@@ -50,9 +48,6 @@ const triesMax = 8;
 const beginsMsMax = keptMs / 2;
 /** So often a table may change under one step. */
 const shapesMax = 8;
-
-const bytesOf = (votes: readonly Vote[]): number =>
-  votes.reduce((sum, vote) => sum + (vote.is === 'yes' ? vote.bytes : 0), 0);
 
 function unknown(cause: unknown): never {
   const isAway = cause instanceof Unavailable;
@@ -124,7 +119,7 @@ export class Coordinator {
     return { is: 'repeated' };
   }
 
-  async #run(own: Holder, { parts, bytesMax }: WriteAsk): Promise<Outcome> {
+  async #run(own: Holder, { parts }: WriteAsk): Promise<Outcome> {
     let votes: readonly Vote[];
     try {
       votes = await Promise.all(parts.map((part) => this.#prepare(own, part)));
@@ -132,13 +127,12 @@ export class Coordinator {
       this.recover({ ...own, parts }).catch(leftToSweep);
       throw error;
     }
-    const isAgreed = votes.every(({ is }) => is === 'yes');
-    if (isAgreed && bytesOf(votes) <= bytesMax) {
+    if (votes.every(({ is }) => is === 'yes')) {
       await this.#commit(own, parts);
       return { is: 'committed', votes };
     }
     await this.#cancel(own, parts).catch(leftToSweep);
-    return { is: isAgreed ? 'tooLarge' : 'cancelled', votes };
+    return { is: 'cancelled', votes };
   }
 
   async #prepare(own: Holder, part: WritePart): Promise<Vote> {

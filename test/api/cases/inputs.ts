@@ -41,11 +41,15 @@ const types: readonly Case[] = [
 ];
 
 const absent = "The parameter 'TableName' is required but was not present in the request";
-const wrongLength = 'TableName must be at least 3 characters long and at most 255 characters long';
+const schema = { AttributeDefinitions: [], KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }] };
 const ofTables = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'].flatMap((name) => [
   bounded([name, {}], absent),
-  bounded([name, { TableName: 'ab' }], wrongLength),
-  bounded([name, { TableName: 'x'.repeat(256) }], wrongLength),
+  ...['ab', 'x'.repeat(256)].map((TableName) =>
+    bounded(
+      [name, { ...schema, TableName }],
+      `1 validation error detected: Value '${TableName}' at 'tableName' failed to satisfy constraint: Member must have length`,
+    ),
+  ),
 ]);
 const of =
   "Value '[KeySchemaElement(attributeName=a, keyType=HASH), KeySchemaElement(attributeName=b, keyType=RANGE), KeySchemaElement(attributeName=c, keyType=RANGE)]' at 'keySchema'";
@@ -88,11 +92,11 @@ const bounds: readonly Case[] = [
   ),
   bounded(
     ['BatchWriteItem', { RequestItems: {} }],
-    `1 validation error detected: Value '{}' at 'requestItems' ${failed} have length greater than or equal to 1`,
+    `1 validation error detected: Value at 'RequestItems' ${failed} have length greater than or equal to 1`,
   ),
   bounded(
     ['BatchWriteItem', { RequestItems: { plain: null } }],
-    `1 validation error detected: Value null at 'requestItems.plain.member' ${failed} not be null`,
+    `1 validation error detected: Value at 'RequestItems.plain.member' ${failed} not be null`,
   ),
   bounded(
     ['BatchExecuteStatement', { Statements: [null] }],
@@ -100,11 +104,11 @@ const bounds: readonly Case[] = [
   ),
   bounded(
     ['BatchWriteItem', { RequestItems: { plain: [] } }],
-    `1 validation error detected: Value '{plain=[]}' at 'requestItems' failed to satisfy constraint: Map value must satisfy constraint: [${each}]`,
+    `1 validation error detected: Value at 'RequestItems' failed to satisfy constraint: Map value must satisfy constraint: [${each}]`,
   ),
   bounded(
     ['BatchWriteItem', { RequestItems: { plain: [{ PutRequest: {} }] } }],
-    `1 validation error detected: Value null at 'requestItems.plain.member.1.member.putRequest.item' ${failed} not be null`,
+    `1 validation error detected: Value at 'RequestItems.plain.member.1.member.PutRequest.Item' ${failed} not be null`,
   ),
   bounded(
     ['UntagResource', { ResourceArn: 'x', TagKeys: [''] }],

@@ -51,7 +51,11 @@ const conditions: readonly Case[] = (
     ],
     ['k = :k AND n.a = :n', n, 'KeyConditionExpressions cannot have conditions on nested'],
     ['k = :k AND n = :n AND n > :n', n, 'KeyConditionExpressions must only contain one condition'],
-    ['k = :k AND n = :n AND a = :n', n, 'Conditions can be of length 1 or 2 only'],
+    [
+      'k = :k AND n = :n AND a = :n',
+      n,
+      'The number of query conditions (3) exceeds the number of key attributes defined in the schema (2)',
+    ],
     ['k = :k AND a = :n', n, 'Query condition missed key schema element: n'],
     ['a = :k', {}, 'Query condition missed key schema element: k'],
     ['k >= :k', {}, 'Query key condition not supported'],
@@ -156,7 +160,7 @@ const batches: readonly Case[] = [
     steps: [['BatchGetItem', { RequestItems: { numbers: { Keys: [] } } }]],
     refused: [
       'ValidationException',
-      "1 validation error detected: Value '[]' at 'requestItems.numbers.member.keys' failed to satisfy constraint: Member must have length greater than or equal to 1",
+      "1 validation error detected: Value at 'RequestItems.numbers.member.Keys' failed to satisfy constraint: Member must have length greater than or equal to 1",
     ],
   },
 ];

@@ -133,12 +133,12 @@ const others: readonly Case[] = [
     'Values are values',
     placeholders,
     put({}, { ...is, ...values({ ':a': { N: 'x' } }) }),
-    'ExpressionAttributeValues contains invalid value: The parameter cannot be converted to a numeric value: x for key :a',
+    '1 validation error detected: The parameter cannot be converted to a numeric value: x',
   ),
   refused(
     'Values have no empty sets',
     placeholders,
-    put({}, { ...is, ...values({ ':a': { SS: [] } }) }),
+    ['Scan', { TableName: 'plain', FilterExpression: 'a = :a', ...values({ ':a': { SS: [] } }) }],
     'ExpressionAttributeValues contains invalid value: One or more parameter values were invalid: An string set  may not be empty for key :a',
   ),
 ];

@@ -147,7 +147,7 @@ const errors: readonly Case[] = [
       'BatchWriteItem',
       { RequestItems: { numbers: many(26).map((Item) => ({ PutRequest: { Item } })) } },
     ],
-    `${constraint}'{numbers=[`,
+    `${constraint}at 'RequestItems'`,
   ),
   refused(
     'BatchWriteItem: at most 25 requests in all',

@@ -27,7 +27,7 @@ const operators = (
     ['NOT: Reverses the value of a given Boolean expression', 'n NOT IN [1, 3]', [2]],
     ['NOT: Reverses the value of a given Boolean expression', 'n NOT BETWEEN 2 AND 3', [1]],
     ['IS: TRUE if the operand is a given, PartiQL data type', 'a IS STRING', [2]],
-    ['IS: TRUE if the operand is a given, PartiQL data type', 'a IS NOT number', [2, 3]],
+    ['IS: TRUE if the operand is a given, PartiQL data type', 'a IS NOT numeric', [2, 3]],
     ['A name in brackets is a step of a path', "a['b c'] = 1", [3]],
     ['Comments are passed over', '/* first */ n = 1 -- AND n = 2', [1]],
   ] as const
@@ -107,7 +107,6 @@ const ranges = (
     ['n BETWEEN 1 AND 3 AND n > 1 AND n >= 3', [3]],
     ['n > 1 AND n < 3 ORDER BY n DESC', [2]],
     ['n >= 2 AND n <= 1', []],
-    ["n > 3 AND n < 'x'", []],
   ] as const
 ).map(([where, numbers]): Case => ({
   says: `Limit: The maximum number of items to evaluate, which are those of all conditions on the sort key: ${where}`,

@@ -192,13 +192,9 @@ const reads: readonly Case[] = [
     page: 'ql-reference.select',
     steps: [
       ...orders,
-      run(
-        "SELECT k, n FROM numbers WHERE (k='order c' OR k='order b' OR k='order b') AND n < 5",
-        [],
-        {
-          NextToken: Buffer.from(JSON.stringify(order('b', 1))).toString('base64url'),
-        },
-      ),
+      run("SELECT k, n FROM numbers WHERE (k='order c' OR k='order b') AND n < 5", [], {
+        NextToken: Buffer.from(JSON.stringify(order('b', 1))).toString('base64url'),
+      }),
     ],
     answer: items(order('b', 2), order('c', 1), order('c', 2)),
   },

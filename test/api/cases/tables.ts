@@ -31,7 +31,7 @@ export const tables: readonly Case[] = [
     steps: [['CreateTable', table('ab', { k: 'S' })]],
     refused: [
       'ValidationException',
-      'TableName must be at least 3 characters long and at most 255 characters long',
+      "1 validation error detected: Value 'ab' at 'tableName' failed to satisfy constraint: Member must have length greater than or equal to 3",
     ],
   },
   {

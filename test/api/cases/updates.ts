@@ -19,8 +19,7 @@ const enclosed = ['(a - :a)', '(if_not_exists(a, :a) - :a)', '((a) - (:a))', '(a
 
 const some = { ':a': { SS: ['x'] } };
 const nowhere = Object.entries({
-  'REMOVE where there is no item': [update('REMOVE a.b')],
-  'DELETE where there is no item': [update('DELETE a.b :a', some)],
+  'REMOVE where there is no map': [put({}), update('REMOVE a.b')],
   'DELETE where there is no map': [put({}), update('DELETE a.b :a', some)],
   'DELETE from a map as from a list': [put({ a: maps(1) }), update('DELETE a[0] :a', some)],
 }).map(([says, steps]): Case => ({
@@ -32,6 +31,12 @@ const nowhere = Object.entries({
 }));
 
 export const updates: readonly Case[] = [
+  {
+    says: 'Removing a nested attribute of an absent item does nothing',
+    page,
+    steps: [update('REMOVE a.b'), update('DELETE a.b :a', some), get()],
+    answer: {},
+  },
   ...enclosed,
   ...nowhere,
   {

@@ -35,11 +35,11 @@ export const values: readonly Case[] = [
   kept('Null represents an attribute with an unknown or undefined state.', { a: { NULL: true } }),
   kept('However, empty lists and maps are allowed.', { a: { L: [] }, b: { M: {} } }),
   kept('These data types can be nested within each other, up to 32 levels deep.', {
-    a: nested(32),
+    a: nested(31),
   }),
   refused(
     'up to 32 levels deep',
-    { a: nested(33) },
+    { a: nested(32) },
     'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit',
   ),
   kept('A map is similar to a JSON object.', {
@@ -58,7 +58,7 @@ export const values: readonly Case[] = [
   refused(
     'Attribute names must be at least one character long',
     { '': { S: 'x' } },
-    'One or more parameter values were invalid: An attribute name may not be empty',
+    'One or more parameter values were invalid: Empty attribute name',
   ),
   kept('no greater than 64 KB long', { ['a'.repeat(65_535)]: { N: '1' } }),
   refused(

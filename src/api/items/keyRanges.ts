@@ -1,0 +1,85 @@
+/** Translates key conditions into ranges of stored keys, for Query and PartiQL. */
+import type { KeyCondition, SortRange } from '../../item/expressions/keyCondition.ts';
+import { endOfBeginning, keyText } from '../../item/keyText.ts';
+import { compareTexts } from '../../item/value.ts';
+import type { Attributes } from '../../item/value.ts';
+import type { ItemClient } from '../../services/requests/itemClient.ts';
+import { invalidValues } from '../errors.ts';
+import { checkKeyValue } from '../table/itemKeys.ts';
+import type { Part } from './itemsRead.ts';
+import type { Source, Texts } from './readSource.ts';
+
+/** The beginning and the end of a range of sort keys; undefined: the partition's own. */
+function bounds(
+  { op, values: [one, two] }: SortRange,
+  { begin, after, open }: Texts,
+): readonly (string | undefined)[] {
+  const text = keyText(one!);
+  switch (op) {
+    case '=':
+      return [begin(text), after(text)];
+    case '<':
+      return [undefined, begin(text)];
+    case '<=':
+      return [undefined, after(text)];
+    case '>':
+      return [after(text), undefined];
+    case '>=':
+      return [begin(text), undefined];
+    case 'between':
+      return [begin(text), after(keyText(two!))];
+    case 'beginsWith':
+      return [open(text), opened(endOfBeginning(one!), open)];
+  }
+}
+
+const opened = (text: string | undefined, open: Texts['open']): string | undefined =>
+  text === undefined ? undefined : open(text);
+
+/** No prefix ends with the last character of ASCII. */
+const endOf = (prefix: string): string => endOfBeginning({ type: 'S', value: prefix })!;
+
+export const intersection = (a: Part, b: Part): Part => ({
+  group: a.group,
+  from: compareTexts(a.from, b.from) < 0 ? b.from : a.from,
+  until: compareTexts(a.until, b.until) < 0 ? a.until : b.until,
+});
+
+export const isEmptyRange = ({ from, until }: Part): boolean => compareTexts(from, until) >= 0;
+
+/** The part of a range that a read has yet to cover after the stored key `last`. */
+export const rangeAfter = (range: Part, last: string, isReverse: boolean): Part =>
+  intersection(range, isReverse ? { ...range, until: last } : { ...range, from: `${last}\u0000` });
+
+export function keyRange(
+  source: Source,
+  items: ItemClient,
+  { partition, sort }: KeyCondition,
+): Part {
+  const last = sort.at(-1);
+  if (last === undefined) return source.whole(items, partition);
+  const { text, group } = source.partition(items, partition);
+  // All sort key attributes but the last have an equality condition.
+  const pinned = sort.slice(0, -1).map(({ values }) => source.texts.begin(keyText(values[0]!)));
+  const prefix = text + pinned.join('');
+  const [from = '', until] = bounds(last, source.texts);
+  return {
+    group,
+    from: prefix + from,
+    until: until === undefined ? endOf(prefix) : prefix + until,
+  };
+}
+
+export const partitionKeyOf = (source: Source, { partition }: KeyCondition): Attributes =>
+  new Map(partition.map((value, i) => [source.keys[i]!.name, value]));
+
+export function checkKeyValues(source: Source, { partition, sort }: KeyCondition): void {
+  const given = [...partition.map((value) => [value]), ...sort.map(({ values }) => values)];
+  for (const [i, key] of source.keys.entries())
+    for (const value of given[i] ?? []) {
+      if (value.type !== key.type)
+        throw invalidValues('Condition parameter type does not match schema type');
+      source.refuseEmpty(key, value);
+      checkKeyValue(key, value, i >= partition.length);
+    }
+}

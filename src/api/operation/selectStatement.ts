@@ -1,0 +1,110 @@
+/** Executes one page of a PartiQL SELECT, by key ranges if possible and otherwise by a scan. */
+import type { KeyNames } from '../../item/expressions/keyCondition.ts';
+import { valueAt } from '../../item/expressions/paths.ts';
+import type { Path } from '../../item/expressions/tree.ts';
+import { jsonOf } from '../../item/json.ts';
+import { keyBranches } from '../../item/partiql/keysIn.ts';
+import { nameOf } from '../../item/partiql/selectList.ts';
+import type { Statement } from '../../item/partiql/statement.ts';
+import type { Attributes } from '../../item/value.ts';
+import type { Context } from '../context.ts';
+import { validation } from '../errors.ts';
+import type { Json } from '../errors.ts';
+import { readItems } from '../items/itemsRead.ts';
+import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
+import { isEmptyRange, rangeAfter } from '../items/keyRanges.ts';
+import { Source } from '../items/readSource.ts';
+import { planSelect } from '../items/selectPlan.ts';
+import type { PartitionRead } from '../items/selectPlan.ts';
+import { scanItems } from './scan.ts';
+import { tokenOf } from './statementToken.ts';
+import type { Position } from './statementToken.ts';
+
+export type Select = Extract<Statement, { is: 'select' }>;
+export type SelectOptions = Position & Pick<ReadParameters, 'isConsistent' | 'limit' | 'wanted'>;
+
+const partitionsPerPage = 10;
+
+/** Items can only be read in key order or its reverse. `partitions` is undefined for a scan. */
+function checkOrder(
+  { where, order }: Select,
+  { partition, sort }: KeyNames,
+  partitions: number | undefined,
+): void {
+  if (order.length === 0) return;
+  if (where.length === 0)
+    throw validation('Must have WHERE clause in the statement when using ORDER BY clause.');
+  if (partitions === undefined)
+    throw validation(
+      'Must have at least one non-optional hash key condition in WHERE clause when using ORDER BY clause.',
+    );
+  for (const { path } of order)
+    if (path.length > 1 || ![...partition, ...sort].includes(path[0] as string))
+      throw validation(
+        `Variable reference ${String(path[0])} in ORDER BY clause must be part of the primary key`,
+      );
+  if (partitions > 1 && order[0]!.path[0] !== partition[0])
+    throw validation(
+      'Must have hash key in ORDER BY clause when more than one hash key condition specified in WHERE clause.',
+    );
+}
+
+export function selectedJson(item: Attributes, paths: readonly Path[]): Json {
+  const found = paths.map((path) => [nameOf(path), valueAt(item, path)] as const);
+  return Object.fromEntries(
+    found.flatMap(([name, value]) => (value === undefined ? [] : [[name, jsonOf(value)]])),
+  );
+}
+
+/** In reading order. `last` is the stored key with which the previous page ended. */
+function remainingRanges(
+  partitions: readonly PartitionRead[],
+  last: string | undefined,
+  isReverse: boolean,
+): readonly Part[] {
+  const all = partitions.map(({ ranges }) => (isReverse ? ranges.toReversed() : ranges));
+  if (last === undefined) return all.flat();
+  const at = partitions.findIndex(({ prefix }) => last.startsWith(prefix));
+  if (at < 0) throw validation('NextToken does not match request');
+  const resumed = all[at]!.map((range) => rangeAfter(range, last, isReverse));
+  return [...resumed.filter((range) => !isEmptyRange(range)), ...all.slice(at + 1).flat()];
+}
+
+function pageWithToken(page: Json, { passed }: Position, partitions: number): Json {
+  const { Items, LastEvaluatedKey, ConsumedCapacity } = page;
+  const response = { Items, ...(ConsumedCapacity !== undefined && { ConsumedCapacity }) };
+  if (LastEvaluatedKey !== undefined)
+    return { ...response, LastEvaluatedKey, NextToken: tokenOf(passed, LastEvaluatedKey) };
+  const next = passed + partitionsPerPage;
+  return next < partitions ? { ...response, NextToken: tokenOf(next, undefined) } : response;
+}
+
+export async function select(context: Context, statement: Select, o: SelectOptions): Promise<Json> {
+  const { table, index, where, values, paths, order, isCheck } = statement;
+  if (isCheck) throw validation('EXISTS can only be used in ExecuteTransaction write requests.');
+  const source = new Source(await context.tables.get(table), index, 'Select');
+  const { names } = source;
+  const branches = keyBranches(where, values, names);
+  const plan = branches && planSelect(source, context.items, branches);
+  checkOrder(statement, names, plan?.length);
+  const shown: Sight = { values, filter: { op: 'and', of: where }, paths, project: selectedJson };
+  const parameters = { ...o, name: table, index, select: undefined };
+  if (plan === undefined)
+    return pageWithToken(await scanItems(context, parameters, { source, shown }), o, 0);
+
+  source.check(parameters, shown);
+  source.checkFilter(parameters, shown);
+  const isDescending = (name: string): boolean =>
+    order.some((each) => each.path[0] === name && each.isReverse);
+  const ordered = names.partition.some(isDescending) ? plan.toReversed() : plan;
+  const isReverse = names.sort.some(isDescending);
+  const last = o.startKey && source.start(context.items, o.startKey).text;
+  const parts = remainingRanges(
+    ordered.slice(o.passed, o.passed + partitionsPerPage),
+    last,
+    isReverse,
+  );
+  const key = plan.length === 1 ? plan[0]!.key : undefined;
+  const reading = { source, parts, isReverse, shown, key, isStatement: true };
+  return pageWithToken(await readItems(context, parameters, reading), o, plan.length);
+}

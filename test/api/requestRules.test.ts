@@ -1,0 +1,273 @@
+/** Validation rules that span several operations, checked on each of them with the exact message. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Json } from '../../src/api/errors.ts';
+import type { Step } from './cases/case.ts';
+import { sharedGlobal } from './cases/indexReads.ts';
+import { listed, N, one, S } from './cases/parts.ts';
+import * as vectors from './cases/vectorParts.ts';
+import { ask, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+const prefix = '1 validation error detected: ';
+const malformed = "Statement wasn't well formed, can't be processed: ";
+const TableName = 'rules';
+const Key = { k: S('a'), s: S('b') };
+const byKey = "WHERE k = 'a' AND s = 'b'";
+const patience = { timeout: 30_000 };
+
+let endpoint: StartedEndpoint;
+const call = async ([operation, request]: Step): Promise<Json> =>
+  (await ask(endpoint.url, operation, JSON.stringify(request))).json;
+
+/** Returns 'ok', or the message of a ValidationException. */
+async function verdict(step: Step): Promise<unknown> {
+  const { __type, message } = await call(step);
+  if (__type === undefined) return 'ok';
+  expect(__type).toMatch(/#ValidationException$/);
+  return message;
+}
+
+const sql = (Statement: string, Parameters?: readonly object[]): Step => [
+  'ExecuteStatement',
+  { Statement, Parameters, ConsistentRead: true },
+];
+const update = (UpdateExpression: string, value: object): Step => [
+  'UpdateItem',
+  { TableName, Key, UpdateExpression, ExpressionAttributeValues: { ':v': value } },
+];
+const transact = (action: object): Step => ['TransactWriteItems', { TransactItems: [action] }];
+const lists = (count: number): object => (count === 0 ? one : { L: [lists(count - 1)] });
+
+beforeAll(async () => {
+  endpoint = await startedEndpoint();
+  const wide = {
+    IndexName: 'wide',
+    KeySchema: [...'gts'].map((AttributeName, i) => ({
+      AttributeName,
+      KeyType: i === 0 ? 'HASH' : 'RANGE',
+    })),
+    Projection: { ProjectionType: 'KEYS_ONLY' },
+  };
+  await call(['CreateTable', { ...sharedGlobal[0], TableName, GlobalSecondaryIndexes: [wide] }]);
+  const Item = { ...Key, g: S('g'), t: S('t'), n: one, yes: { BOOL: true }, m: { M: {} } };
+  expect(await verdict(['PutItem', { TableName, Item }])).toBe('ok');
+});
+afterAll(async () => {
+  await endpoint.close();
+  expect(endpoint.warned).toEqual([]);
+});
+
+function usesOf(value: object, id: string): readonly Step[] {
+  const Item = { ...Key, k: S('values'), value };
+  const operands = { TableName, ExpressionAttributeValues: { ':v': value } };
+  return [
+    ['PutItem', { TableName, Item }],
+    update('SET a = :v', value),
+    ['UpdateItem', { TableName, Key, AttributeUpdates: { a: { Value: value } } }],
+    ['DeleteItem', { ...operands, Key: { ...Key, k: S('none') }, ConditionExpression: 'a <> :v' }],
+    ['BatchWriteItem', { RequestItems: { [TableName]: [{ PutRequest: { Item } }] } }],
+    transact({ Put: { TableName, Item } }),
+    ['Scan', { ...operands, FilterExpression: 'a = :v' }],
+    sql(`INSERT INTO rules VALUE {'k': 'values', 's': '${id}', 'a': ?}`, [value]),
+    sql(`UPDATE rules SET a = ? ${byKey}`, [value]),
+  ];
+}
+
+it.each([
+  ['Nesting Levels', lists(31), lists(32)],
+  ['Number overflow', N('0e125'), N('0e126')],
+  ['Number underflow', { NS: ['-0E-130'] }, { NS: ['-0E-131'] }],
+])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
+  for (const step of usesOf(valid, message)) expect(await verdict(step), step[0]).toBe('ok');
+  for (const step of usesOf(invalid, message)) {
+    const text = String(await verdict(step));
+    expect(text, step[0]).toContain(message);
+    expect(text.startsWith(prefix), step[0]).toBe(/^(Put|Update|Delete)Item$/.test(step[0]));
+  }
+});
+
+const nested = (depth: number): string => `${'NOT ('.repeat(depth)}k <> s${')'.repeat(depth)}`;
+const conditional = (ConditionExpression: string): object => ({
+  TableName,
+  Key,
+  ConditionExpression,
+});
+const empty = 'Invalid ConditionExpression: The expression can not be empty;';
+const tooMany = 'The expression contains too many operators; operator count: 301';
+const tooLarge = 'Item size to update has exceeded the maximum allowed size';
+const misused =
+  'The function is not allowed to be used this way in an expression; function: list_append';
+const needsIndex = 'ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName';
+const half = S('x'.repeat(210_000));
+const equalTo = (text: string): object => listed('EQ', S(text));
+const query = (more: object): Step => [
+  'Query',
+  { TableName, KeyConditions: { k: equalTo('a') }, ...more },
+];
+const StreamArn = 'arn:aws:dynamodb:local:000000000000:table/rules/stream/label';
+const atMost = (limit: number): string =>
+  `${prefix}Value '${limit + 1}' at 'limit' failed to satisfy constraint: Member must have value less than or equal to ${limit}`;
+
+it.each<readonly [string, Step]>([
+  [prefix + empty, ['PutItem', { ...conditional(''), Item: Key }]],
+  [prefix + empty, ['UpdateItem', conditional('')]],
+  [prefix + empty, ['DeleteItem', conditional('')]],
+  [empty, transact({ Delete: conditional('') })],
+  [prefix + needsIndex, query({ Select: 'ALL_PROJECTED_ATTRIBUTES' })],
+  [needsIndex, ['Scan', { TableName, Select: 'ALL_PROJECTED_ATTRIBUTES' }]],
+  [
+    'Item size has exceeded the maximum allowed size',
+    ['PutItem', { TableName, Item: { ...Key, a: half, b: half } }],
+  ],
+  [
+    'Supplied AttributeValue is empty, must contain exactly one of the supported datatypes',
+    ['PutItem', { TableName, Item: { a: {} } }],
+  ],
+  ['ok', ['UpdateItem', conditional(nested(298))]],
+  ['ok', sql(`UPDATE rules SET n = 1 ${byKey} AND ${nested(294)}`)],
+  [`${prefix}Invalid ConditionExpression: ${tooMany}`, ['UpdateItem', conditional(nested(600))]],
+  [tooMany, sql(`SELECT * FROM rules WHERE ${nested(300)}`)],
+  [
+    `${prefix}Invalid UpdateExpression: ${misused}`,
+    update('SET a = list_append(:v, list_append(:v, :v))', lists(1)),
+  ],
+  [misused, sql(`UPDATE rules SET a = list_append(list_append(a, [1]), [2]) ${byKey}`)],
+  [tooLarge, update('SET n = if_not_exists(n, :v), m = if_not_exists(m, :v)', half)],
+  [tooLarge, sql(`UPDATE rules SET a = ?, b = ? ${byKey} AND n = 0`, [half, half])],
+  ['ok', update('SET m.a = :v', lists(30))],
+  [
+    'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit',
+    update('SET m.a = :v', lists(31)),
+  ],
+  [
+    'ok',
+    query({
+      IndexName: 'wide',
+      KeyConditions: { g: equalTo('g'), t: equalTo('t'), s: equalTo('b') },
+    }),
+  ],
+  [
+    'The provided key element does not match the schema',
+    query({ ExclusiveStartKey: { ...Key, s: one } }),
+  ],
+  [
+    `${prefix}Value at 'Limit' failed to satisfy constraint: Member must have value greater than or equal to 1`,
+    query({ Limit: 0 }),
+  ],
+  [atMost(100), ['ListStreams', { Limit: 101 }]],
+  [atMost(100), ['DescribeStream', { StreamArn, Limit: 101 }]],
+  [atMost(1_000), ['GetRecords', { ShardIterator: 'x', Limit: 1_001 }]],
+  [
+    `${prefix}Value null at 'shardFilter.shardId' failed to satisfy constraint: Member must not be null`,
+    ['DescribeStream', { StreamArn, ShardFilter: { Type: 'CHILD_SHARDS' } }],
+  ],
+  [
+    'One or more parameter values were invalid: Duplicate element in NonKeyAttributes: a',
+    vectors.make('twice', [
+      vectors.index('index', {
+        Projection: { ProjectionType: 'INCLUDE', NonKeyAttributes: ['a', 'a'] },
+      }),
+    ]),
+  ],
+  [
+    'EXISTS() must contain a single item read with additional condition',
+    [
+      'ExecuteTransaction',
+      { TransactStatements: [{ Statement: `EXISTS(SELECT * FROM rules ${byKey})` }] },
+    ],
+  ],
+])('responds with: %s (%#)', async (expected, step) => {
+  expect(await verdict(step)).toBe(expected);
+});
+
+it.each(['local', 'wide'])(
+  'scans index %s as if unprojected attributes were missing',
+  async (IndexName) => {
+    const scan = (FilterExpression: string): Promise<Json> =>
+      call(['Scan', { TableName, IndexName, FilterExpression }]);
+    await expect.poll(() => scan('attribute_not_exists(n)'), patience).toHaveProperty('Count', 1);
+    expect(await scan('attribute_exists(n)')).toMatchObject({ Count: 0, ScannedCount: 1 });
+  },
+);
+
+describe('PartiQL', () => {
+  it.each([
+    ['yes IS BOOL AND n IS NUMERIC AND m IS TUPLE AND m IS STRUCT AND n IS NOT BLOB', 1],
+    ['attribute_exists(n) = true', 1],
+    ['false = attribute_exists(n)', 0],
+    ["begins_with(s, 'x') <> true", 1],
+    ["contains(s, 'b') = yes", 1],
+    ['attribute_exists(x) = attribute_exists(y)', 1],
+    ['attribute_exists(x) = y', 0],
+    ['attribute_exists(n) IN [1, false]', 0],
+  ])('evaluates %s', async (condition, count) => {
+    const { Items } = await call(sql(`SELECT k FROM rules ${byKey} AND ${condition}`));
+    expect(Items).toHaveLength(count);
+  });
+
+  it('updates with FROM first, binding parameters in the order written', async () => {
+    const statement = "FROM rules WHERE k = ? AND s = 'b' SET z = ? RETURNING MODIFIED NEW *";
+    expect(await call(sql(statement, [Key.k, one]))).toEqual({ Items: [{ z: one }] });
+  });
+
+  it.each([
+    ['SELECT m."level" FROM rules', 'ok'],
+    ['SELECT m.level FROM rules', `${malformed}Invalid path dot component`],
+    ['SELECT * FROM rules WHERE m.order = 1', `${malformed}Invalid path dot component`],
+    ['SELECT * FROM rules WHERE n IS NUMBER', `${malformed}Expected type name`],
+    [`FROM rules ${byKey}`, `${malformed}Expected data manipulation`],
+    ['SELECT k AS x FROM rules', 'Aliasing is not supported'],
+    [`DELETE FROM rules r ${byKey}`, 'Aliasing is not supported'],
+    ['SELECT max(n) FROM rules', 'Unexpected path component at 1:8:3'],
+    ['SELECT * FROM rules\nWHERE odd(n)', 'Unrecognized function: odd at 2:7:3'],
+    ['SELECT * FROM rules.""', 'Path component cannot be an empty string'],
+    ['SELECT * FROM rules.wide.x', 'A path may contain at most 2 components in the FROM clause'],
+    ['SELECT * FROM rules.other', 'The table does not have the specified index'],
+    [
+      'SELECT * FROM rules.wide',
+      'Strongly consistent read is not supported on Global Secondary Indexes',
+    ],
+    ['SELECT * FROM rules WHERE n = <<>>', 'Empty bags are not supported'],
+    [
+      `UPDATE rules SET n = set_add(n, 1) ${byKey}`,
+      'The second argument to SET_ADD must be a value with type SET at 1:30:1',
+    ],
+    [
+      `DELETE FROM rules ${byKey} RETURNING ALL NEW *`,
+      'Invalid returning clause: RETURNING ALL NEW *. Only RETURNING ALL OLD * is allowed in DELETE statements.',
+    ],
+  ])('responds to %s', async (statement, expected) => {
+    expect(await verdict(sql(statement))).toBe(expected);
+  });
+});
+
+it('filters a vector search by the order of numbers, but not of strings', async () => {
+  const SearchSchema = [vectors.element('n'), vectors.element('t')];
+  const AttributeDefinitions = [...'knt'].map((AttributeName) => ({
+    AttributeName,
+    AttributeType: AttributeName === 'n' ? 'N' : 'S',
+  }));
+  await call(
+    vectors.make('shop', [vectors.index('near', { SearchSchema })], { AttributeDefinitions }),
+  );
+  for (const n of [5, 10])
+    await call(sql(`INSERT INTO shop VALUE {'k': '${n}', 'n': ${n}, 'v': [0, 0]}`));
+  const search = (SearchConditionExpression: string, value: object): Step => [
+    'SearchVectors',
+    {
+      TableName: 'shop',
+      IndexName: 'near',
+      SearchVector: vectors.numbers(0, 0),
+      TopK: 5,
+      ProjectionExpression: 'k',
+      SearchConditionExpression,
+      ExpressionAttributeValues: { ':v': value },
+    },
+  ];
+  await expect
+    .poll(() => call(search('n >= :v', N('5'))), patience)
+    .toHaveProperty('SearchResults.length', 2);
+  expect(await call(search('n < :v', N('10')))).toEqual(vectors.only({ k: S('5') }));
+  expect(await call(search(':v < n', N('5')))).toEqual(vectors.only({ k: S('10') }));
+  expect(await verdict(search('t < :v', S('a')))).toContain('only on Number (N) attributes');
+});

@@ -1,0 +1,152 @@
+/** PartiQL reads by key ranges: what they return, how they paginate and what they cost. */
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import type { Json } from '../../src/api/errors.ts';
+import { ask, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const numRuns = process.env['BISIM_LONG'] === '1' ? 2_000 : 40;
+
+type Row = Readonly<Record<'p' | 's' | 'x', number>>;
+const rows: readonly Row[] = [1, 2].flatMap((p) =>
+  [1, 2, 3, 4, 5].map((s) => ({ p, s, x: (p + s) % 3 })),
+);
+const label = ({ p, s }: Row): number => 10 * p + s;
+
+let endpoint: StartedEndpoint;
+const call = async (operation: string, request: Json): Promise<Json> =>
+  (await ask(endpoint.url, operation, JSON.stringify(request))).json;
+
+const schema = (...names: readonly string[]): readonly Json[] =>
+  names.map((AttributeName, i) => ({ AttributeName, KeyType: i === 0 ? 'HASH' : 'RANGE' }));
+
+interface Page {
+  readonly labels: readonly number[];
+  readonly units: number;
+}
+
+/** Follows all tokens. Returns the message if the statement is rejected. */
+async function pagesOf(from: string, Limit?: number): Promise<readonly Page[] | string> {
+  const request = {
+    Statement: `SELECT label FROM ${from}`,
+    ConsistentRead: !from.includes('wide'),
+    ReturnConsumedCapacity: 'TOTAL',
+    Limit,
+  };
+  const pages: Page[] = [];
+  let NextToken: unknown;
+  do {
+    const page = await call('ExecuteStatement', { ...request, NextToken });
+    if ('message' in page) return String(page['message']);
+    pages.push({
+      labels: (page['Items'] as { label: { N: string } }[]).map((item) => Number(item.label.N)),
+      units: (page['ConsumedCapacity'] as { CapacityUnits: number }).CapacityUnits,
+    });
+    expect(pages.length).toBeLessThanOrEqual(rows.length + 1);
+    NextToken = page['NextToken'];
+  } while (NextToken !== undefined);
+  return pages;
+}
+
+beforeAll(async () => {
+  endpoint = await startedEndpoint();
+  const Projection = { ProjectionType: 'ALL' };
+  await call('CreateTable', {
+    TableName: 'grid',
+    BillingMode: 'PAY_PER_REQUEST',
+    AttributeDefinitions: [...'psx'].map((AttributeName) => ({
+      AttributeName,
+      AttributeType: 'N',
+    })),
+    KeySchema: schema('p', 's'),
+    LocalSecondaryIndexes: [{ IndexName: 'byX', KeySchema: schema('p', 'x'), Projection }],
+    GlobalSecondaryIndexes: [{ IndexName: 'wide', KeySchema: schema('p', 'x', 's'), Projection }],
+  });
+  for (const row of rows) {
+    const item = JSON.stringify({ ...row, label: label(row) }).replaceAll('"', "'");
+    await call('ExecuteStatement', { Statement: `INSERT INTO grid VALUE ${item}` });
+  }
+  const scan = (): Promise<Json> => call('Scan', { TableName: 'grid', IndexName: 'wide' });
+  await vi.waitFor(async () => expect(await scan()).toHaveProperty('Count', rows.length), 30_000);
+});
+afterAll(async () => {
+  await endpoint.close();
+  expect(endpoint.warned).toEqual([]);
+});
+
+it.each([
+  ['p = 1 AND s IN [5, 3]', 2, '13,15:2'],
+  ['p = 1 AND (s = 1 OR s = 9)', 1, '11:1 :1'],
+  ['p IN [2, 1] AND s IN [1, 2]', undefined, '11,12,21,22:4'],
+  ['p = 1 AND s = 5 OR p = 2 AND s <= 1', 1, '15:1 21:1'],
+  ['p = 1 AND s < 2', 1, '11:1 :1'],
+  ['p = 1 AND (s > 4 OR s = 4) ORDER BY s DESC', 1, '15:1 14:1'],
+  ['p = 1 AND (x = 0 OR x = 1)', undefined, '12,13,15:1'],
+  ['p IN [1, 2] AND p = 2 AND s = 1', 1, '21:1'],
+])('reads WHERE %s with Limit %s as pages %s', async (where, limit, expected) => {
+  const pages = (await pagesOf(`grid WHERE ${where}`, limit)) as readonly Page[];
+  expect(pages.map(({ labels, units }) => `${labels.join()}:${units}`).join(' ')).toBe(expected);
+});
+
+it.each([
+  ['p = 1 AND (s >= 2 OR s <= 2)', 'Overlapping conditions'],
+  ['p IN [1, 1.0]', 'Overlapping conditions'],
+  ['p = 1 OR p = 1 AND s = 2', 'Overlapping conditions'],
+  [`p = 1${' AND (s = 1 OR s = 2)'.repeat(60)}`, 'Too many decomposed read operations'],
+  ["p = 1 AND s IN [1, 'a']", "Key attribute's data type should match"],
+  ['p = true', 'Key value must be of type S, N, or B'],
+])('rejects invalid key conditions (%#)', async (where, message) => {
+  expect(await pagesOf(`grid WHERE ${where}`)).toContain(message);
+});
+
+type Clause = readonly [text: string, holds: (row: Row) => boolean];
+
+const comparison = fc
+  .tuple(fc.constantFrom('s', 's', 'x', 'p'), fc.nat(5))
+  .chain(([name, n]) =>
+    fc.constantFrom<Clause>(
+      [`${name} = ${n}`, (row) => row[name] === n],
+      [`${name} < ${n}`, (row) => row[name] < n],
+      [`${n} < ${name}`, (row) => row[name] > n],
+      [`NOT ${name} >= ${n}`, (row) => row[name] < n],
+      [`${name} IN [${n + 2}, ${n}]`, (row) => row[name] === n || row[name] === n + 2],
+      [`${name} BETWEEN ${n} AND ${n + 1}`, (row) => row[name] >= n && row[name] <= n + 1],
+    ),
+  );
+
+function clauses(depth: number): fc.Arbitrary<Clause> {
+  if (depth === 0) return comparison;
+  const joined = fc
+    .tuple(clauses(depth - 1), clauses(depth - 1))
+    .chain(([[a, f], [b, g]]) =>
+      fc.constantFrom<Clause>(
+        [`(${a} AND ${b})`, (row) => f(row) && g(row)],
+        [`(${a} OR ${b})`, (row) => f(row) || g(row)],
+      ),
+    );
+  return fc.oneof(comparison, joined, joined);
+}
+
+it.each([
+  ['grid', 's'],
+  ['grid.byX', 'x'],
+  ['grid.wide', 'x'],
+] as const)('returns each matching item of %s once and in order', async (from, sort) => {
+  const property = fc.asyncProperty(
+    clauses(2),
+    fc.integer({ min: 1, max: 4 }),
+    fc.boolean(),
+    async ([where, holds], limit, isReverse) => {
+      const order = `ORDER BY p, ${sort} ${isReverse ? 'DESC' : 'ASC'}`;
+      const pages = await pagesOf(`${from} WHERE p IN [2, 1] AND ${where} ${order}`, limit);
+      if (typeof pages === 'string') expect(pages).toMatch(/^Overlapping/);
+      fc.pre(typeof pages !== 'string');
+      const expected = rows
+        .filter(holds)
+        .sort((a, b) => a.p - b.p || (a[sort] - b[sort] || a.s - b.s) * (isReverse ? -1 : 1));
+      expect(pages.flatMap(({ labels }) => labels)).toEqual(expected.map(label));
+    },
+  );
+  await fc.assert(property, { seed, numRuns });
+});
