@@ -81,7 +81,8 @@ it.each([
   ['p IN [2, 1] AND s IN [1, 2]', undefined, '11,12,21,22:4'],
   ['p = 1 AND s = 5 OR p = 2 AND s <= 1', 1, '15:1 21:1'],
   ['p = 1 AND s < 2', 1, '11:1 :1'],
-  ['p = 1 AND (s > 4 OR s = 4) ORDER BY s DESC', 1, '15:1 14:1'],
+  // The second page reads the rest of the open range, and then the key.
+  ['p = 1 AND (s > 4 OR s = 4) ORDER BY s DESC', 1, '15:1 14:2'],
   ['p = 1 AND (x = 0 OR x = 1)', undefined, '12,13,15:1'],
   ['p IN [1, 2] AND p = 2 AND s = 1', 1, '21:1'],
 ])('reads WHERE %s with Limit %s as pages %s', async (where, limit, expected) => {

@@ -1,7 +1,7 @@
 /** What AWS says of the replicas of a table, in its description. */
 import type { Json } from '../errors.ts';
 import type { Member, SettingValues, Table } from '../table/table.ts';
-import { arnOf } from '../table/tableArn.ts';
+import { arnOf, withRegion } from '../table/tableArn.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
 import { isGlobal, isStrong, othersOf, passingStatus, selfOf } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
@@ -36,7 +36,7 @@ function replicaDescription(table: Replica, member: Member): Json {
   return {
     RegionName: member.region,
     ReplicaStatus: statusOf(member),
-    ReplicaArn: arnOf(table.name, member.region),
+    ReplicaArn: withRegion(arnOf(table.name), member.region),
     ...settingsMode,
     ...overridesDescription(own),
     ...(tableClass !== undefined && { ReplicaTableClassSummary: { TableClass: tableClass } }),

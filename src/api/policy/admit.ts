@@ -9,7 +9,7 @@ import { deniedByPolicy } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { findKept } from '../stream/keptStreams.ts';
 import type { Policy, Table } from '../table/table.ts';
-import { arnOf, isTableName } from '../table/tableArn.ts';
+import { arnOf, isTableName, withRegion } from '../table/tableArn.ts';
 import { streamActions, tableActions } from './actions.ts';
 import { callerArn } from './conditions.ts';
 import { statementsIn } from './document.ts';
@@ -73,7 +73,7 @@ function check(
     throw deniedByPolicy({
       user: callerArn(caller) ?? 'anonymous',
       action: denied.action ?? operation,
-      resource: arnOf(denied.table, caller.region) + partOf(denied),
+      resource: withRegion(arnOf(denied.table), caller.region) + partOf(denied),
     });
   if (caller.rights !== undefined)
     authorize(operation, json, caller.rights, (asked) => verdict(asked) === 'Allow');

@@ -3,12 +3,12 @@ export const account = '000000000000';
 /** The region in ARNs inside the endpoint. Responses carry the caller's: see callerRegion.ts. */
 export const describedRegion = 'local';
 
-export const arnOf = (name: string, region = describedRegion): string =>
-  `arn:aws:dynamodb:${region}:${account}:table/${name}`;
+export const arnOf = (name: string): string =>
+  `arn:aws:dynamodb:${describedRegion}:${account}:table/${name}`;
 
 export const regionInArn = (arn: string): string => arn.split(':', 4)[3] ?? describedRegion;
 
-export const withRegion = (arn: string, region: string): string =>
+export const withRegion = (arn: string, region = describedRegion): string =>
   arn.replace(/^((?:[^:]*:){3})[^:]*/, (_, head: string) => head + region);
 
 export const isTableName = (name: string): boolean => /^[a-zA-Z0-9_.-]{3,255}$/.test(name);

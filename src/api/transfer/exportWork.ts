@@ -111,7 +111,7 @@ function summaryOf(job: Job): Json {
     exportArn: withRegion(jobArn(job), region),
     startTime: time(job.startMs),
     endTime: time(job.endMs!),
-    tableArn: arnOf(job.table.name, region),
+    tableArn: withRegion(arnOf(job.table.name), region),
     tableId: idOf(job.table),
     ...(fromMs === undefined
       ? { exportTime: time(atMs) }

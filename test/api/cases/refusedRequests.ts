@@ -123,7 +123,7 @@ const errors: readonly Case[] = [
   refused(
     'BatchGetItem: at most 100 items',
     ['BatchGetItem', { RequestItems: { numbers: { Keys: many(101) } } }],
-    `${constraint}'`,
+    `${constraint}at 'RequestItems.numbers.member.Keys'`,
   ),
   refused(
     'BatchGetItem: at most 100 items in all',
