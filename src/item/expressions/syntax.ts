@@ -5,7 +5,7 @@
 import type { IRecognitionException, IToken } from 'chevrotain';
 import { Refused } from '../refused.ts';
 import { textBytes } from '../size.ts';
-import { grammar } from './grammar.ts';
+import { sharedGrammar } from './grammar.ts';
 import type { RawCondition, RawPath, RawSection } from './grammar.ts';
 import { bracketDepthMax, checkOperators } from './operators.ts';
 import { Close, Identifier, In, Name, Open, tokensOf, Value } from './tokens.ts';
@@ -75,6 +75,7 @@ function parseNew<K extends keyof Rules>(rule: K, text: string): Rules[K] {
     );
   const tokens = tokensOf(text);
   checkParentheses(tokens, rule === 'update');
+  const grammar = sharedGrammar();
   grammar.input = tokens;
   const parsed = grammar[rule]() as Rules[K];
   const [error] = grammar.errors;

@@ -40,6 +40,9 @@ const keywords = [And, Or, Not, Between, In, Set, Remove, Add, Delete];
 const signs = [Comparator, Equals, Plus, Minus, Open, Close, OpenIndex, CloseIndex, Comma, Dot];
 export const tokens = [Space, ...keywords, Identifier, Name, Value, Index, ...signs, Other];
 
-const lexer = new Lexer(tokens, { positionTracking: 'onlyOffset' });
+let lexer: Lexer | undefined;
 
-export const tokensOf = (text: string): IToken[] => lexer.tokenize(text).tokens;
+export function tokensOf(text: string): IToken[] {
+  lexer ??= new Lexer(tokens, { positionTracking: 'onlyOffset' });
+  return lexer.tokenize(text).tokens;
+}

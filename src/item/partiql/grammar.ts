@@ -217,5 +217,7 @@ class Grammar extends ConditionGrammar {
   });
 }
 
-/** One for all: it is given the tokens of each statement, and keeps nothing of it. */
-export const grammar = new Grammar();
+let instance: Grammar | undefined;
+
+/** Built on first use, because analysing the grammar would slow down every start. */
+export const sharedGrammar = (): Grammar => (instance ??= new Grammar());

@@ -7,7 +7,7 @@ import type { RawOperand } from '../expressions/grammar.ts';
 import { bracketDepthMax } from '../expressions/operators.ts';
 import { Refused } from '../refused.ts';
 import { checkNames, notWellFormed, positionOf, syntaxError } from './faults.ts';
-import { grammar } from './grammar.ts';
+import { sharedGrammar } from './grammar.ts';
 import type { RawStatement } from './grammar.ts';
 import type { Literal } from './literals.ts';
 import { predicates } from './predicates.ts';
@@ -58,6 +58,7 @@ function parseNew(text: string): Parsed {
   if (![t.Select, t.Insert, t.Update, t.From, t.Delete].some((each) => each === first))
     throw notWellFormed('Expected data manipulation');
   checkDepth(tokens);
+  const grammar = sharedGrammar();
   grammar.begin(tokens);
   const raw = grammar.statement();
   const [error] = grammar.errors;

@@ -104,6 +104,9 @@ export const tokens = [
   Other,
 ];
 
-const lexer = new Lexer(tokens, { positionTracking: 'onlyOffset' });
+let lexer: Lexer | undefined;
 
-export const tokensOf = (text: string): IToken[] => lexer.tokenize(text).tokens;
+export function tokensOf(text: string): IToken[] {
+  lexer ??= new Lexer(tokens, { positionTracking: 'onlyOffset' });
+  return lexer.tokenize(text).tokens;
+}
