@@ -30,7 +30,7 @@ const layers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ],
     ['maintenance'],
     ['operation'],
-    ['answer.ts', 'operations.ts', 'served.ts', 'tableService.ts', 'workers.ts'],
+    ['answer.ts', 'callerRegion.ts', 'operations.ts', 'served.ts', 'tableService.ts', 'workers.ts'],
     ['http', 'testMode'],
   ],
   'src/services/node/': [

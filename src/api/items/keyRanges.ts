@@ -7,7 +7,7 @@ import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { invalidValues } from '../errors.ts';
 import { checkKeyValue } from '../table/itemKeys.ts';
 import type { Part } from './itemsRead.ts';
-import type { Source, Texts } from './readSource.ts';
+import type { Place, Source, Texts } from './readSource.ts';
 
 /** The beginning and the end of a range of sort keys; undefined: the partition's own. */
 function bounds(
@@ -56,13 +56,20 @@ export function keyRange(
   items: ItemClient,
   { partition, sort }: KeyCondition,
 ): Part {
-  const last = sort.at(-1);
-  if (last === undefined) return source.whole(items, partition);
-  const { text, group } = source.partition(items, partition);
+  if (sort.length === 0) return source.whole(items, partition);
+  return sortKeyRange(source, source.partition(items, partition), sort);
+}
+
+/** A range within one partition. `sort` must not be empty. */
+export function sortKeyRange(
+  source: Source,
+  { text, group }: Place,
+  sort: readonly SortRange[],
+): Part {
   // All sort key attributes but the last have an equality condition.
   const pinned = sort.slice(0, -1).map(({ values }) => source.texts.begin(keyText(values[0]!)));
   const prefix = text + pinned.join('');
-  const [from = '', until] = bounds(last, source.texts);
+  const [from = '', until] = bounds(sort.at(-1)!, source.texts);
   return {
     group,
     from: prefix + from,

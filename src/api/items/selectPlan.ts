@@ -17,6 +17,7 @@ import {
   isEmptyRange,
   keyRange,
   partitionKeyOf,
+  sortKeyRange,
 } from './keyRanges.ts';
 import type { Source } from './readSource.ts';
 
@@ -64,16 +65,18 @@ function readOf(source: Source, items: ItemClient, branch: KeyBranch): Partition
   const condition = conditionOf(source, branch);
   checkKeyValues(source, condition);
   const { partition, sort } = condition;
+  const place = source.partition(items, partition);
+  const names = source.names.sort;
   const range = sort
     .flatMap((_, i) =>
       branch
-        .filter((test) => test.name === source.names.sort[i] && hasKeyBounds(test))
-        .map((test) => keyRange(source, items, { partition, sort: [...sort.slice(0, i), test] })),
+        .filter((test) => test.name === names[i] && hasKeyBounds(test))
+        .map((test) => sortKeyRange(source, place, [...sort.slice(0, i), test])),
     )
     .reduce(intersection, keyRange(source, items, condition));
   return {
     key: partitionKeyOf(source, condition),
-    prefix: source.partition(items, partition).text,
+    prefix: place.text,
     ranges: isEmptyRange(range) ? [] : [range],
   };
 }
