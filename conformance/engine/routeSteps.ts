@@ -38,7 +38,9 @@ class RouteWriter {
     const { span } = term;
     if (layer.kind === 'condition') {
       const negated = builtin('\\lnot', [term], { ...span, parts: ['~(', span, ')'] });
-      return builtin('$ConjList', [layer.holds ? term : negated, body], span);
+      // As a bare conjunct, a disjunction would branch and lose its short circuit.
+      const test = layer.holds ? builtin('\\lnot', [negated], span) : negated;
+      return builtin('$ConjList', [test, body], span);
     }
     if (term.kind === 'let') return { ...term, body };
     const exists = term as Extract<Term, { kind: 'binding' }>;

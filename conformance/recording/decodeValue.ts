@@ -100,9 +100,15 @@ function decodePattern(json: Json, at: string, o: Decoding, depth: number): TlaV
   const value = decodeValue(marker === '#has' ? list(inner, at) : inner, at, o, depth);
   if (marker === '#size' && !(typeof value === 'number' && value >= 0))
     refuse(at, `${shown(json)}, but #size takes a count`);
-  if (marker === '#partial' && entriesOf(value) === undefined)
-    refuse(at, `${shown(json)}, but #partial takes a record, a list or a #map`);
-  return { [marker]: value };
+  if (marker !== '#partial') return { [marker]: value };
+  const entries =
+    entriesOf(value) ?? refuse(at, `${shown(json)}, but #partial takes a record, a list or a #map`);
+  // Nodes are usually model values, but the keys of a JSON object can only be strings.
+  const isByModelValue = entries.every(
+    ([key]) => typeof key === 'string' && o.modelValues.has(key),
+  );
+  if (!isByModelValue) return { [marker]: value };
+  return { [marker]: new Map(entries.map(([key, each]) => [modelValue(key as string), each])) };
 }
 
 function exact(json: unknown, at: string, o: Decoding, depth: number): TlaValue {

@@ -49,7 +49,7 @@ class RouteText {
       case 'beside':
         return [...layer.before.map(quoted), body, ...layer.after.map(quoted)].join(' /\\ ');
       case 'condition':
-        return `${layer.holds ? '' : '~'}${quoted(layer.expression)} /\\ ${body}`;
+        return `IF ${layer.holds ? '' : '~'}${quoted(layer.expression)} THEN ${body} ELSE FALSE`;
       case 'argument': {
         // After the action, whose guards may be what gives the operand a value.
         const value = layer.operand ? quoted(layer.operand) : layer.bound!.name;

@@ -283,3 +283,41 @@ Next == Group`,
     expect(traces.map(({ verdict }) => verdict)).toEqual(['accepted', 'rejected']);
   });
 });
+
+const worker = String.raw`EXTENDS Naturals, Sequences, TLC
+CONSTANT Nodes
+VARIABLES queue, load
+Init == queue = <<>> /\ load = [n \in Nodes |-> 0]
+Idle == UNCHANGED <<queue, load>>
+Work == queue' = Tail(queue) /\ UNCHANGED load
+Poll == IF queue = <<>> \/ Head(queue) = 0 THEN Idle ELSE Work
+Add(n) == Assert(load[n] < 1, "full") /\ load' = [load EXCEPT ![n] = 1] /\ UNCHANGED queue
+Next == Poll \/ \E n \in Nodes : Add(n)
+`;
+
+async function withWorker(all: Runs, line = ''): Promise<HeldTo> {
+  await written(all);
+  await specIn('Worker', worker + line);
+  await writeFile(join(folder, 'Worker.cfg'), 'INIT Init NEXT Next CONSTANT Nodes = {n1, n2}');
+  return { files: await specFiles({ spec: 'Worker.tla', from: folder }) };
+}
+
+describe.skipIf(!hasJava)('a spec with model values, conditions and assertions', () => {
+  const add = (changed?: Line): Line => step('Add', { n: 'n1' }, changed);
+
+  it.each([
+    ['engine', ''],
+    ['tlc', tlcOnly],
+  ])('short-circuits conditions and matches keys by model value: %s', async (judgedBy, line) => {
+    const all = {
+      idle: [step('Idle'), step('Idle')],
+      right: [add({ load: part({ n1: 1 }) })],
+      wrong: [add({ load: part({ n2: 1 }) })],
+    };
+    const o = { from: folder, explain: false };
+    const { traces } = await validateTraces(await withWorker(all, line), Object.keys(all), o);
+    expect(traces).toMatchObject(
+      ['accepted', 'accepted', 'rejected'].map((verdict) => ({ verdict, judgedBy })),
+    );
+  });
+});
