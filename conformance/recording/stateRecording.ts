@@ -19,6 +19,7 @@ export function stateRecording(
   declared: readonly string[] = [],
 ): Recording {
   const { length } = trace;
+  const hasSpareArgs = hasPicks(trace);
   const stateAt = (k: number): Values => {
     const state = stateOf(trace, k);
     for (const [name, value] of state) assertFits(value, `${file}: state ${k}: ${name}`);
@@ -37,7 +38,7 @@ export function stateRecording(
       process: file,
       actions: step === undefined ? [] : [step.action],
       args: step === undefined ? [] : [step.args],
-      hasSpareArgs: true,
+      hasSpareArgs,
       changed: new Map(changed),
       partial: true,
     };
@@ -67,12 +68,15 @@ export function mappedStateRecording(
   }
   reader.end();
   const recording = reader.recording();
+  const hasSpareArgs = hasPicks(trace);
   return {
     ...recording,
-    events: recording.events.map((event) => ({ ...event, hasSpareArgs: true })),
+    events: recording.events.map((event) => ({ ...event, hasSpareArgs })),
     notes: [...recording.notes, ...notesOf(trace, recording.file, constants)],
   };
 }
+
+const hasPicks = ({ named }: NamedTrace): boolean => named.some((step) => step?.hasPicks);
 
 function stateOf({ variables, states, values }: NamedTrace, k: number): Values {
   return new Map(

@@ -17,6 +17,7 @@ import type {
   RecordedEvent,
   Values,
 } from '../recording/recording.ts';
+import { UnreadFields } from '../recording/unreadFields.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
@@ -226,7 +227,19 @@ export class TracePlan {
       }),
     );
     const events = trace.events.map((event) => this.#planned(this.#resolved(event)));
-    return { trace, start, snapshot, constants, events };
+    const notes = [...trace.notes, ...this.#unreadPicks(events).notes(trace.name)];
+    return { trace: { ...trace, notes }, start, snapshot, constants, events };
+  }
+
+  /** A pick that the action does not take may be one of its parameters under another name. */
+  #unreadPicks(events: readonly ResolvedEvent[]): UnreadFields {
+    const unread = new UnreadFields();
+    for (const { event, steps } of events.filter((each) => each.event.hasSpareArgs)) {
+      const params = steps.flatMap(({ action }) => this.model.actions.at(action)?.params ?? []);
+      for (const args of event.args)
+        unread.add(Object.fromEntries(args), params, ` (pick of ${event.actions.join(', ')})`);
+    }
+    return unread;
   }
 
   /** A copy that no step matches: its first observed variable gets a value that equals nothing. */

@@ -165,7 +165,8 @@ function stepOf(reader: StatesReader, at: string, row: Fields): NamedStep | unde
     // Picks of other actions are None.
     return tag === 'Some' && value !== undefined ? [[name, value] as const] : [];
   });
-  return reader.step(at, taken.slice(taken.lastIndexOf(':') + 1), Object.fromEntries(picks));
+  const action = taken.slice(taken.lastIndexOf(':') + 1);
+  return { ...reader.step(at, action, Object.fromEntries(picks)), hasPicks: true };
 }
 
 /** Collects the states of one trace; used by every form of trace files. */

@@ -15,6 +15,8 @@ export const traceCharsMax = 256 << 20;
 export interface NamedStep {
   readonly action: string;
   readonly args: ReadonlyMap<string, TlaValue>;
+  /** The arguments are Quint's picks, which may include those of other actions. */
+  readonly hasPicks?: boolean;
 }
 
 /** A trace with the argument names and metadata from its file. */

@@ -320,4 +320,21 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
       ['accepted', 'accepted', 'rejected'].map((verdict) => ({ verdict, judgedBy })),
     );
   });
+
+  it('refuses unknown arguments in ITF, except for the picks of Quint, which it lists', async () => {
+    const bound = await withWorker({});
+    const validate = async (call: Line): Promise<ValidateOutcome> => {
+      const states = [{ queue: [] }, { queue: [], ...call }];
+      await writeFile(join(folder, 'itf'), JSON.stringify({ vars: ['queue'], states }));
+      return validateTraces(bound, ['itf'], { from: folder });
+    };
+    await expect(validate({ '#meta': { action: 'Add', args: { node: 'n9' } } })).rejects.toThrow(
+      'Add has no parameter node',
+    );
+    const picks = { n: { tag: 'Some', value: 'n1' }, node: { tag: 'Some', value: 'n9' } };
+    expect(await validate({ 'mbt::actionTaken': 'Add', 'mbt::nondetPicks': picks })).toMatchObject({
+      verdict: 'ok',
+      traces: [{ notes: ['itf: fields that were not read: `node` (pick of Add)'] }],
+    });
+  });
 });
