@@ -26,6 +26,9 @@ export class NoValue extends Error {
   }
 }
 
+/** The condition of an `Assert` is false. */
+export class AssertFailed extends NoValue {}
+
 /** A search that would take more time or memory than it was given. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';

@@ -25,7 +25,7 @@ export function withPlace(error: unknown, program: Program, now: readonly Value[
     : new NoValue(what, place, { cause: error });
 }
 
-function placeIn(noting: Program, now: readonly Value[]): Span | undefined {
+export function placeIn(noting: Program, now: readonly Value[]): Span | undefined {
   const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = noting;
   const isFirst = now.length === 0;
   const claims = isFirst

@@ -14,7 +14,7 @@ import { cheapest, differenceOf, distance } from './differences.ts';
 import { distinct, EventSearch, type Position } from './eventSearch.ts';
 import { filterOf, matcherOf, updaterOf, valueIfAny } from './matching.ts';
 import { ifEvaluable, ProbedAction } from './probedAction.ts';
-import type { RecordedSteps } from './recordedSteps.ts';
+import type { FailedAssertion, RecordedSteps } from './recordedSteps.ts';
 import {
   bareRejection,
   propertyOf,
@@ -29,6 +29,7 @@ export interface Stuck {
   readonly lastMatched: ResolvedEvent | undefined;
   /** Every state that the spec can be in before the event. */
   readonly states: readonly State[];
+  readonly assertion?: FailedAssertion | undefined;
 }
 
 type Findings = Generator<Partial<Rejection>, void>;
@@ -98,8 +99,17 @@ function* startFindings(steps: RecordedSteps, starts: readonly RecordedStart[]):
 
 /** Without `isDetailed`, finds only the violated property, if there is one. */
 export function explainEvent(steps: RecordedSteps, stuck: Stuck, isDetailed = true): Rejection {
-  const { event, lastMatched, states } = stuck;
+  const { event, lastMatched, states, assertion } = stuck;
   const known = { ...bareRejection(event, lastMatched), states: states.length };
+  if (assertion !== undefined) {
+    const incomplete = `evaluation stopped at ${assertion.message}`;
+    return {
+      ...known,
+      falseGuard: assertion.guard,
+      state: shown(steps, assertion.state),
+      incomplete,
+    };
+  }
   return collected(known, new Diagnosis(steps, event).findings(states, isDetailed));
 }
 

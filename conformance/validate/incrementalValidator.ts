@@ -13,7 +13,7 @@ import { explainEvent, explainStart, type Stuck } from './explain.ts';
 import { isUndecided } from './judgedInNode.ts';
 import { loadSteps } from './loadSteps.ts';
 import { isSame } from './matching.ts';
-import { ActionError, type RecordedSteps } from './recordedSteps.ts';
+import { ActionError, FailedAssertion, type RecordedSteps } from './recordedSteps.ts';
 import type { Rejection } from './rejection.ts';
 import { constrainsSpec, CoverageCounter } from './traceCoverage.ts';
 import { TracePlan, type ResolvedEvent } from './tracePlan.ts';
@@ -113,7 +113,9 @@ export class IncrementalValidator {
       if (this.#rejection === undefined)
         withinLate(this.#limits, () => this.#advance(this.plan.resolve(recorded)));
     } catch (error) {
-      this.#giveUp(error, recorded);
+      if (error instanceof FailedAssertion)
+        this.#reject(this.plan.resolve(recorded), [error.state], error);
+      else this.#giveUp(error, recorded);
     }
     return this.#isOpen;
   }
@@ -131,14 +133,7 @@ export class IncrementalValidator {
         .through(event, [from.state])
         .map(({ base, state }) => this.#successor(from, event, base!, state)),
     );
-    if (after.length === 0) {
-      this.#rejection = explainEvent(this.#steps, {
-        event,
-        lastMatched: this.#lastMatched,
-        states,
-      });
-      return;
-    }
+    if (after.length === 0) return this.#reject(event, states);
     this.#candidates = distinct(after, rowOf);
     if (this.#candidates.length > candidatesMax)
       throw new LimitReached(
@@ -148,6 +143,11 @@ export class IncrementalValidator {
     this.#matched += 1;
     this.#coverage.add(event);
     this.#isConstrained ||= constrainsSpec(this.plan, event);
+  }
+
+  #reject(event: ResolvedEvent, states: readonly State[], assertion?: FailedAssertion): void {
+    const lastMatched = this.#lastMatched;
+    this.#rejection = explainEvent(this.#steps, { event, lastMatched, states, assertion });
   }
 
   #successor(from: Candidate, event: ResolvedEvent, base: State, state: State): Candidate {

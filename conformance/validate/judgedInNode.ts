@@ -109,10 +109,10 @@ export class InNode {
       const other = await this.#search(given, { recordings, causes: causesOf(lanes) });
       if (other.matched > found.matched) found = other;
     }
-    const { order, matched, states } = found;
+    const { order, matched, states, assertion } = found;
     if (matched === length) return { ...fitting(given, order), matched, judgedBy: 'engine' };
     const steps = await this.#stepsFor(given);
-    const stuck = { event: order[matched]!, lastMatched: order[matched - 1], states };
+    const stuck = { event: order[matched]!, lastMatched: order[matched - 1], states, assertion };
     const rejection =
       matched < 0
         ? explainStart(steps, given.trace.starts)

@@ -9,7 +9,7 @@ import type { Value } from '../engine/value/value.ts';
 import type { Cause } from '../recording/causes.ts';
 import type { RecordedStart } from '../recording/recording.ts';
 import { Int32List } from '../value/int32List.ts';
-import type { RecordedSteps } from './recordedSteps.ts';
+import { FailedAssertion, type RecordedSteps } from './recordedSteps.ts';
 import type { Numbered, Recordings } from './searchOrder.ts';
 import type { PlannedEvent } from './tracePlan.ts';
 
@@ -31,6 +31,8 @@ export interface SearchResult {
   readonly matched: number;
   /** The states after the matched events; all of them if an event is to blame. */
   readonly states: readonly State[];
+  /** Set if this ended the search. */
+  readonly assertion?: FailedAssertion;
 }
 
 /** Beside the variables, what a place in the search is: numbers all. */
@@ -87,7 +89,19 @@ export class OrderSearch {
       const way = last.way++;
       // Silent steps come last, where there are any.
       if (way + 1 >= lanes.length + Math.min(1, silentMax)) this.#open.pop();
-      const ways = way < lanes.length ? this.#taken(place, lanes[way]!) : this.#silently(place);
+      let ways: readonly Place[];
+      try {
+        ways = way < lanes.length ? this.#taken(place, lanes[way]!) : this.#silently(place);
+      } catch (error) {
+        // With several recordings, the order that led here is only a guess.
+        if (!(error instanceof FailedAssertion) || recordings.length > 1) throw error;
+        return {
+          ...this.#result(),
+          matched: place.at[0]!,
+          states: [place.state],
+          assertion: error,
+        };
+      }
       const isOnly = recordings.length === 1 && this.#open.length === 0;
       if (isOnly && this.#seen.size > seenMax) this.#forget();
       for (const next of ways) {

@@ -4,17 +4,20 @@
 import type { ActionProgram, CompileActions, State } from '../engine/actionProgram.ts';
 import { fromTla } from '../engine/fromTla.ts';
 import type { Program } from '../engine/program.ts';
-import { NoValue } from '../engine/refused.ts';
+import { AssertFailed, NoValue } from '../engine/refused.ts';
 import type { ArgumentFilter } from '../engine/routeSteps.ts';
 import type { Value } from '../engine/value/value.ts';
 import { variableBit } from '../engine/variableBit.ts';
-import { withPlace } from '../engine/whereFailed.ts';
+import { placeIn } from '../engine/whereFailed.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
 import type { RecordedStart } from '../recording/recording.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { Requirement } from '../spec/requirements.ts';
+import { placeOf, type Span } from '../spec/syntax.ts';
 import { modelValue } from '../value/value.ts';
+import { oneLine } from './guards.ts';
 import { filterOf, isSame, matcherOf, updaterOf, valueIfAny } from './matching.ts';
+import type { FalseGuard } from './rejection.ts';
 import { noneName } from './tools.ts';
 import {
   anyAction,
@@ -33,6 +36,17 @@ export interface Observation {
 
 /** An action cannot be evaluated in a state that the run may have reached. */
 export class ActionError extends NoValue {}
+
+/** Unlike other evaluation errors, a failed `Assert` rejects the run. */
+export class FailedAssertion extends ActionError {
+  constructor(
+    message: string,
+    readonly guard: FalseGuard,
+    readonly state: State,
+  ) {
+    super(message);
+  }
+}
 
 const impossible = { kind: 'is', value: modelValue(noneName) } as const;
 const recentMax = 256;
@@ -191,7 +205,7 @@ export class RecordedSteps {
       program.step(now, () => void found.push([...program.next]));
     } catch (error) {
       if (!(error instanceof NoValue)) throw error;
-      throw new ActionError((withPlace(error, program, now) as Error).message);
+      throw this.#failure(error, this.plan.spec.next, placeIn(program.noting(), now), now);
     }
     return found;
   }
@@ -205,10 +219,16 @@ export class RecordedSteps {
       if (!(error instanceof NoValue)) throw error;
       const noting = this.compile({ actions: [action], isNoting: true });
       valueIfAny(() => noting.act(action, now, filters, () => undefined));
-      const span = noting.failedAt();
-      const place = span === undefined ? '' : `${span.module}.tla:${span.line}:${span.column}: `;
-      throw new ActionError(`${place}${error.message}`);
+      throw this.#failure(error, action.name, noting.failedAt(), now);
     }
     return found;
+  }
+
+  #failure(error: NoValue, action: string, span: Span | undefined, now: State): ActionError {
+    if (span === undefined || span.line === 0) return new ActionError(error.message);
+    const message = `${span.module}.tla:${span.line}:${span.column}: ${error.message}`;
+    if (!(error instanceof AssertFailed)) return new ActionError(message);
+    const text = oneLine(this.plan.model.text(span));
+    return new FailedAssertion(message, { action, text, ...placeOf(span) }, now);
   }
 }

@@ -1,6 +1,6 @@
 // The rest of what compiled specs call: what belongs to no one kind of value.
 
-import { isEndless, NoValue, Refused } from '../refused.ts';
+import { AssertFailed, isEndless, NoValue, Refused } from '../refused.ts';
 import { asFunction, fromPairs, Rule } from './functions.ts';
 import { spend } from './budget.ts';
 import { asSet, elements } from './sets.ts';
@@ -66,7 +66,7 @@ export function lacks(variable: number): never {
 
 export function asserted(holds: boolean, message: () => Value): true {
   if (holds) return true;
-  throw new NoValue(`Assert: ${show(message())}`);
+  throw new AssertFailed(`Assert: ${show(message())}`);
 }
 
 /** Of a tuple that names are given to. */

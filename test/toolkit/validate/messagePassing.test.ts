@@ -118,7 +118,8 @@ const validated = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
 
 async function followed(bound: HeldTo, name: string): Promise<ValidateOutcome> {
   const validator = await createIncrementalValidator(bound);
-  const [trace] = (await readTraces([name], { from: folder, modelValues: new Set() })).traces;
+  const { modelValues } = validator;
+  const [trace] = (await readTraces([name], { from: folder, modelValues })).traces;
   await validator.start(trace!);
   for (const event of trace!.events) validator.push(event);
   return validator.outcome();
@@ -336,5 +337,23 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
       verdict: 'ok',
       traces: [{ notes: ['itf: fields that were not read: `node` (pick of Add)'] }],
     });
+  });
+
+  it.each([
+    ['named', [add(), add()]],
+    ['unnamed', [add(), { changed: { queue: [] } }]],
+    ['snapshot', [{ state: { queue: [1] }, snapshot: true }, add(), add()]],
+  ])('rejects a failed Assert, also event by event: %s', async (name, run) => {
+    const bound = await withWorker({ [name]: run });
+    const rejection = {
+      event: { line: 3 },
+      falseGuard: { text: 'Assert(load[n] < 1, "full")', line: 9 },
+    };
+    const expected = {
+      verdict: 'violation',
+      traces: [{ matched: 1, judgedBy: 'engine', rejection }],
+    };
+    expect(await validateTraces(bound, [name], { from: folder })).toMatchObject(expected);
+    expect(await followed(bound, name)).toMatchObject(expected);
   });
 });
