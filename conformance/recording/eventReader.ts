@@ -94,6 +94,10 @@ export class EventReader {
     return [...this.#notes, ...broken, ...this.#unread.notes(name)];
   }
 
+  lines(texts: Iterable<string>): void {
+    for (const text of texts) this.line(text);
+  }
+
   line(text: string): void {
     this.#line += 1;
     if (text.trim() === '') return;

@@ -19,6 +19,7 @@ import {
 import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Change } from './change.ts';
 import type { Recording } from './recording.ts';
+import { finishesWithin } from './timeLimit.ts';
 
 type Json = Record<string, unknown>;
 
@@ -26,9 +27,16 @@ const next = 'Correct the mapping, or return nothing to skip such lines. See doc
 const mappedEventFields = [...eventFields, 'line'];
 const depthMax = 200;
 
+interface MappedReaderOptions extends ReaderOptions {
+  readonly hash?: Hash;
+  /** How long the mapping may take for one line. */
+  readonly lineMsMax?: number;
+}
+
 export class MappedReader extends EventReader {
   readonly #mapping: MappingModule;
   readonly #file: string;
+  readonly #lineMsMax: number;
   readonly #hash: Hash | undefined;
   /** Header fields are collected until the first event. */
   #header: { fields: Json; line: number } | undefined;
@@ -37,14 +45,28 @@ export class MappedReader extends EventReader {
   #read = 0;
   #skipped = 0;
 
-  constructor(mapping: MappingModule, o: ReaderOptions & { readonly hash?: Hash }) {
+  constructor(mapping: MappingModule, o: MappedReaderOptions) {
     super(o);
     this.#mapping = mapping;
     this.#file = o.name;
     this.#hash = o.hash;
+    this.#lineMsMax = o.lineMsMax ?? 10_000;
     this.#header = { fields: { bisim: 'trace', version: 1, process: o.name }, line: 1 };
     if (mapping.header !== undefined) this.#addHeader(mapping.header);
     this.#line = 0;
+  }
+
+  /** Lines share a time limit in short slices, so only a single slow line can exceed it. */
+  override lines(texts: Iterable<string>): void {
+    const rest = texts[Symbol.iterator]();
+    let text = rest.next();
+    while (!text.done) {
+      this.#limited(() => {
+        const sliceEnd = performance.now() + this.#lineMsMax / 100;
+        for (; !text.done && performance.now() < sliceEnd; text = rest.next())
+          this.line(text.value);
+      });
+    }
   }
 
   override line(text: string): void {
@@ -60,7 +82,7 @@ export class MappedReader extends EventReader {
   /** Only a failure to parse is evidence that a last line without a newline was truncated. */
   override last(text: string): void {
     try {
-      this.line(text);
+      this.lines([text]);
     } catch (error) {
       const isUnparsed = error instanceof UsageError && error.cause instanceof SyntaxError;
       if (!isUnparsed || this.#read === 0 || isWhole(text)) throw error;
@@ -74,7 +96,8 @@ export class MappedReader extends EventReader {
 
   override end(): void {
     const { end } = this.#mapping;
-    if (end !== undefined) for (const item of this.#call(end)) this.#addItem(item);
+    if (end !== undefined)
+      this.#limited(() => this.#call(end).forEach((item) => this.#addItem(item)));
     this.#emitHeader();
   }
 
@@ -87,6 +110,16 @@ export class MappedReader extends EventReader {
 
   override fail(message: string): never {
     throw new UsageError('mapping', `${this.#place()}: in the mapping's result, ${message}`, next);
+  }
+
+  #limited(work: () => void): void {
+    if (finishesWithin(this.#lineMsMax, work)) return;
+    const message = `${this.#place()}: the mapping did not return within ${this.#lineMsMax / 1000} s`;
+    throw new UsageError(
+      'mapping',
+      message,
+      'Look for an endless loop or a slow regular expression.',
+    );
   }
 
   #place(): string {

@@ -27,7 +27,7 @@ export async function readRecording(path: string, o: ReadRecording): Promise<Rec
   const splitter = new LineSplitter(o.name);
   for await (const bytes of textOf(path, o)) {
     o.hash?.update(bytes);
-    for (const line of splitter.lines(bytes)) reader.line(line);
+    reader.lines(splitter.lines(bytes));
     if (reader.count > eventsMax) {
       throw new UsageError(
         'too-long',

@@ -57,15 +57,18 @@ export function mappedStateRecording(
 ): Recording {
   const json = (values: Values): JsonValue => encodeValue(Object.fromEntries(values), 'a state');
   const constants = constantsOf(trace, declared);
-  reader.restartLineNumbers(0);
-  reader.line(
-    JSON.stringify({ header: { state: json(stateOf(trace, 0)), constants: json(constants) } }),
-  );
-  for (let k = 1; k < trace.length; k++) {
-    const step = trace.named[k - 1];
-    const call = step && { action: step.action, args: json(step.args) };
-    reader.line(JSON.stringify({ ...call, changed: json(stateOf(trace, k)), partial: true }));
+  function* lines(): Generator<string> {
+    yield JSON.stringify({
+      header: { state: json(stateOf(trace, 0)), constants: json(constants) },
+    });
+    for (let k = 1; k < trace.length; k++) {
+      const step = trace.named[k - 1];
+      const call = step && { action: step.action, args: json(step.args) };
+      yield JSON.stringify({ ...call, changed: json(stateOf(trace, k)), partial: true });
+    }
   }
+  reader.restartLineNumbers(0);
+  reader.lines(lines());
   reader.end();
   const recording = reader.recording();
   const hasSpareArgs = hasPicks(trace);

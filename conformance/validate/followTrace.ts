@@ -153,20 +153,23 @@ class Follower {
   }
 
   async #checkLines(lines: Iterable<string>): Promise<void> {
-    let sliceEnd = performance.now() + sliceMs;
-    for (const line of lines) {
-      this.#reader.line(line);
+    try {
+      this.#reader.lines(lines);
+    } catch (error) {
+      // A rejection takes precedence over a later line that cannot be read.
       await this.#checkEvents();
+      if (!this.#isStopped) throw error;
+    }
+    await this.#checkEvents();
+  }
+
+  async #checkEvents(): Promise<void> {
+    let sliceEnd = performance.now() + sliceMs;
+    for (const event of this.#reader.drain()) {
       if (performance.now() > sliceEnd) {
         await setImmediate();
         sliceEnd = performance.now() + sliceMs;
       }
-      if (this.#isStopped) return;
-    }
-  }
-
-  async #checkEvents(): Promise<void> {
-    for (const event of this.#reader.drain()) {
       if (this.#phase === 'waiting') await this.#start();
       if (this.#isStopped) return;
       if (this.#phase === 'checking') this.#check(event);

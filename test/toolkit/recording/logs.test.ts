@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
+import { MappedReader } from '../../../conformance/recording/mappedReader.ts';
 import type { MergedTrace } from '../../../conformance/recording/mergeRecordings.ts';
 import { readTraces, type ReadTraces } from '../../../conformance/validate/readTraces.ts';
 import { ToyProject } from '../toyProject.ts';
@@ -103,6 +104,15 @@ describe('a mapping', () => {
     );
     await expect(trace).rejects.toThrow(message);
     await expect(trace).rejects.toThrow(/^log:3: /);
+  });
+
+  it('is stopped at the line where it hangs', () => {
+    const map = (text: string): undefined => {
+      while (text === 'endless');
+    };
+    const o = { name: 'log', modelValues: new Set<string>(), lineMsMax: 500 };
+    const reader = new MappedReader({ path: 'map.ts', map }, o);
+    expect(() => reader.lines(['a', 'endless', 'b'])).toThrow('log:2: the mapping did not return');
   });
 
   it('must be a function', async () => {

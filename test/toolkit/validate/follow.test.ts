@@ -142,6 +142,10 @@ describe.skipIf(!hasJava)('following a log', () => {
     expect((await followPipe(lines(header, ...events))).verdict).toBe(verdict);
   });
 
+  it('reports a rejection although a later line is malformed', async () => {
+    expect((await followPipe(lines(header, grant, { action: 7 }))).verdict).toBe('violation');
+  });
+
   it('checks the initial state and an unterminated last line', async () => {
     const start = await followPipe(lines({ ...header, state: { holder: 'bob' } }, ask));
     expect(start).toMatchObject({ verdict: 'violation', problems: [] });
