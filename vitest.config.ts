@@ -60,6 +60,7 @@ const mocking = [
   'test/services/local/freePorts.test.ts',
   'test/simulation/transactionStep/holdTransactions.test.ts',
   'test/storage/log/plantedBugs.test.ts',
+  'test/toolkit/validate/judgedByTlc.test.ts',
 ];
 
 const jars = cacheFolder('jar');

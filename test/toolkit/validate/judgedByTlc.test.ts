@@ -1,0 +1,36 @@
+// How traces share TLC's time. TLC is replaced, because real timeouts are slow and depend on load.
+import { expect, it, vi } from 'vitest';
+import * as batchRuns from '../../../conformance/validate/batchRuns.ts';
+import { TlcJudge } from '../../../conformance/validate/judgedByTlc.ts';
+import type { PlannedTrace } from '../../../conformance/validate/tracePlan.ts';
+
+it('reruns a batch that timed out trace by trace, each with a share of the time', async () => {
+  const runs: string[] = [];
+  vi.spyOn(batchRuns, 'runBatch').mockImplementation((batch, { limits }) => {
+    const names = batch.map(({ trace }) => trace.name);
+    runs.push(`${names.join()} in ${limits.timeoutMs}`);
+    const isHard = names.includes('hard');
+    const reached = {
+      matched: batch.map(() => (isHard ? 0 : 1)),
+      failures: new Map(),
+      violated: new Map(),
+      seconds: 0,
+      jar: '',
+      version: '',
+      ...(isHard && { cut: { kind: 'timeout', message: 'timed out' } }),
+    };
+    return Promise.resolve({ batch, reached, spoilt: [] });
+  });
+  const judge = new TlcJudge({
+    plan: { spec: { declarations: { variables: ['x'] } } },
+    limits: { timeoutMs: 60_000 },
+    errors: new Map(),
+  } as unknown as ConstructorParameters<typeof TlcJudge>[0]);
+  const traces = ['hard', 'easy'].map((name) => ({ trace: { name }, events: [{}] }));
+  const judgements = await judge.judge(traces as unknown as PlannedTrace[]);
+  expect(runs).toEqual(['hard,easy in 60000', 'hard in 30000', 'easy in 30000']);
+  expect(judgements.map(({ matched, open, rejection }) => ({ matched, open, rejection }))).toEqual([
+    { matched: 0, open: 'hard: timed out' },
+    { matched: 1 },
+  ]);
+});
