@@ -17,6 +17,7 @@ import type { Turns } from '../turns.ts';
 
 /** Steps one attempt to make a violation smaller may take. */
 export const attemptSteps = 20_000;
+const seed = 7;
 
 /** The violation made small, in words. */
 export function* whySequential(
@@ -33,11 +34,9 @@ export function* whySequential(
   }
   const limits: SequentialBudget = { maxSteps: attemptSteps, untilMs, maxMemoryBytes: Infinity };
   const relaxed = { ...columns, status };
-  const search = function* (): Turns<SequentialSearch> {
-    return new SequentialSearch(yield* inputOf(relaxed, model), 7);
-  };
   const violates = function* (): Turns<boolean> {
-    return (yield* (yield* search()).run(limits)) === 'violation';
+    const search = new SequentialSearch(yield* inputOf(relaxed, model), seed);
+    return (yield* search.run(limits)) === 'violation';
   };
   const rows = (): number[] => [...status.keys()].filter((row) => status[row] === OK);
   const pure = new Set(input.operations.filter((each) => each.pure).map(({ row }) => row));
@@ -56,12 +55,13 @@ export function* whySequential(
   // Writes that need not have happened are shown only where they still matter.
   for (const row of status.keys())
     if (status[row] === INFO && columns.status[row] === OK) status[row] = FAIL;
-  const last = yield* search();
+  const core = yield* inputOf(relaxed, model);
+  const last = new SequentialSearch(core, seed);
   yield* last.run({ ...limits, untilMs: Infinity });
   const operationsInvolved = [...status.keys()]
     .filter((row) => status[row] !== FAIL)
     .map((row) => operationAt(columns, row));
-  const longestPrefix = yield* prefixOf(relaxed, model, last);
+  const longestPrefix = prefixOf(relaxed, core, last);
   const reason =
     `no order of these ${operationsInvolved.length} operations preserves program order ` +
     `and is legal${stuckAt(longestPrefix)}`;
@@ -75,8 +75,12 @@ function stuckAt({ placed, refused }: LongestPrefix): string {
   return `: at best ${placed} can be placed, and then ${operationText(first.operation)} is ${first.why}`;
 }
 
-function* prefixOf(columns: Columns, model: Model, search: SequentialSearch): Turns<LongestPrefix> {
-  const input = yield* inputOf(columns, model);
+/** `input` must be the search's own: a machine numbers states as it reaches them. */
+function prefixOf(
+  columns: Columns,
+  input: SequentialInput,
+  search: SequentialSearch,
+): LongestPrefix {
   const rowOf = (op: number): number => (input.operations[op] as Placed).row;
   const taken = new Set(search.best);
   const shown = (part: number): string => {
@@ -87,12 +91,8 @@ function* prefixOf(columns: Columns, model: Model, search: SequentialSearch): Tu
     if (op === undefined) return [];
     const operation = operationAt(columns, rowOf(op));
     const state = shown((input.operations[op] as Placed).part);
-    return [
-      {
-        operation,
-        why: `impossible, or a dead end, while ${showValue(operation.key)} is ${state}`,
-      },
-    ];
+    const subject = operation.key === null ? 'the state' : showValue(operation.key);
+    return [{ operation, why: `impossible, or a dead end, while ${subject} is ${state}` }];
   });
   const operations = search.best.map((op) => operationAt(columns, rowOf(op)));
   const placed = operations.length;

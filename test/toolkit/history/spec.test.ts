@@ -315,3 +315,15 @@ it('either parses a damaged rule so that it round-trips, or rejects it as a usag
     expect(parseRule(ruleText(rule)), text).toEqual(rule);
   }
 });
+
+it('shows the state at which a sequential order gets stuck', () => {
+  const model: Model = {
+    name: 'once',
+    operations: ['take'],
+    init: 'free',
+    step: (state) => (state === 'free' ? 'taken' : undefined),
+  };
+  const take = { op: 'take', key: null, value: null, result: null, status: 'ok' } as const;
+  const history = [1, 2].map((process) => ({ ...take, process, invoke: 1, return: 2 }));
+  expect(checkSequential(history, model).reason).toContain('while the state is "taken"');
+});
