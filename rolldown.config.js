@@ -76,7 +76,7 @@ const testMode = defineConfig({
     dir: `${quick}-triad`,
     cleanDir: true,
     comments: false,
-    minify: { mangle: false, compress: false },
+    minify: { mangle: false, compress: false, codegen: { asciiOnly: true, removeWhitespace: true } },
   },
 });
 
