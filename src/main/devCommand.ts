@@ -23,6 +23,7 @@ export interface DevFlags extends RegionsFlags {
   readonly inProcess: boolean;
   readonly test: boolean;
   readonly stale?: number;
+  readonly sharedDb: boolean;
   readonly host?: string;
   readonly allowRemote: boolean;
 }
@@ -97,6 +98,11 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
         brief:
           'Like --test, but eventually consistent reads and indexes lag, reproducibly for this seed',
         optional: true,
+      },
+      sharedDb: {
+        kind: 'boolean',
+        brief: 'With --test, show clients of all regions the same tables, as a full region does',
+        default: false,
       },
       host: {
         kind: 'parsed',

@@ -9,14 +9,14 @@ const defaultPort = 8000;
 const needFullRegion = ['data', 'record', 'held', 'canaries', 'regions', 'region'] as const;
 
 export async function runTestMode(flags: DevFlags, ended: Promise<void>): Promise<void> {
-  const { host, allowRemote, stale, throttle, port = defaultPort } = flags;
+  const { host, allowRemote, stale, throttle, sharedDb, port = defaultPort } = flags;
   const unsupported = needFullRegion.find((name) => (flags[name] ?? false) !== false);
   if (unsupported !== undefined)
     throw new BadConfig(
       `--${unsupported} needs a full region, but ${flags.test ? '--test' : '--stale'} runs ` +
         'a minimal one in memory. Omit one of the two.',
     );
-  const server = await startTestServer({ host, port, allowRemote, stale, throttle });
+  const server = await startTestServer({ host, port, allowRemote, stale, throttle, sharedDb });
   const settings = Object.entries(server.env).map(([name, value]) => `${name}=${value}`);
   const reads =
     stale === undefined

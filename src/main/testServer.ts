@@ -22,6 +22,8 @@ export interface TestServerOptions {
   readonly allowRemote?: boolean | undefined;
   /** A seed (a whole number) that makes eventually consistent reads and indexes reproducibly stale. */
   readonly stale?: number | undefined;
+  /** Shows clients of all regions the same tables. Default: false, each region has its own. */
+  readonly sharedDb?: boolean | undefined;
   /** Throttles requests that exceed a table's capacity. Default: false. */
   readonly throttle?: boolean | undefined;
 }
@@ -77,10 +79,16 @@ function loadTestEndpoint(): Promise<typeof testEndpoint> {
  */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   check(options);
-  const { host = loopback, port: wanted = 0, stale, throttle = false } = options;
+  const { host = loopback, port: wanted = 0, stale, throttle = false, sharedDb = false } = options;
   if (wanted !== 0) await endpointFree({ host, port: wanted });
   const { startTestEndpoint } = await loadTestEndpoint();
-  const { port, close } = await startTestEndpoint({ host, port: wanted, stale, throttle });
+  const { port, close } = await startTestEndpoint({
+    host,
+    port: wanted,
+    stale,
+    throttle,
+    sharedDb,
+  });
   const endpoint = endpointUrl({ host, port });
   const env = {
     AWS_ENDPOINT_URL_DYNAMODB: endpoint,

@@ -145,6 +145,28 @@ describe('test mode', () => {
     expect(versionOf((await db.getItem({ TableName, Key })).Item)).toBe(40);
   });
 
+  it('keeps regions apart, unless they share a database', async () => {
+    const abroad = ({ endpoint }: TestServer): DynamoDB =>
+      new DynamoDB({ ...clientConfig(endpoint), region: 'eu-west-1' });
+    const { db, server } = await started();
+    await abroad(server).createTable(indexedTable);
+    await abroad(server).putItem({ TableName, Item: version(1) });
+    expect((await abroad(server).scan({ TableName, IndexName })).Count).toBe(1);
+    expect((await db.scan({ TableName })).Count).toBe(0);
+    const shared = await started({ sharedDb: true });
+    expect((await abroad(shared.server).listTables({})).TableNames).toEqual([TableName]);
+  });
+
+  it('sorts sets, but not lists', async () => {
+    const { db } = await started();
+    const [low, high] = [Uint8Array.of(0), Uint8Array.of(255)];
+    const L = [{ SS: ['b', 'a'] }, { NS: ['10', '9'] }, { BS: [high, low] }];
+    await db.putItem({ TableName, Item: { ...Key, SS: { L } } });
+    expect((await db.getItem({ TableName, Key })).Item!['SS']).toEqual({
+      L: [{ SS: ['a', 'b'] }, { NS: ['9', '10'] }, { BS: [low, high] }],
+    });
+  });
+
   it('reports its port, holds it until closed, and keeps no data', async () => {
     const { db, server } = await started();
     const { port } = server;

@@ -6,12 +6,14 @@
 import { subjectOf } from '../../services/availability/subject.ts';
 import { answer } from '../answer.ts';
 import type { Caller, Context } from '../context.ts';
+import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';
 import { countItems } from '../maintenance/counting.ts';
 import { askedIn } from '../policy/authorization.ts';
 import type { Table } from '../table/table.ts';
 import { isTableName } from '../table/tableArn.ts';
+import { sortSets } from './sortSets.ts';
 import type { StaleReads } from './staleReads.ts';
 
 interface Request {
@@ -37,7 +39,17 @@ async function runToCompletion(request: Request, context: Context): Promise<Json
   const deferred: Parameters<Context['later']>[0][] = [];
   const later: Context['later'] = (work) => void deferred.push(work);
   try {
-    return await answer(request.operation, request.json, { ...context, later }, request.caller);
+    const response = await answer(
+      request.operation,
+      request.json,
+      { ...context, later },
+      request.caller,
+    );
+    sortSets(response);
+    return response;
+  } catch (error) {
+    if (error instanceof ApiError) sortSets(error.body);
+    throw error;
   } finally {
     for (const work of deferred) await work(neverAborted);
     await context.feed.drain();

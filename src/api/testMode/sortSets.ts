@@ -1,0 +1,27 @@
+/** The order of a set is unspecified, but DynamoDB Local sorts it, and suites compare sets as arrays. */
+import { compareNumbers } from '../../item/number.ts';
+
+type Compare = (a: string, b: string) => number;
+
+const byBytes =
+  (encoding: BufferEncoding): Compare =>
+  (a, b) =>
+    Buffer.compare(Buffer.from(a, encoding), Buffer.from(b, encoding));
+
+const orders = new Map<string, Compare>([
+  ['SS', byBytes('utf8')],
+  ['NS', compareNumbers],
+  ['BS', byBytes('base64')],
+]);
+
+/** Sorts every set in a response body, in place. */
+export function sortSets(json: unknown): void {
+  if (typeof json !== 'object' || json === null) return;
+  for (const [name, value] of Object.entries(json)) {
+    const order = orders.get(name);
+    // An attribute with such a name holds an object, and table names are longer.
+    if (order !== undefined && Array.isArray(value))
+      Object.assign(json, { [name]: (value as string[]).toSorted(order) });
+    else sortSets(value);
+  }
+}
