@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import pino from 'pino';
 import type * as DevRegionModule from '../../src/services/local/devRegion.ts';
 import type * as FreePortsModule from '../../src/services/local/freePorts.ts';
+import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Endpoint } from './signed.ts';
 
 export interface Target {
@@ -17,6 +18,11 @@ export interface Target {
 
 interface Missing {
   readonly missing: string;
+}
+
+export interface Triad extends Target {
+  readonly build: string;
+  readonly config: RegionConfig;
 }
 
 const repository = resolve(import.meta.dirname, '../..');
@@ -32,6 +38,8 @@ const freePort = async (): Promise<number> => {
 
 export interface RegionOptions {
   readonly folder: string;
+  /** The `dist/src` folder to run. Default: this checkout's. */
+  readonly build?: string;
   readonly groups: number;
   /** A folder for a CPU profile of each process. */
   readonly profile: string | undefined;
@@ -42,9 +50,9 @@ export interface RegionOptions {
 }
 
 /** Three storage nodes whose logs are on the disk, and an endpoint, each a process. */
-export async function startTriad(o: RegionOptions): Promise<Target> {
-  const { folder, groups, profile, hasMetadata } = o;
-  const module = join(built, 'services/local/devRegion.js');
+export async function startTriad(o: RegionOptions): Promise<Triad> {
+  const { folder, groups, profile, hasMetadata, build = built } = o;
+  const module = join(build, 'services/local/devRegion.js');
   const { startDevRegion } = (await import(module)) as typeof DevRegionModule;
   const [port, controlPort] = [await freePort(), await freePort()];
   const profiled = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
@@ -52,12 +60,14 @@ export async function startTriad(o: RegionOptions): Promise<Target> {
     ...{ folder, groups, hasMetadata, inMemory: false, controlPort },
     endpoint: { port, auth: true, throttle: o.throttle === true },
     logger: pino({ level: 'silent' }),
-    program: [process.execPath, ...profiled, triadProgram],
+    program: [process.execPath, ...profiled, join(build, 'main.js')],
   });
   const { nodes, metadata = [] } = region.region;
   const roles = [...[...nodes, ...metadata].map(({ id }) => id), 'control', 'endpoint'];
   return {
     name: hasMetadata ? 'triad' : 'bare',
+    build,
+    config: region.region,
     at: { host, port },
     pids: new Map(roles.map((role) => [role, region.process(role)?.pid ?? 0])),
     close: () => region.close(),

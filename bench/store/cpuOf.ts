@@ -2,7 +2,7 @@
  * What processes have used: CPU seconds of all their threads, and memory, from /proc. Only Linux
  * tells it; elsewhere nothing is said.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 /** Ticks a second, which Linux promises to programs. */
 const ticks = 100;
@@ -17,6 +17,23 @@ export function cpuOf(pid: number): number {
   // The second field is the program's name in parentheses, and may hold anything.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticks;
+}
+
+const counter = (path: string, name: string): number =>
+  Number(new RegExp(`^${name}:\\s+(\\d+)$`, 'm').exec(readFileSync(path, 'utf8'))?.[1]);
+
+/** Write system calls to sockets, files and event descriptors. */
+export function writeCallsOf(pid: number): number {
+  const path = `/proc/${pid}/io`;
+  return existsSync(path) ? counter(path, 'syscw') : NaN;
+}
+
+/** Voluntary context switches of all threads. */
+export function wakeUpsOf(pid: number): number {
+  if (!isTold) return NaN;
+  return readdirSync(`/proc/${pid}/task`)
+    .map((thread) => counter(`/proc/${pid}/task/${thread}/status`, 'voluntary_ctxt_switches'))
+    .reduce((sum, count) => sum + count, 0);
 }
 
 const kilobytes = (text: string, name: string): number =>
