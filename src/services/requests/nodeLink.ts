@@ -46,6 +46,9 @@ export interface WriteTimes {
   readonly validMs: number;
 }
 
+/** How long a small request waits for one node before another is tried. */
+export const answerMs = 1_000;
+
 const sweepMs = 50;
 /**
  * A link on which questions go unanswered for so long, all of them, is made anew: what was sent before
@@ -172,7 +175,8 @@ export class NodeLink {
   ): Promise<Answer> {
     const { clock } = this.#o;
     const endMs = clock.nowMs() + timeoutMs;
-    const time = await this.#timeOf(timeoutMs);
+    // Other writes share this query, and must not inherit the longer wait of a large one.
+    const time = await this.#timeOf(Math.min(timeoutMs, answerMs));
     const leftMs = endMs - clock.nowMs();
     // Whoever does not tell his time may be anything, and is taken for one that took the write.
     if (typeof time === 'string') return time;

@@ -16,9 +16,9 @@ import type { Wire } from '../../../src/world/wire.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-type Answering = (port: number, request: Request) => Omit<Response, 'id'>;
+type Answering = (port: number, request: Request) => Omit<Response, 'id'> & { afterMs?: number };
 
-/** An answer takes a millisecond. */
+/** An answer takes a millisecond by default. */
 function wireTo(answerOf: Answering): Wire {
   return {
     listen: () => Promise.reject(new Error('nobody listens here')),
@@ -26,8 +26,9 @@ function wireTo(answerOf: Answering): Wire {
       const answer = (content: Uint8Array): void => {
         const request = readRequest(new ByteReader(content));
         const to = new ByteWriter();
-        writeResponse(to, { id: request.id, ...answerOf(port, request) });
-        setTimeout(() => frame(Buffer.from(to.take()), link), 1);
+        const { afterMs = 1, ...response } = answerOf(port, request);
+        writeResponse(to, { id: request.id, ...response });
+        setTimeout(() => frame(Buffer.from(to.take()), link), afterMs);
       };
       const link = {
         send: (content: Uint8Array) => {
@@ -111,3 +112,26 @@ it('a write is given up at once that a leader cannot tell of any more', async ()
   expect(String(error)).toContain('has forgotten it');
   client.close();
 });
+
+it.each([
+  { length: 1_000, limitMs: 10_000, afterMs: 2_500, sentAtSeconds: [0, 1] },
+  { length: 300_000, limitMs: 10_000, afterMs: 2_500, sentAtSeconds: [0] },
+  { length: 1_000_000, limitMs: 10_000, afterMs: 60_000, sentAtSeconds: [0, 3] },
+  { length: 300_000, limitMs: 2_000, afterMs: 60_000, sentAtSeconds: [0, 1] },
+])(
+  'sends $length bytes at seconds $sentAtSeconds, given $limitMs ms and a reply after $afterMs ms',
+  async ({ length, limitMs, afterMs, sentAtSeconds }) => {
+    const startMs = performance.now();
+    const sent: number[] = [];
+    const client = clientOf(3, (_, { group }) => {
+      if (group === timeGroup) return { status: 'noGroup', value: '0', leader: '' };
+      sent.push(Math.floor((performance.now() - startMs) / 1_000));
+      return { status: 'ok', value: null, leader: '', afterMs: sent.length === 1 ? afterMs : 1 };
+    });
+    const written = client.put('k', 'v'.repeat(length), { timeoutMs: limitMs });
+    await vi.advanceTimersByTimeAsync(limitMs);
+    await written;
+    expect(sent).toEqual(sentAtSeconds);
+    client.close();
+  },
+);
