@@ -28,8 +28,15 @@ const options: RunOptions = {
 
 /** Includes servers that are still starting, so that an interrupt stops them too. */
 const servers: Promise<{ close(): Promise<void> }>[] = [];
+let isStopping = false;
+
+async function stopServers(): Promise<void> {
+  isStopping = true;
+  await Promise.allSettled(servers.map(async (server) => (await server).close()));
+}
 
 async function triad(system: string, checkout: string, folder: string): Promise<Workload[]> {
+  if (isStopping) throw new Error('interrupted');
   const starting = startTriad({
     folder: join(folder, system),
     build: resolve(checkout, 'dist/src'),
@@ -119,5 +126,5 @@ process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRet
 const isInterrupted = await Promise.race([
   run(folder).then(() => false),
   interrupted.then(() => true),
-]).finally(() => Promise.allSettled(servers.map(async (server) => (await server).close())));
+]).finally(stopServers);
 if (isInterrupted) process.exit(130);
