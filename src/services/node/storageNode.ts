@@ -227,7 +227,6 @@ export class StorageNode {
   }
 
   #settle(): void {
-    this.#settling = false;
     if (this.#ended) return;
     this.#trustClock();
     this.#space.check();
@@ -237,6 +236,8 @@ export class StorageNode {
       this.#dirty.delete(replica);
       this.#archiver?.changed(replica.group);
     }
+    // Cleared only now, or the output that is flushed below would schedule another, empty turn.
+    this.#settling = false;
     this.#answers.flush();
     this.#links.peers.flush();
   }

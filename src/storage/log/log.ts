@@ -40,6 +40,8 @@ export interface LogOptions {
   readonly segmentBytesMax: number;
   /** Entries that may wait to be written; more are refused. */
   readonly pendingMax: number;
+  /** Awaited before each write; entries appended meanwhile share its fsync. Must not reject. */
+  readonly gather?: () => Promise<void>;
   /** Called with every entry that is appended: what is kept once it is durable. */
   readonly onAppend?: (kept: Promise<number>) => void;
   /** Called on opening with every valid or repaired record, in order. */

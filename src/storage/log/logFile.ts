@@ -278,9 +278,10 @@ export class LogFile implements Log {
   }
 
   async #flush(): Promise<void> {
-    // What comes in the same turn shares the first fsync.
-    await Promise.resolve();
-    while (this.#waiting.length > 0 && this.#failure === undefined) await this.#flushBatch();
+    do {
+      await this.#options.gather?.();
+      if (this.#failure === undefined) await this.#flushBatch();
+    } while (this.#waiting.length > 0 && this.#failure === undefined);
     this.#flushing = undefined;
   }
 

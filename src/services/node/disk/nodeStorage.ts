@@ -128,9 +128,12 @@ export class NodeStorage {
     const images = new Map<number, ImageReader>();
     const ends = new EndedGroups();
     let appended = (_: Promise<unknown>): void => undefined;
+    const turn = (): Promise<void> => new Promise((done) => o.clock.soon(done));
     const log = await LogFile.open(o.disk, {
       segmentBytesMax: (o.limits ?? usualLimits).segmentBytes,
       pendingMax,
+      // One fsync then covers the input of all sockets that are readable, not only the first.
+      gather: turn,
       onAppend: (kept) => appended(kept),
       onWithheld: (entry) => ends.note(entry),
       onRecord: (entry) => {
@@ -145,7 +148,6 @@ export class NodeStorage {
       let end = (_: Error): void => undefined;
       const failed = (error: Error): void => end(error);
       let logged = (_: ReadonlyMap<number, number>): Promise<unknown> => Promise.resolve();
-      const turn = (): Promise<void> => new Promise((done) => o.clock.soon(done));
       const options: ItemStoreOptions = {
         pendingBytesMax,
         failed,
