@@ -63,7 +63,7 @@ class LaggingItems extends ItemClient {
   }
 }
 
-/** Requires that requests run one at a time, and that indexes are current between them. */
+/** Requires that requests run one at a time, and that indexes are current before each. */
 export class StaleReads {
   readonly #region: MemoryRegion;
   readonly #seed: number;

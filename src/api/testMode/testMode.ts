@@ -20,6 +20,7 @@ interface Request {
   readonly operation: string;
   readonly json: Json;
   readonly caller: Caller | undefined;
+  readonly writesItems: boolean;
 }
 
 /** The work of a request is finite, and fails by itself once the region is closed. */
@@ -52,7 +53,6 @@ async function runToCompletion(request: Request, context: Context): Promise<Json
     throw error;
   } finally {
     for (const work of deferred) await work(neverAborted);
-    await context.feed.drain();
   }
 }
 
@@ -66,21 +66,29 @@ export class TestMode {
     this.#stale = stale;
   }
 
-  answer(operation: string, json: Json, context: Context, caller?: Caller): Promise<Json> {
-    const answered = this.#previous.then(() => this.#run({ operation, json, caller }, context));
-    this.#previous = answered.catch(() => undefined);
-    return answered;
+  async answer(operation: string, json: Json, context: Context, caller?: Caller): Promise<Json> {
+    const writesItems = subjectOf(operation, json)?.kind === 'write';
+    const request = { operation, json, caller, writesItems };
+    const response = await this.#enqueue(() => this.#run(request, context));
+    // Queued behind the writes that have arrived meanwhile, so that they share one index update.
+    if (writesItems) await this.#enqueue(() => context.feed.drain());
+    return response;
+  }
+
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#previous.then(work);
+    this.#previous = done.catch(() => undefined);
+    return done;
   }
 
   async #run(request: Request, context: Context): Promise<Json> {
-    // TTL deletes items between requests.
-    await context.feed.drain();
-    const { operation, json } = request;
+    const { operation, writesItems } = request;
+    // Reads and snapshots must also see the index updates of unanswered writes and of TTL.
+    if (!writesItems || this.#stale !== undefined) await context.feed.drain();
     if (operation === 'DescribeTable') return this.#describe(request, context);
     if (operation === 'DeleteTable') return this.#delete(request, context);
     const items = this.#stale?.items() ?? context.items;
     const run = (): Promise<Json> => runToCompletion(request, { ...context, items });
-    const writesItems = subjectOf(operation, json)?.kind === 'write';
     if (!writesItems && operation !== 'UpdateTable') return run();
     const tables = await tablesOf(request, context);
     for (const { id } of tables) this.#uncounted.add(id);
