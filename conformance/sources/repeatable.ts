@@ -1,10 +1,11 @@
 /**
  * Whether TLC comes to the same verdict each time it runs a spec. What must hold: a spec that picks at
  * random, asks the clock or the machine, or runs Java code that nobody here knows, is never answered
- * from a cache. Any mention counts, in a comment too: that only costs a run.
+ * from a cache. Any mention of such an operator counts, in a comment too: that only costs a run.
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { withoutComments } from './specText.ts';
 
 /** Operators of TLC and of the community's modules whose values differ from run to run. */
 const impure = new RegExp(
@@ -37,26 +38,27 @@ const known = new Set([
   'SequenceTheorems',
 ]);
 
-// A comment ends in one way alone: else as many ways are tried as there are ends of comments behind it.
-const gap = String.raw`(?:\s|\\\*[^\n]*\n|\(\*(?:[^*]|\*(?!\)))*\*\))*`;
-const imports = new RegExp(
-  String.raw`\b(?:EXTENDS|INSTANCE)\b${gap}(\w+(?:${gap},${gap}\w+)*)`,
-  'g',
-);
-const comment = /\\\*[^\n]*|\(\*[^]*?\*\)/g;
+const imports = /\b(?:EXTENDS|INSTANCE)\s+(\w+(?:\s*,\s*\w+)*)/g;
+
+/** Omits comments, strings and the text around the modules of a file. */
+function codeOf(text: string): string {
+  const start = Math.max(0, text.search(/---- *MODULE/));
+  const code = withoutComments(text.slice(start, text.lastIndexOf('====')), ' ');
+  return code.replace(/"(?:[^"\\\n]|\\.)*"/g, '""');
+}
 
 /** The word by which a verdict may differ the next time; undefined where none does. `files` are all modules at hand. */
 export function unrepeatable(files: readonly string[], cfg = ''): string | undefined {
   const texts = files.map((path) => readFileSync(path, 'utf8'));
   const own = new Set(files.map((path) => basename(path, '.tla')));
   for (const text of texts) {
-    for (const [, name = ''] of text.matchAll(/\bMODULE\s+(\w+)/g)) own.add(name);
+    for (const [, name = ''] of codeOf(text).matchAll(/\bMODULE\s+(\w+)/g)) own.add(name);
   }
   for (const text of [cfg, ...texts]) {
     const word = impure.exec(text)?.[0];
     if (word !== undefined) return word;
-    for (const [, list = ''] of text.matchAll(imports)) {
-      const names = list.replace(comment, '').split(',');
+    for (const [, list = ''] of codeOf(text).matchAll(imports)) {
+      const names = list.split(',');
       const other = names
         .map((name) => name.trim())
         .find((name) => !known.has(name) && !own.has(name));

@@ -1,20 +1,29 @@
 /** The text of a TLA+ module as the parser reads it: without comments, blank lines and what stands around the module. */
 
-const piece = /"(?:[^"\\\n]|\\.)*"|\\\*[^\n]*|\(\*|\*\)/g;
-
-export function withoutComments(text: string): string {
-  const kept: string[] = [];
-  let depth = 0;
-  let from = 0;
-  for (const { 0: found, index } of text.matchAll(piece)) {
-    // Within a comment only its own marks count.
-    if (depth === 0 && !found.startsWith('"')) kept.push(text.slice(from, index));
-    if (found === '(*') depth += 1;
-    else if (found === '*)') depth = Math.max(0, depth - 1);
-    if (depth === 0 && !found.startsWith('"')) from = index + found.length;
+/** The end of the block comment whose content starts at `from`. Within it only its own marks count. */
+export function commentEnd(text: string, from: number): number {
+  const mark = /\(\*|\*\)/g;
+  mark.lastIndex = from;
+  for (let depth = 1; depth > 0;) {
+    const found = mark.exec(text);
+    if (found === null) return text.length;
+    depth += found[0] === '(*' ? 1 : -1;
   }
-  if (depth === 0) kept.push(text.slice(from));
-  const lines = kept.join('').split(/\r?\n/);
+  return mark.lastIndex;
+}
+
+export function withoutComments(text: string, replacement = ''): string {
+  const piece = /"(?:[^"\\\n]|\\.)*"|\\\*[^\r\n]*|\(\*|\*\)/g;
+  const kept: string[] = [];
+  let from = 0;
+  for (let found = piece.exec(text); found !== null; found = piece.exec(text)) {
+    if (found[0].startsWith('"')) continue;
+    kept.push(text.slice(from, found.index));
+    if (found[0] === '(*') piece.lastIndex = commentEnd(text, piece.lastIndex);
+    from = piece.lastIndex;
+  }
+  kept.push(text.slice(from));
+  const lines = kept.join(replacement).split(/\r?\n/);
   const first = lines.findIndex((line) => /^\s*-{4,}\s*MODULE\b/.test(line));
   const whole = lines.slice(Math.max(0, first)).map((line) => line.trimEnd());
   return whole.filter((line) => line !== '').join('\n');

@@ -1,6 +1,7 @@
 // Splits a TLA+ module into the tokens that SANY reads. Text that SANY would reject yields some
 // tokens too: reporting syntax errors is left to SANY.
 
+import { commentEnd } from '../../sources/specText.ts';
 import { predefinedStable } from './predefined.ts';
 
 const punctuation = ['==', '|->', '->', '<-', '<<', '>>', '>>_', ']_', '::'];
@@ -11,7 +12,7 @@ const symbols = [...predefinedStable, ...punctuation]
 
 const tokenPattern = [
   String.raw`"(?:[^"\\\n]|\\.)*"`,
-  String.raw`\\\*[^\n]*|\(\*`,
+  String.raw`\\\*[^\r\n]*|\(\*`,
   String.raw`-{4,} *MODULE|-{4,}|={4,}`,
   // The label of a proof step.
   String.raw`<(?:\d+|[+*])>\w*\.*`,
@@ -27,17 +28,6 @@ const tokenPattern = [
 ].join('|');
 
 export const isModuleStart = (token: string): boolean => /^-+ *MODULE$/.test(token);
-
-function commentEnd(text: string, from: number): number {
-  const mark = /\(\*|\*\)/g;
-  mark.lastIndex = from;
-  for (let depth = 1; depth > 0;) {
-    const found = mark.exec(text);
-    if (found === null) return text.length;
-    depth += found[0] === '(*' ? 1 : -1;
-  }
-  return mark.lastIndex;
-}
 
 /** Omits comments, and the text before and after the module. */
 export function moduleTokens(text: string): readonly string[] {

@@ -25,9 +25,18 @@ describe('a spec that may be answered otherwise the next time', () => {
     ['LOCAL INSTANCE Json\nRows == JsonDeserialize("rows.json")', 'JsonDeserialize'],
     ['EXTENDS Naturals, \\* numbers\n  (* and *) Weather', 'Weather'],
     ['Other == INSTANCE Weather WITH n <- m', 'Weather'],
+    ['(* \\* " *) INSTANCE(* " *)Weather', 'Weather'],
+    ['EXTENDS Weather \\* see MODULE Weather', 'Weather'],
   ])('is one with %j', (text, word) => {
     expect(why(text)).toBe(word);
   });
+
+  it.each(['\\* an INSTANCE when needed', '(* (* a *) EXTENDS it *)', 'A == "INSTANCE when"'])(
+    'finds no import in %j',
+    (text) => {
+      expect(why(text)).toBe(undefined);
+    },
+  );
 
   it('is one whose cfg puts such an operator in', () => {
     expect(why('CONSTANT Pick(_)', 'CONSTANT Pick <- RandomElement')).toBe('RandomElement');
