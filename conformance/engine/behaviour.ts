@@ -91,6 +91,38 @@ const always = ({ term, instances }: Part): Part | undefined =>
 
 const isStep = ({ term }: Part): boolean => term.kind === 'builtin' && term.name === '$SquareAct';
 
+/**
+ * The `[]P` (or, with `ofSteps`, the `[][A]_v`) within \A, LET and calls, each without its `[]`.
+ * Unlike liveness, these also apply to unfair behaviours and to the step that leaves a constraint.
+ */
+function nestedSafety(
+  term: Term,
+  ofSteps: boolean,
+  declared: Declared,
+  callers: readonly string[] = [],
+): Term[] {
+  if (!isTemporal(term)) return [];
+  const within = (inner: Term): Term[] => nestedSafety(inner, ofSteps, declared, callers);
+  if (term.kind === 'let' || term.kind === 'instance')
+    return within(term.body).map((body) => ({ ...term, body }));
+  if (term.kind === 'binding' && term.name === '$BoundedForall')
+    return within(term.args[0]!).map((body) => ({ ...term, args: [body] }));
+  if (term.kind === 'call' && !callers.includes(term.operator.id)) {
+    if (declared.values.has(term.operator.id)) return [];
+    const operator = declared.operators.get(term.operator.id) ?? term.operator;
+    const bodies = nestedSafety(operator.body, ofSteps, declared, [...callers, term.operator.id]);
+    if (term.args.length === 0) return bodies;
+    return bodies.map((body, i) => ({
+      ...term,
+      operator: { ...operator, id: `${operator.id} ${ofSteps ? 'step' : 'invariant'} ${i}`, body },
+    }));
+  }
+  if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
+    return term.args.flatMap(within);
+  const inner = always({ term, instances: [] });
+  return inner && !isTemporal(inner.term) && isStep(inner) === ofSteps ? [inner.term] : [];
+}
+
 class Reading {
   readonly invariants: Claim[] = [];
   readonly beginnings: Claim[] = [];
@@ -158,12 +190,28 @@ export function readBehaviour(
     hasHost && declared.variables.size === 0
       ? { initial: [], next: undefined, fairness: [], beyond: [] }
       : dynamics(named, bodyOf, cfg);
+  const isLivenessChecked = hasHost && reading.temporal.length > 0;
+  const safetyIn = <T extends Part>(parts: readonly T[], ofSteps: boolean): T[] =>
+    (isLivenessChecked ? parts : []).flatMap((part) =>
+      nestedSafety(part.term, ofSteps, declared).map((term) => ({ ...part, term })),
+    );
+  // TLC rejects these too. As assumptions, they could rule out every behaviour.
+  const [assumed] = [...safetyIn(fairness, false), ...safetyIn(fairness, true)];
+  if (assumed !== undefined)
+    throw new Refused(
+      'liveness under a specification with a further safety formula',
+      assumed.term.span,
+    );
   const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
   return {
     initial,
     next,
     temporal: reading.temporal,
-    invariants: [...claims(cfg.invariants), ...reading.invariants],
+    invariants: [
+      ...claims(cfg.invariants),
+      ...reading.invariants,
+      ...safetyIn(reading.temporal, false),
+    ],
     beginnings: reading.beginnings,
     view: claims(cfg.view ? [cfg.view] : [])[0],
     symmetry,
@@ -175,7 +223,7 @@ export function readBehaviour(
     ].filter((each) => each !== undefined),
     postconditions: hasHost ? claims(cfg.postcondition?.split(' ') ?? []) : [],
     fairness,
-    steps: reading.steps,
+    steps: [...reading.steps, ...safetyIn(reading.temporal, true)],
     constraints: claims(cfg.constraints),
     stepConstraints: claims(cfg.actionConstraints),
   };

@@ -51,8 +51,11 @@ const placeholders = new Map<string, Readonly<Record<string, number>>>(
   }),
 );
 
-export const isPlaceholder = (module: string, name: string): boolean =>
-  Object.hasOwn(placeholders.get(module) ?? {}, name);
+/** Undefined if the module has no placeholder of this name. */
+export function placeholderArity(module: string, name: string): number | undefined {
+  const arities = placeholders.get(module) ?? {};
+  return Object.hasOwn(arities, name) ? arities[name] : undefined;
+}
 
 const placeholderBody =
   /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in\s+(?:\{ f \\in|Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;

@@ -2,8 +2,7 @@
 // What must hold: the verdict is TLC's own; whatever happens, no process and no folder of the run is left.
 
 import { readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, delimiter, dirname, join, resolve } from 'node:path';
-import { cacheFolder } from '../sources/cacheFolder.ts';
+import { basename, delimiter, join } from 'node:path';
 import { cfgText } from './cfgText.ts';
 import { classArchive, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
@@ -17,7 +16,7 @@ import { runJvm, type JvmRun } from './jvm.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './reading.ts';
 import { resultWithoutTlc, type TlcProgress, type TlcReading, type TlcResult } from './result.ts';
-import { sideEffects, usedOperator } from './sideEffects.ts';
+import { hasIoCode, sideEffects, usedOperator } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
 import { moduleTexts, specOrder } from './stringOrder/specOrder.ts';
@@ -111,10 +110,7 @@ async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['trace
 
 /** A result instead of a run in which TLC could write a file or start a program without permission. */
 export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): TlcResult | undefined {
-  // The jars that we download have no such code, and nothing beside them.
-  const isUsersJar =
-    dirname(jar.path) !== resolve(cacheFolder('jar', o.jar?.environment ?? process.env));
-  if (o.allowOverrides || !(jar.rolling || isUsersJar)) return undefined;
+  if (o.allowOverrides || !hasIoCode(jar)) return undefined;
   const operator = usedOperator(
     sideEffects,
     o.root ?? basename(o.module, '.tla'),

@@ -1,7 +1,12 @@
 // TLC 1.8 has Java code that writes files, and it loads the CommunityModules, which start programs,
 // from beside its jar. Neither can be switched off, so a spec that refers to such code is not run.
 
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import { zipEntries } from '../sources/zipEntries.ts';
 import { cfgTokens } from './cfgTokens.ts';
+import { isCommunityModule } from './communityModules.ts';
+import type { Jar } from './jar.ts';
 import { moduleTokens } from './stringOrder/moduleTokens.ts';
 import type { ModuleTexts } from './stringOrder/specOrder.ts';
 
@@ -18,14 +23,39 @@ export const sideEffects: OperatorsByModule = new Map([
   ['_TLCTrace', ['_TLCTraceSerialize']],
 ]);
 
+/** Whether TLC may find Java code for input and output: in its jar, or on the class path of its manifest. */
+export function hasIoCode({ path, rolling }: Pick<Jar, 'path' | 'rolling'>): boolean {
+  if (rolling) return true;
+  const entries = zipEntries(readFileSync(path), (name) =>
+    /^META-INF\/MANIFEST\.MF$|\b(?:TLCOverrides|CSV|IOUtils|Json)\.class$/i.test(name),
+  );
+  const base = pathToFileURL(realpathSync(path)).href;
+  return [...entries].some(([name, content]) => {
+    if (name.endsWith('.class')) return true;
+    const manifest = content.toString().replace(/\r?\n /g, '');
+    const urls = /^Class-Path:(.*)/im.exec(manifest)?.[1]?.match(/\S+/g) ?? [];
+    return urls.some((url) => !URL.canParse(url, base) || existsSync(new URL(url, base)));
+  });
+}
+
 /** A call within SVGSerialize counts only where that operator is used. */
 const svgWrapper = /\bSVGSerialize \([\w ,]+\) == LET IO == INSTANCE IOUtils IN IO ! Serialize /;
+
+/** TLC 1.8 looks for a module without a file anywhere in the root module's file, even after its end. */
+function embeddedTokens(name: string, rootText: string): string[] {
+  return [...rootText.matchAll(/----\s*MODULE\s+(\w+)/g)]
+    .filter(([, found]) => found === name)
+    .flatMap(({ index }) => moduleTokens(rootText.slice(index)));
+}
 
 /** By name, the tokens of `root` and of every module that it imports, separated by spaces. */
 export function importedCode(root: string, textOf: ModuleTexts): ReadonlyMap<string, string> {
   const modules = new Map([[root, '']]);
   for (const name of modules.keys()) {
-    const code = moduleTokens(textOf(name) ?? '').join(' ');
+    const text = textOf(name);
+    const tokens =
+      text === undefined ? embeddedTokens(name, textOf(root) ?? '') : moduleTokens(text);
+    const code = tokens.join(' ');
     modules.set(name, code);
     for (const [, list = ''] of code.matchAll(/\b(?:EXTENDS|INSTANCE) (\w+(?: , \w+)*)/g))
       for (const imported of list.split(' , '))
@@ -42,18 +72,30 @@ export function usedOperator(
   textOf: ModuleTexts,
 ): string | undefined {
   const modules = importedCode(root, textOf);
-  // A module that TLC finds elsewhere on its class path may export any of them.
-  const isIncomplete = [...modules.values()].includes('');
+  // An unknown module that TLC finds elsewhere on its class path may export any of them.
+  const isIncomplete = [...modules].some(([name, code]) => code === '' && !isCommunityModule(name));
   const imported = [...operators].filter(([module]) => isIncomplete || modules.has(module));
   if (imported.length === 0) return undefined;
-  const code = [...modules]
-    .map(([name, tokens]) => (name === 'SVG' ? tokens.replace(svgWrapper, '') : tokens))
-    .join(' ')
-    .replace(/"(?:[^"\\]|\\.)*"/g, '');
+  const codeOf = (name: string): string => {
+    const code = (modules.get(name) ?? '').replace(/"(?:[^"\\]|\\.)*"/g, '""');
+    return name === 'SVG' ? code.replace(svgWrapper, '') : code;
+  };
+  const code = [...modules.keys()].map(codeOf).join(' ');
   const inCfg = new Set(cfgTokens(cfg, 'the cfg').map(({ text }) => text));
-  const isUsed = (name: string): boolean =>
-    inCfg.has(name) || new RegExp(String.raw` ${name} (?!\([\w ,]+\) == )`).test(code);
+  const isUsed = (module: string, name: string): boolean => {
+    if (inCfg.has(name) || code.includes(`! ${name} `)) return true;
+    // If the module is imported only as `I == INSTANCE M`, a bare name outside it is the spec's own.
+    const unnamedImport = new RegExp(
+      String.raw`(?:EXTENDS (?:\w+ , )*|(?<!== )INSTANCE )${module} `,
+    );
+    const isVisible = isIncomplete || textOf(module) === undefined || unnamedImport.test(code);
+    // Excludes record fields and the definition itself.
+    const use = new RegExp(String.raw`(?<! \.) ${name} (?!\|-> |: |(?:\([\w ,]+\) )?== )`);
+    return use.test(
+      isVisible ? code : [...importedCode(module, textOf).keys()].map(codeOf).join(' '),
+    );
+  };
   return imported.flatMap(([module, names]) =>
-    names.filter(isUsed).map((name) => `${name} of module ${module}`),
+    names.filter((name) => isUsed(module, name)).map((name) => `${name} of module ${module}`),
   )[0];
 }

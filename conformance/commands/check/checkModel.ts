@@ -24,7 +24,12 @@ import { hasNoBehaviour, refuseEmpty } from '../../model/refuseEmpty.ts';
 import { sameWalks } from '../../model/sameWalks.ts';
 import { type WalksAgain, withDoubts } from '../../model/doubts.ts';
 import { temporalSearch } from './temporalSearch.ts';
-import { refuseStalledSimulation, shortfallBeforeRun, shortfallInRun } from './tlcShortfall.ts';
+import {
+  refuseStalledSimulation,
+  shortfallBeforeRun,
+  shortfallInRun,
+  withReadWarning,
+} from './tlcShortfall.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 import { namedTrace, type Named } from '../../model/namedTrace.ts';
 import { overlooked } from '../../model/overlooked.ts';
@@ -130,7 +135,7 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
 }
 
 async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
-  if (model.cfg === undefined) return foundByTlc(o, model, jar);
+  if (model.cfg === undefined) return foundByEither(o, model, jar);
   const { alias, ...cfg } = model.cfg;
   const isAliasForTlc = alias === undefined || (featuresOf(jar).alias && o.alias !== false);
   const found = await foundByEither(
@@ -157,7 +162,8 @@ async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Pro
   const found = await withTlcInputs(o, { cfgText, jar }, (supplied) =>
     foundByTlc(supplied, { ...model, files: supplied.files }, jar),
   );
-  const reason = o.allowOverrides ? undefined : shortfallInRun(found.tlc, jar);
+  if (o.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, model, jar) };
+  const reason = shortfallInRun(found.tlc, jar);
   return reason === undefined ? found : byEngine(reason);
 }
 

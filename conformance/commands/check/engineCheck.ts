@@ -96,7 +96,8 @@ function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
   if (o.signal?.aborted)
     return { verdict: 'unknown', kind: 'interrupted', message: 'The search was interrupted.' };
   const { message } = error as Error;
-  if (error instanceof SpecError) return { verdict: 'error', kind: 'parse', message };
+  if (error instanceof SpecError)
+    return { verdict: 'error', kind: error.code === 'config' ? 'config' : 'parse', message };
   if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
   if (
     error instanceof Refused &&
@@ -160,7 +161,7 @@ export async function engineCheck(
       ...counts,
       depth,
       seconds,
-      warnings,
+      warnings: [...warnings, ...host.warnings],
       prints: host.prints,
     }),
     notes: [`checked by the engine alone: ${reason}`, ...hostNotes(host, o)],

@@ -6,12 +6,14 @@
 import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path';
+import { UsageError } from '../../sources/usageError.ts';
 import type { Jar } from '../../tlc/jar.ts';
 import { withKnownCases } from '../../tlc/placeholders.ts';
 import { importedCode } from '../../tlc/sideEffects.ts';
 import { makeStage } from '../../tlc/stage.ts';
 import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
 import type { CheckOptions } from './checkModel.ts';
+import { silentReader } from './tlcShortfall.ts';
 
 /** The lookbehind excludes a string that is only the end of a computed name. */
 const environmentUse =
@@ -72,15 +74,26 @@ function isFile(path: string): boolean {
 }
 
 /** Never a path that leaves TLC's folder, or a file that TLC would load as code. */
-function dataFiles(names: readonly string[], o: CheckOptions): Map<string, string> {
+function dataFiles(
+  names: readonly string[],
+  o: CheckOptions,
+  reader: string | undefined,
+): Map<string, string> {
   const files = new Map<string, string>();
   for (const name of new Set(names)) {
-    if (isAbsolute(name) || name.split(/[\\/]/).includes('..')) continue;
+    if (isAbsolute(name)) continue;
     if (/^\.(?:class|jar|tla|cfg)$/i.test(extname(join('/', name)))) continue;
     const source = dataFolders(o)
       .map((folder) => join(folder, name))
       .find(isFile);
-    if (source !== undefined) files.set(name, source);
+    if (source === undefined) continue;
+    if (!name.split(/[\\/]/).includes('..')) files.set(name, source);
+    else if (reader !== undefined)
+      throw new UsageError(
+        'flags',
+        `TLC runs in a temporary folder, where ${reader} would take ${name} for an empty file`,
+        'Use an absolute path, or omit --allow-overrides.',
+      );
   }
   return files;
 }
@@ -105,7 +118,9 @@ export async function withTlcInputs<T>(
   const strings = [...code.matchAll(/"((?:[^"\\\n]|\\.)*)"/g), ...(variables ?? [])].map(
     ([, text]) => text,
   );
-  const supplied = canRead ? { ...o, dataFiles: dataFiles(strings, o) } : o;
+  const supplied = canRead
+    ? { ...o, dataFiles: dataFiles(strings, o, silentReader({ files: o.files, cfgText }, jar)) }
+    : o;
   // A checkpoint does not record the inputs that its states depend on.
   if (changed.length === 0 || o.checkpoints) return check(supplied);
   const stage = await makeStage({ ...o.files, allowOverrides: o.allowOverrides === true }, jar);

@@ -5,7 +5,7 @@ import { compositionProperty, featuresOf } from '../../tlc/features.ts';
 import type { SimulateMode } from '../../tlc/flags.ts';
 import type { Jar } from '../../tlc/jar.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import { usedOperator } from '../../tlc/sideEffects.ts';
+import { hasIoCode, usedOperator } from '../../tlc/sideEffects.ts';
 import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
 import type { CheckedSpec } from './checkedSpec.ts';
 
@@ -14,6 +14,12 @@ const silentReaders = new Map([
   ['CSV', ['CSVRead', 'CSVRecords']],
   ['IOUtils', ['Deserialize']],
 ]);
+
+export const silentReader = (
+  { files, cfgText }: Pick<CheckedSpec, 'files' | 'cfgText'>,
+  jar: Jar,
+): string | undefined =>
+  usedOperator(silentReaders, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
 
 const noComposition = 'does not fully support \\cdot';
 
@@ -30,14 +36,17 @@ export function shortfallBeforeRun(
     )
   )
     return `TLC ${jar.version} ${noComposition}`;
-  if (!jar.rolling || allowOverrides) return undefined;
-  const reader = usedOperator(
-    silentReaders,
-    basename(files.module, '.tla'),
-    cfgText,
-    moduleTexts(files, jar),
-  );
+  if (allowOverrides || !hasIoCode(jar)) return undefined;
+  const reader = silentReader({ files, cfgText }, jar);
   return reader && `TLC evaluates ${reader} only with --allow-overrides`;
+}
+
+/** For a run with Java overrides, where the engine cannot take over. */
+export function withReadWarning(tlc: TlcResult, model: CheckedSpec, jar: Jar): TlcResult {
+  const reader = tlc.verdict === 'ok' ? silentReader(model, jar) : undefined;
+  if (reader === undefined) return tlc;
+  const warning = `TLC runs in a temporary folder, so ${reader} finds nothing at a relative path that the spec computes: use absolute paths`;
+  return { ...tlc, warnings: [...tlc.warnings, warning] };
 }
 
 export function shortfallInRun(

@@ -278,7 +278,7 @@ export class Analysis {
     if (term.kind === 'let' || term.kind === 'instance') return this.isTruth(term.body);
     if (term.kind !== 'call' || this.standIn(term.operator.id)) return false;
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
-    if (isJavaOnly(term.operator.name, term.operator.module)) return false;
+    if (isJavaOnly(term.operator)) return false;
     const { id } = term.operator;
     const known = this.#isTruth.get(id);
     if (known !== undefined) return known;

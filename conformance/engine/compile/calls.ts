@@ -66,8 +66,8 @@ export class Calls {
     return args.some((each) => this.#c.level(each, scope).readsState);
   }
 
-  isStandard({ name, module }: Operator): boolean {
-    return isStandard(name, module) || (this.#c.hasHost && isJavaOnly(name, module));
+  isStandard(operator: Operator): boolean {
+    return isStandard(operator.name, operator.module) || (this.#c.hasHost && isJavaOnly(operator));
   }
 
   parameter(term: Extract<Term, { id: string; args: readonly Term[] }>, scope: Scope): string {

@@ -2,7 +2,7 @@
 
 import type { Span } from '../../spec/syntax.ts';
 import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
-import { isPlaceholder } from '../../tlc/placeholders.ts';
+import { placeholderArity } from '../../tlc/placeholders.ts';
 import { hostOperators, isVolatileName } from '../host/operators.ts';
 import { string } from '../value/value.ts';
 import { Refused } from '../refused.ts';
@@ -108,30 +108,41 @@ export const isStandard = (name: string, module: string): boolean =>
 export const isComparison = ({ name }: Operator): boolean =>
   ['<', '>', '\\leq', '\\geq'].includes(ownName(name));
 
+/** A user's own module, such as VectorClocks, may define the same name with other parameters. */
+function isPlaceholder({ name, module, params }: Operator): boolean {
+  const arity = placeholderArity(module, ownName(name));
+  if (arity === undefined) return false;
+  // An INSTANCE may add parameters.
+  return name === ownName(name) ? params.length === arity : params.length >= arity;
+}
+
 /** Its definition is a placeholder, and the engine has no pure function for it. */
-export const isJavaOnly = (name: string, module: string): boolean =>
-  (placeholderModules.has(module) || isPlaceholder(module, ownName(name))) &&
-  !isStandard(name, module);
+export const isJavaOnly = (operator: Operator): boolean =>
+  (placeholderModules.has(operator.module) || isPlaceholder(operator)) &&
+  !isStandard(operator.name, operator.module);
 
-export const isVolatile = ({ name, module }: Operator): boolean =>
-  isVolatileName(`${module}.${ownName(name)}`);
+export const isVolatile = (operator: Operator): boolean =>
+  isJavaOnly(operator) && isVolatileName(`${operator.module}.${ownName(operator.name)}`);
 
-export function refusePlaceholder({ name, module }: Operator, at: Span): void {
-  if (isJavaOnly(name, module)) throw new Refused(`${ownName(name)} of module ${module}`, at);
+export function refusePlaceholder(operator: Operator, at: Span): void {
+  if (isJavaOnly(operator))
+    throw new Refused(`${ownName(operator.name)} of module ${operator.module}`, at);
 }
 
 function hostCall(
   c: Compiler,
-  { name, module }: Operator,
+  operator: Operator,
   args: readonly Term[],
   scope: Scope,
 ): string | undefined {
+  const { name, module } = operator;
+  if (!placeholderModules.has(module) && !isPlaceholder(operator)) return undefined;
   const qualified = `${module}.${ownName(name)}`;
   if (qualified in hostOperators)
     return `host.call('${qualified}', ${[...args.map((each) => c.value(each, scope)), scope.isNext].join(', ')})`;
   if (qualified === 'VectorClocks.CausalOrder') return `causalOrder(${operands(c, args, scope)})`;
   // There is no TLC to turn to, so an operator is refused only if it is evaluated.
-  return isJavaOnly(name, module)
+  return isJavaOnly(operator)
     ? `refuse(${c.literal(string(`${ownName(name)} of module ${module}`))})`
     : undefined;
 }

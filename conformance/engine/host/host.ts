@@ -50,6 +50,7 @@ export class Host {
   /** The most recent lines. */
   readonly prints: string[] = [];
   readonly notes = new Map<string, string>();
+  readonly warnings: string[] = [];
   readonly registers = new Map<Value, Value>();
   readonly stats = { distinct: 0, generated: 0, initial: 0, diameter: 0, queue: 0 };
   /** TLCGet("level"), unprimed and primed. */

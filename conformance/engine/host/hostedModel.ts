@@ -14,6 +14,7 @@ import { budgetOf, within } from '../value/budget.ts';
 import { asFunction } from '../value/functions.ts';
 import { isRecord, type Atom, type Value } from '../value/value.ts';
 import { writeAlias } from '../write.ts';
+import { checkCfg } from './checkCfg.ts';
 import { Host, type HostOptions } from './host.ts';
 import { stateRecord, type State } from './hostedSearch.ts';
 import { hostOperators } from './operators.ts';
@@ -36,6 +37,7 @@ export class HostedModel {
   }
 
   async program(isOracle = false): Promise<Program> {
+    checkCfg(parseCfg(this.source.cfgText), this.syntax);
     return (await readProgram({ ...this.source, isOracle }, this.syntax)).program;
   }
 

@@ -234,9 +234,11 @@ export class HostedSearch {
       stats.distinct++;
       stats.diameter = this.#level + 1;
     }
+    // TLC queues an initial state before it checks it, and a successor afterwards.
+    if (isNew && isInitial) stats.queue++;
     if (isNew || !isInside) this.#require('invariants');
     this.#require(isInitial ? 'beginnings' : 'steps');
-    if (isNew) stats.queue++;
+    if (isNew && !isInitial) stats.queue++;
     return index;
   }
 
@@ -254,7 +256,18 @@ export class HostedSearch {
     if (this.#temporal === undefined || this.#current < 0) return;
     const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
     const found = yield* this.#temporal.violation(this.#program, initial);
-    if (found === undefined) return;
+    if (found === undefined) {
+      const { stats, warnings } = this.#host;
+      if (stats.queue > 0)
+        warnings.push(
+          'the spec ended the search early, so temporal properties were checked only in part',
+        );
+      else if (yield* this.#temporal.isVacuous(this.#program, initial))
+        warnings.push(
+          'liveness holds vacuously: no behaviour within the search satisfies the fairness conditions',
+        );
+      return;
+    }
     const { property, states, lasso, isDoubtful } = found;
     const evidence = { property, lasso, trace: states.map((each) => this.#state(each)) };
     throw isDoubtful

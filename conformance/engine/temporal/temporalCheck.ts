@@ -64,6 +64,15 @@ export class TemporalCheck {
     return this.#letters.get(key)!;
   }
 
+  /** Whether there is no fair behaviour, for example because each of them leaves a constraint. */
+  *isVacuous(program: Program, initial: readonly number[]): Generator<void, boolean> {
+    const { fairness: parts } = program.temporal();
+    if (parts.length === 0) return false;
+    return (
+      (yield* findLasso({ initial, steps: this.#steps }, { kind: 'and', parts })) === undefined
+    );
+  }
+
   *violation(
     program: Program,
     initial: readonly number[],

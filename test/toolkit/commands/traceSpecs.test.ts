@@ -1,19 +1,21 @@
 // Hand-written trace specs under `check`. Most tests share one module, so that SANY runs once.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
 import { withTlcInputs } from '../../../conformance/commands/check/tlcInputs.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { refusedForSideEffects } from '../../../conformance/tlc/run.ts';
+import { hasIoCode } from '../../../conformance/tlc/sideEffects.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { zipOf } from '../tlc/zipOf.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 
 const { folder, specIn } = writtenSpecs();
 const isStable = hasJava && !(await presentJar()).rolling;
 const limits = { timeoutMs: 60_000, memoryMb: 256 };
 
-const follow = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks
+const follow = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks, Statistics
 VARIABLES n, turns
 Log == ndJsonDeserialize(IOEnv.LOG)
 Init == n = 0 /\ turns = 0
@@ -38,6 +40,13 @@ Weak == Ring /\ \A k \in {<<0, 1>>, <<1, 9>>} : WF_n(Go(k[1], k[2]))
 Strong == Weak /\ SF_n(Go(1, 9))
 Reaches(v, k) == LET now == v IN now = 0 ~> now = k
 Leads == Reaches(n, 1)
+Below(k) == [](n < k) /\ <>(n = 1)
+AllBelow == \A k \in {9, 10} : Below(k)
+AllWithin == \A k \in {10, 11} : Below(k) /\ [][n' < k]_n
+NoJump == LET k == 1 IN [][n' <= n + k]_n
+Assuming == Strong /\ []Small
+Queued == n = 0 => TLCGet("queue") = 1
+Own == ChiSquare(n)
 Twice(k) == Add(k) \cdot Add(k)
 Composed == Init /\ [][Twice(n + 1)]_<<n, turns>>
 Quadruples == [][n' = 4 * n + 3 /\ Twice(n + 1) /\ ~Twice(n)]_n
@@ -75,6 +84,7 @@ async function check(cfg: string, log: string | undefined, flags: Partial<CheckF
 describe.skipIf(!isStable)('a trace spec', () => {
   beforeAll(async () => {
     await specIn('VectorClocks', 'CausalOrder(events, c(_), p(_), d(_)) == TRUE');
+    await specIn('Statistics', 'ChiSquare(k) == k = 0');
     await specIn('Follow', follow);
   });
 
@@ -151,6 +161,19 @@ describe.skipIf(!isStable)('a trace spec', () => {
     ['Weak PROPERTY Strong', { kind: 'liveness' }],
     ['Strong PROPERTY Live Weak', { exitCode: 0 }],
     ['Strong PROPERTY Live VIEW Small', { kind: 'doubtful' }],
+    ['Strong PROPERTY AllBelow CONSTRAINT Small', { exitCode: 1, property: 'AllBelow' }],
+    ['Strong PROPERTY NoJump CONSTRAINT Small', { exitCode: 1, property: 'NoJump' }],
+    ['Strong PROPERTY AllWithin', { exitCode: 0, warnings: [] }],
+    ['Strong PROPERTY Live CONSTRAINT Small', { warnings: [expect.stringContaining('vacuous')] }],
+    ['Weak PROPERTY Live INVARIANT Stop', { warnings: [expect.stringContaining('in part')] }],
+    ['Assuming PROPERTY Live', { kind: 'unsupported' }],
+    ['Ring INVARIANT Queued', { exitCode: 0 }],
+    ['Ring INVARIANT Own', { kind: 'invariant' }],
+    ['Ring NEXT Next', { kind: 'config' }],
+    ['Ring INVARIANT Add', { kind: 'config' }],
+    ['Ring CONSTANT Misspelt <- Small', { kind: 'config' }],
+    ['Ring CONSTANT Small <- Add', { kind: 'config' }],
+    ['Ring CONSTANT Early <- Small Small <- True', { kind: 'unsupported' }],
     ['Composed PROPERTY Quadruples CONSTRAINT Early', { exitCode: 0, distinct: 2 }],
   ])('checks the specification %s', async (cfg, expected) => {
     expect(await check(`SPECIFICATION ${cfg} POSTCONDITION True`, '')).toMatchObject(expected);
@@ -190,6 +213,15 @@ describe.skipIf(!isStable)('a trace spec', () => {
   });
 });
 
+it('finds the CommunityModules on the class path of a TLC 1.7 jar', () => {
+  const jar = { path: join(folder, 'stable.jar'), rolling: false };
+  const text = 'Class-Path: absent.jar Community\r\n Modules.jar\r\n';
+  writeFileSync(jar.path, zipOf([{ name: 'META-INF/MANIFEST.MF', text }]));
+  expect(hasIoCode(jar)).toBe(false);
+  writeFileSync(join(folder, 'CommunityModules.jar'), '');
+  expect(hasIoCode(jar)).toBe(true);
+});
+
 describe.skipIf(!hasJava)('TLC 1.8', () => {
   const rollingJar = async () => ({ ...(await presentJar()), rolling: true });
 
@@ -200,11 +232,38 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
     ['EXTENDS OnTheClassPath\nA == Apply(IOExec)', '', true],
     ['EXTENDS Json, IOUtils, CSV\nA == "an IOExec call" \\* JsonSerialize(f, v)', '', false],
     ['Serialize(x) == x\nA == Serialize(1)', '', false],
+    ['EXTENDS Json \\* comment\rA == JsonSerialize("f", <<>>)', '', true],
+    [
+      'EXTENDS Tail\n====\n---- MODULE Tail ----\nEXTENDS Json\nA == JsonSerialize("f", <<>>)',
+      '',
+      true,
+    ],
+    ['IO == INSTANCE IOUtils\nSerialize(x) == x\nA == Serialize(IO!IOEnv)', '', false],
+    ['EXTENDS Bitwise\nSerialize == TRUE\nA == Serialize', 'INVARIANT Serialize', false],
+    ['EXTENDS IOUtils\nA == [Serialize |-> 1].Serialize', '', false],
   ])('needs permission for %j %s: %s', async (body, cfg, isRefused) => {
     const options = { module: await specIn('Effects', body), cfg, ...limits };
     const jar = await rollingJar();
     expect(refusedForSideEffects(options, cfg, jar) !== undefined).toBe(isRefused);
     expect(refusedForSideEffects({ ...options, allowOverrides: true }, cfg, jar)).toBeUndefined();
+  });
+
+  it.runIf(isStable)('differs from a copy of TLC 1.7, which cannot write', async () => {
+    const original = await presentJar();
+    const jar = { ...original, path: join(folder, 'copy.jar') };
+    copyFileSync(original.path, jar.path);
+    const module = await specIn('Effects', 'EXTENDS Json\nA == JsonSerialize("f", <<>>)');
+    expect(refusedForSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
+  });
+
+  it('is not run where it would take a log for empty', async () => {
+    writeFileSync(join(folder, 'a.csv'), '1\n');
+    const module = await specIn('Parent', 'EXTENDS CSV\nASSUME CSVRecords("../a.csv") = 0');
+    const files = { module, cfg: '', name: 'Parent', libraryPaths: [], root: folder };
+    const options = { files, cwd: join(folder, 'sub'), allowOverrides: true, ...limits };
+    await expect(
+      withTlcInputs(options, { cfgText: '', jar: await rollingJar() }, () => Promise.resolve()),
+    ).rejects.toThrow('../a.csv');
   });
 
   it('gets data files but no code, and no environment whose names are computed', async () => {
