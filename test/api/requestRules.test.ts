@@ -76,7 +76,7 @@ function usesOf(value: object, id: string): readonly Step[] {
 it.each([
   ['Nesting Levels', lists(31), lists(32)],
   ['Number overflow', N('0e125'), N('0e126')],
-  ['Number underflow', { NS: ['-0E-130'] }, { NS: ['-0E-131'] }],
+  ['Number underflow', { NS: ['-0E-131', '1E-130'] }, { NS: ['1E-131'] }],
 ])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
   for (const step of usesOf(valid, message)) expect(await verdict(step), step[0]).toBe('ok');
   for (const step of usesOf(invalid, message)) {
@@ -193,6 +193,8 @@ it.each(['local', 'wide'])(
 describe('PartiQL', () => {
   it.each([
     ['yes IS BOOL AND n IS NUMERIC AND m IS TUPLE AND m IS STRUCT AND n IS NOT BLOB', 1],
+    ['n IS NUMBER AND m IS MAP AND n IS NOT BINARY', 1],
+    ["s > '' AND s IN ['', 'b']", 1],
     ['attribute_exists(n) = true', 1],
     ['false = attribute_exists(n)', 0],
     ["begins_with(s, 'x') <> true", 1],
@@ -214,7 +216,7 @@ describe('PartiQL', () => {
     ['SELECT m."level" FROM rules', 'ok'],
     ['SELECT m.level FROM rules', `${malformed}Invalid path dot component`],
     ['SELECT * FROM rules WHERE m.order = 1', `${malformed}Invalid path dot component`],
-    ['SELECT * FROM rules WHERE n IS NUMBER', `${malformed}Expected type name`],
+    ['SELECT * FROM rules WHERE n IS ODD', `${malformed}Expected type name`],
     [`FROM rules ${byKey}`, `${malformed}Expected data manipulation`],
     ['SELECT k AS x FROM rules', 'Aliasing is not supported'],
     [`DELETE FROM rules r ${byKey}`, 'Aliasing is not supported'],

@@ -27,7 +27,11 @@ interface Page {
 }
 
 /** Follows all tokens. Returns the message if the statement is rejected. */
-async function pagesOf(from: string, Limit?: number): Promise<readonly Page[] | string> {
+async function pagesOf(
+  from: string,
+  Limit?: number,
+  start?: string,
+): Promise<readonly Page[] | string> {
   const request = {
     Statement: `SELECT label FROM ${from}`,
     ConsistentRead: !from.includes('wide'),
@@ -35,7 +39,7 @@ async function pagesOf(from: string, Limit?: number): Promise<readonly Page[] | 
     Limit,
   };
   const pages: Page[] = [];
-  let NextToken: unknown;
+  let NextToken: unknown = start;
   do {
     const page = await call('ExecuteStatement', { ...request, NextToken });
     if ('message' in page) return String(page['message']);
@@ -90,12 +94,50 @@ it.each([
   expect(pages.map(({ labels, units }) => `${labels.join()}:${units}`).join(' ')).toBe(expected);
 });
 
+const list = (from: number, length: number): string =>
+  JSON.stringify(Array.from({ length }, (_, i) => from + i));
+
+async function labelsOf(where: string, token?: string): Promise<string> {
+  const pages = await pagesOf(`grid WHERE ${where}`, 3, token);
+  return typeof pages === 'string' ? pages : pages.flatMap(({ labels }) => labels).join();
+}
+
+it.each([
+  ['100 sort keys', `p = 1 AND s IN ${list(4, 100)}`, '14,15'],
+  ['5,000 keys', `p IN ${list(1, 50)} AND s IN ${list(5, 100)}`, '15,25'],
+  ['2^60 branches', `p = 1${' AND (s = 1 OR s = 2)'.repeat(60)}`, '11,12'],
+  ['an alternative of another type', "p = 1 AND s IN [1, 'a']", '11'],
+  ['a sort key or a filter', 'p = 1 AND (s = 1 OR x = 0)', '11,12,15'],
+  ['two filters on one partition', 'p = 1 AND x = 0 OR p = 1 AND x = 1', '12,13,15'],
+])('accepts %s, as released versions do', async (_, where, expected) => {
+  expect(await labelsOf(where)).toBe(expected);
+});
+
+it.each([
+  ['between ranges', 'p = 1 AND s IN [1, 4]', '{"p":{"N":"1"},"s":{"N":"2"}}', '14'],
+  ['after the last range', 'p IN [1, 2] AND s = 1', '{"p":{"N":"1"},"s":{"N":"1"}}', '21'],
+  [
+    'after ten excluded keys',
+    `p IN ${list(-9, 12)} AND p IN [1, 2] AND s = 1`,
+    '[10,null]',
+    '11,21',
+  ],
+  [
+    'in an excluded key',
+    'p IN [1, 2] AND p IN [2, 3] AND s = 1',
+    '{"p":{"N":"1"},"s":{"N":"1"}}',
+    '21',
+  ],
+])('resumes from a token that a released version issued %s', async (_, where, token, expected) => {
+  expect(await labelsOf(where, Buffer.from(token).toString('base64url'))).toBe(expected);
+});
+
 it.each([
   ['p = 1 AND (s >= 2 OR s <= 2)', 'Overlapping conditions'],
   ['p IN [1, 1.0]', 'Overlapping conditions'],
   ['p = 1 OR p = 1 AND s = 2', 'Overlapping conditions'],
-  [`p = 1${' AND (s = 1 OR s = 2)'.repeat(60)}`, 'Too many decomposed read operations'],
-  ["p = 1 AND s IN [1, 'a']", "Key attribute's data type should match"],
+  [`p IN ${list(1, 51)}`, 'Too many decomposed read operations'],
+  ["p = 1 AND s > 'a'", "Key attribute's data type should match"],
   ['p = true', 'Key value must be of type S, N, or B'],
 ])('rejects invalid key conditions (%#)', async (where, message) => {
   expect(await pagesOf(`grid WHERE ${where}`)).toContain(message);

@@ -2,10 +2,14 @@
  * The key ranges that a PartiQL SELECT reads. Invariant: they are disjoint and contain every matching
  * item. They may contain others too, so the whole WHERE clause is still applied as a filter.
  */
-import type { KeyCondition, KeyTest } from '../../item/expressions/keyCondition.ts';
+import type { KeyTest } from '../../item/expressions/keyCondition.ts';
+import type { Condition } from '../../item/expressions/tree.ts';
 import { isKeySize, isKeyValue } from '../../item/keyText.ts';
-import type { KeyBranch } from '../../item/partiql/keysIn.ts';
-import { compareTexts, compareValues, equalValues } from '../../item/value.ts';
+import type { KeyValue } from '../../item/keyText.ts';
+import { keyBranches, keyTreeOf } from '../../item/partiql/keyBranches.ts';
+import type { KeyBranch, KeyTree } from '../../item/partiql/keyBranches.ts';
+import { keyTestIn, partitionKeysIn } from '../../item/partiql/keysIn.ts';
+import { compareTexts, compareValues } from '../../item/value.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { validation } from '../errors.ts';
@@ -15,7 +19,6 @@ import {
   checkKeyValues,
   intersection,
   isEmptyRange,
-  keyRange,
   partitionKeyOf,
   sortKeyRange,
 } from './keyRanges.ts';
@@ -29,6 +32,15 @@ export interface PartitionRead {
   readonly ranges: readonly Part[];
 }
 
+interface Clause {
+  readonly where: readonly Condition[];
+  readonly values: Attributes;
+}
+
+const partitionsMax = 50;
+/** Bounds the work of planning. A statement that names more ranges reads fewer, wider ones. */
+const rangesMax = 500;
+
 function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
   if (value.type === type) return;
   throw validation(
@@ -38,72 +50,119 @@ function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
   );
 }
 
-/** Chooses one test per key attribute, preferring equality. */
-function conditionOf(source: Source, branch: KeyBranch): KeyCondition {
-  const chosen = source.keys.flatMap((key) => {
-    const tests = branch.filter(({ name }) => name === key.name);
-    for (const value of tests.flatMap(({ values }) => values)) checkKeyType(key, value);
-    return tests.find(({ op }) => op === '=') ?? tests.slice(0, 1);
-  });
-  const { length } = source.names.partition;
-  const partition = chosen.slice(0, length).map(({ values }) => values[0]!);
-  return { partition, sort: chosen.slice(length) };
-}
-
-/** Whether the branch requires two different values of one attribute. */
-function isContradictory(branch: KeyBranch): boolean {
-  const equalities = branch.filter(({ op }) => op === '=');
-  const last = new Map(equalities.map(({ name, values }) => [name, values[0]!]));
-  return equalities.some(({ name, values }) => !equalValues(values[0]!, last.get(name)!));
+/** Validates what a Query would take: the first test of each leading sort key attribute. */
+function checkKeys(
+  source: Source,
+  { where, values }: Clause,
+  partitions: readonly (readonly KeyValue[])[],
+): void {
+  const tests = where.flatMap((each) => keyTestIn(each, values, source.names.sort) ?? []);
+  const sort: KeyTest[] = [];
+  for (const name of source.names.sort) {
+    const first = tests.find((test) => test.name === name);
+    if (first !== undefined) sort.push(first);
+    if (first?.op !== '=') break;
+  }
+  for (const partition of partitions) {
+    const key = [...partition, ...sort.map((test) => test.values[0]!)];
+    for (const [i, value] of key.entries()) checkKeyType(source.keys[i]!, value);
+    checkKeyValues(source, { partition, sort });
+  }
 }
 
 /** A bound that no key can equal has no stored form, and is left to the filter. */
-const hasKeyBounds = ({ values }: KeyTest): boolean =>
-  values.every((each) => each.value !== '' && isKeySize(each, true));
+function hasKeyBounds({ keys }: Source, { name, values }: KeyTest): boolean {
+  const { type } = keys.find((key) => key.name === name)!;
+  return values.every((each) => each.type === type && each.value !== '' && isKeySize(each, true));
+}
 
-function readOf(source: Source, items: ItemClient, branch: KeyBranch): PartitionRead {
-  const condition = conditionOf(source, branch);
-  checkKeyValues(source, condition);
-  const { partition, sort } = condition;
-  const place = source.partition(items, partition);
-  const names = source.names.sort;
-  const range = sort
-    .flatMap((_, i) =>
-      branch
-        .filter((test) => test.name === names[i] && hasKeyBounds(test))
-        .map((test) => sortKeyRange(source, place, [...sort.slice(0, i), test])),
-    )
-    .reduce(intersection, keyRange(source, items, condition));
+function treeOf(source: Source, { where, values }: Clause): KeyTree {
+  const { partition, sort } = source.names;
+  const testIn = (condition: Condition): KeyTest | undefined => {
+    const test = keyTestIn(condition, values, sort);
+    if (test !== undefined) return hasKeyBounds(source, test) ? test : undefined;
+    return condition.op === '=' ? keyTestIn(condition, values, partition) : undefined;
+  };
+  // A filter at this level applies to all branches alike.
   return {
-    key: partitionKeyOf(source, condition),
-    prefix: place.text,
-    ranges: isEmptyRange(range) ? [] : [range],
+    op: 'and',
+    of: where.flatMap((each) => keyTreeOf(each, testIn) ?? []),
+    hasFilter: false,
   };
 }
 
-function disjointUnion(a: readonly Part[], b: readonly Part[]): readonly Part[] {
-  if (a.some((one) => b.some((other) => !isEmptyRange(intersection(one, other)))))
+interface BranchRange {
+  readonly range: Part;
+  readonly isWidened: boolean;
+}
+
+/** A sort key attribute narrows the range only if all those before it have one value. */
+function rangeOf(source: Source, partition: Part, { tests, isWidened }: KeyBranch): BranchRange {
+  const place = { text: partition.from, group: partition.group };
+  const pinned: KeyTest[] = [];
+  const ranges: Part[] = [];
+  for (const name of source.names.sort) {
+    const own = tests.filter((test) => test.name === name);
+    ranges.push(...own.map((test) => sortKeyRange(source, place, [...pinned, test])));
+    const equality = own.find(({ op }) => op === '=');
+    if (equality === undefined) break;
+    pinned.push(equality);
+  }
+  return {
+    range: ranges.reduce(intersection, partition),
+    isWidened: isWidened || ranges.length < tests.length,
+  };
+}
+
+/** Merges ranges that overlap, but not adjacent ones, which are charged separately. */
+function union(branches: readonly BranchRange[]): readonly Part[] {
+  const sorted = branches.map(({ range }) => range).sort((a, b) => compareTexts(a.from, b.from));
+  const merged: Part[] = [];
+  for (const range of sorted) {
+    const last = merged.at(-1);
+    if (last === undefined || compareTexts(last.until, range.from) <= 0) merged.push(range);
+    else if (compareTexts(last.until, range.until) < 0)
+      merged[merged.length - 1] = { ...last, until: range.until };
+  }
+  return merged;
+}
+
+function rangesOf(
+  source: Source,
+  partition: Part,
+  branches: readonly KeyBranch[],
+): readonly Part[] {
+  const all = branches
+    .map((branch) => rangeOf(source, partition, branch))
+    .filter(({ range }) => !isEmptyRange(range));
+  const named = all.filter(({ isWidened }) => !isWidened);
+  if (union(named).length < named.length)
     throw validation('Overlapping conditions with range keys are not supported in where clause');
-  return [...a, ...b].sort((one, other) => compareTexts(one.from, other.from));
+  return union(all);
 }
 
-function compareKeys(a: Attributes, b: Attributes): number {
-  const orders = [...a].map(([name, value]) => compareValues(value, b.get(name)!));
-  return orders.find((order) => order !== 0) ?? 0;
-}
+const compareKeys = (a: readonly KeyValue[], b: readonly KeyValue[]): number =>
+  a.map((value, i) => compareValues(value, b[i]!)).find((order) => order !== 0) ?? 0;
 
-/** Returns the partitions in ascending order of their keys. */
+/** Returns the partitions in ascending order of their keys, or undefined if a scan is needed. */
 export function planSelect(
   source: Source,
   items: ItemClient,
-  branches: readonly KeyBranch[],
-): readonly PartitionRead[] {
-  const partitions = new Map<string, PartitionRead>();
-  for (const branch of branches) {
-    const read = readOf(source, items, branch);
-    if (isContradictory(branch)) continue;
-    const earlier = partitions.get(read.prefix)?.ranges ?? [];
-    partitions.set(read.prefix, { ...read, ranges: disjointUnion(earlier, read.ranges) });
-  }
-  return [...partitions.values()].sort((a, b) => compareKeys(a.key, b.key));
+  clause: Clause,
+): readonly PartitionRead[] | undefined {
+  const named = partitionKeysIn(clause.where, clause.values, source.names.partition);
+  if (named === undefined) return undefined;
+  checkKeys(source, clause, named);
+  const partitions = named
+    .toSorted(compareKeys)
+    .filter((key, i, all) => i === 0 || compareKeys(key, all[i - 1]!) !== 0);
+  if (partitions.length > partitionsMax)
+    throw validation('Too many decomposed read operations for a given query.');
+  const tree = treeOf(source, clause);
+  return partitions.map((partition) => {
+    const key = partitionKeyOf(source, { partition, sort: [] });
+    const whole = source.whole(items, partition);
+    const branches = keyBranches(tree, key, rangesMax / partitions.length);
+    return { key, prefix: whole.from, ranges: rangesOf(source, whole, branches) };
+  });
 }

@@ -3,7 +3,6 @@ import type { KeyNames } from '../../item/expressions/keyCondition.ts';
 import { valueAt } from '../../item/expressions/paths.ts';
 import type { Path } from '../../item/expressions/tree.ts';
 import { jsonOf } from '../../item/json.ts';
-import { keyBranches } from '../../item/partiql/keysIn.ts';
 import { nameOf } from '../../item/partiql/selectList.ts';
 import type { Statement } from '../../item/partiql/statement.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -84,8 +83,7 @@ export async function select(context: Context, statement: Select, o: SelectOptio
   if (isCheck) throw validation('EXISTS can only be used in ExecuteTransaction write requests.');
   const source = new Source(await context.tables.get(table), index, 'Select');
   const { names } = source;
-  const branches = keyBranches(where, values, names);
-  const plan = branches && planSelect(source, context.items, branches);
+  const plan = planSelect(source, context.items, statement);
   checkOrder(statement, names, plan?.length);
   const shown: Sight = { values, filter: { op: 'and', of: where }, paths, project: selectedJson };
   const parameters = { ...o, name: table, index, select: undefined };

@@ -19,6 +19,10 @@ export const testableTypes: ReadonlyMap<string, string> = new Map([
   ['list', 'L'],
   ['struct', 'M'],
   ['tuple', 'M'],
+  // DynamoDB's own type names, which released versions accept.
+  ['number', 'N'],
+  ['binary', 'B'],
+  ['map', 'M'],
 ]);
 
 export class ConditionGrammar extends LiteralGrammar {

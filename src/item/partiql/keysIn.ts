@@ -1,8 +1,8 @@
 /** What a WHERE says of the keys of a table. */
 import { keyTests } from '../expressions/keyCondition.ts';
-import type { KeyNames, KeyTest } from '../expressions/keyCondition.ts';
+import type { KeyTest } from '../expressions/keyCondition.ts';
 import type { Condition, Operand } from '../expressions/tree.ts';
-import { Refused } from '../refused.ts';
+import type { KeyValue } from '../keyText.ts';
 import type { Attributes, Value } from '../value.ts';
 
 const isAttribute = (operand: Operand, name: string | undefined): boolean =>
@@ -34,66 +34,52 @@ function isRange(condition: Condition, name: string | undefined): boolean {
   }
 }
 
-const isValueList = (condition: Condition, name: string): boolean =>
-  condition.op === 'in' && isAttribute(condition.operand, name) && condition.among.every(isValue);
-
-/** Whether every alternative of the condition gives the attribute one value. */
-function pins(condition: Condition, name: string): boolean {
-  if (condition.op === 'and') return condition.of.some((each) => pins(each, name));
-  if (condition.op === 'or') return condition.of.every((each) => pins(each, name));
-  return (condition.op === '=' && isRange(condition, name)) || isValueList(condition, name);
-}
-
-/** Tests of key attributes that must all hold. */
-export type KeyBranch = readonly KeyTest[];
-
-const branchesMax = 50;
-
-function limited(branches: readonly KeyBranch[]): readonly KeyBranch[] {
-  if (branches.length <= branchesMax) return branches;
-  throw new Refused('Too many decomposed read operations for a given query.');
-}
-
-/** The disjunctive normal form, in which everything but a key test counts as true. */
-function branchesOf(
+/** Undefined unless the condition compares one of these attributes with values. */
+export const keyTestIn = (
   condition: Condition,
   values: Attributes,
-  names: KeyNames,
-): readonly KeyBranch[] {
-  const expand = (each: Condition): readonly KeyBranch[] => branchesOf(each, values, names);
-  if (condition.op === 'and')
-    return condition.of
-      .map(expand)
-      .reduce((left, right) => limited(left.flatMap((a) => right.map((b) => [...a, ...b]))));
-  if (condition.op === 'or') {
-    const branches = condition.of.flatMap(expand);
-    return branches.every((tests) => tests.length === 0) ? [[]] : limited(branches);
-  }
-  if (condition.op === 'in' && condition.among.every(isValue)) {
-    const { operand: left, among } = condition;
-    return expand({ op: 'or', of: among.map((right) => ({ op: '=', left, right })) });
-  }
-  const usable = condition.op === '=' ? [...names.partition, ...names.sort] : names.sort;
-  return [usable.some((name) => isRange(condition, name)) ? keyTests(condition, values) : []];
+  names: readonly string[],
+): KeyTest | undefined =>
+  names.some((name) => isRange(condition, name)) ? keyTests(condition, values)[0] : undefined;
+
+export function withoutIn(condition: Condition): Condition {
+  if (condition.op !== 'in') return condition;
+  const { operand: left, among } = condition;
+  return { op: 'or', of: among.map((right) => ({ op: '=', left, right })) };
+}
+
+/** A superset of the values that the condition allows for an attribute. Undefined if it allows any. */
+function candidatesIn(
+  given: Condition,
+  values: Attributes,
+  name: string,
+): readonly KeyValue[] | undefined {
+  const condition = withoutIn(given);
+  if (condition.op === '=') return keyTestIn(condition, values, [name])?.values;
+  if (condition.op !== 'and' && condition.op !== 'or') return undefined;
+  const lists = condition.of.map((each) => candidatesIn(each, values, name));
+  if (condition.op === 'and') return lists.find((list) => list !== undefined);
+  return lists.every((list) => list !== undefined) ? lists.flat() : undefined;
 }
 
 /**
- * Every item that matches `where` matches one of the returned branches, each of which pins the
- * partition key. Returns undefined if the statement needs a scan.
+ * The partition keys to read, unvalidated and possibly repeated. Undefined if a scan is needed.
+ * A NextToken holds a position among these keys, so a change here breaks tokens across an upgrade.
  */
-export function keyBranches(
+export function partitionKeysIn(
   where: readonly Condition[],
   values: Attributes,
-  { partition, sort }: KeyNames,
-): readonly KeyBranch[] | undefined {
-  const condition: Condition = { op: 'and', of: where };
-  if (!partition.every((name) => pins(condition, name))) return undefined;
-  // A sort key attribute narrows a range only if all those before it have one value.
-  const open = sort.findIndex((name) => !pins(condition, name));
-  return branchesOf(condition, values, {
-    partition,
-    sort: open < 0 ? sort : sort.slice(0, open + 1),
-  });
+  names: readonly string[],
+): readonly (readonly KeyValue[])[] | undefined {
+  if (names.length > 1) {
+    const equalities: Condition = { op: 'and', of: where.filter(({ op }) => op === '=') };
+    const key = names.flatMap((name) => candidatesIn(equalities, values, name) ?? []);
+    return key.length === names.length ? [key] : undefined;
+  }
+  const lists = where
+    .map((each) => candidatesIn(each, values, names[0]!))
+    .filter((list) => list !== undefined);
+  return (lists.find(({ length }) => length === 1) ?? lists[0])?.map((value) => [value]);
 }
 
 export interface OneItem {

@@ -107,6 +107,7 @@ const ranges = (
     ['n BETWEEN 1 AND 3 AND n > 1 AND n >= 3', [3]],
     ['n > 1 AND n < 3 ORDER BY n DESC', [2]],
     ['n >= 2 AND n <= 1', []],
+    ["n > 3 AND n < 'x'", []],
   ] as const
 ).map(([where, numbers]): Case => ({
   says: `Limit: The maximum number of items to evaluate, which are those of all conditions on the sort key: ${where}`,

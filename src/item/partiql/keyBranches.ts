@@ -1,0 +1,72 @@
+/** Expands a WHERE clause into alternative conditions on the sort key of one partition. */
+import type { KeyTest } from '../expressions/keyCondition.ts';
+import type { Condition } from '../expressions/tree.ts';
+import { equalValues } from '../value.ts';
+import type { Attributes } from '../value.ts';
+import { withoutIn } from './keysIn.ts';
+
+/** The part of a condition that concerns keys. */
+export type KeyTree =
+  | KeyTest
+  | {
+      readonly op: 'and' | 'or';
+      readonly of: readonly KeyTree[];
+      /** Some operands say nothing about keys, and were left out. */
+      readonly hasFilter: boolean;
+    };
+
+/** Undefined if `testIn` finds no key test in the condition. */
+export function keyTreeOf(
+  given: Condition,
+  testIn: (condition: Condition) => KeyTest | undefined,
+): KeyTree | undefined {
+  const condition = withoutIn(given);
+  if (condition.op !== 'and' && condition.op !== 'or') return testIn(condition);
+  const of = condition.of.flatMap((each) => keyTreeOf(each, testIn) ?? []);
+  if (of.length === 0) return undefined;
+  return { op: condition.op, of, hasFilter: of.length < condition.of.length };
+}
+
+export interface KeyBranch {
+  /** Tests of sort key attributes that must all hold. */
+  readonly tests: readonly KeyTest[];
+  /** The planner chose a wider range than the statement names, so an overlap is not an error. */
+  readonly isWidened: boolean;
+}
+
+const wholePartition: KeyBranch = { tests: [], isWidened: false };
+const widened = ({ tests }: KeyBranch): KeyBranch => ({ tests, isWidened: true });
+
+const both = (a: KeyBranch, b: KeyBranch): KeyBranch => ({
+  tests: [...a.tests, ...b.tests],
+  isWidened: a.isWidened || b.isWidened,
+});
+
+/**
+ * The disjunctive normal form: every matching item of the partition matches a branch. Conditions
+ * that would need more than `max` branches are left to the filter. Tests of the partition key must
+ * be equalities.
+ */
+export function keyBranches(
+  tree: KeyTree,
+  partition: Attributes,
+  max: number,
+): readonly KeyBranch[] {
+  if (!('of' in tree)) {
+    const own = partition.get(tree.name);
+    if (own === undefined) return [{ tests: [tree], isWidened: false }];
+    return equalValues(own, tree.values[0]!) ? [wholePartition] : [];
+  }
+  const operands = tree.of.map((each) => keyBranches(each, partition, max));
+  if (tree.op === 'or') {
+    const branches = operands.flat();
+    return tree.hasFilter || branches.length > max ? [widened(wholePartition)] : branches;
+  }
+  return operands
+    .reduce((left, right) =>
+      left.length * right.length > max
+        ? left.map(widened)
+        : left.flatMap((a) => right.map((b) => both(a, b))),
+    )
+    .map((branch) => (tree.hasFilter && branch.tests.length === 0 ? widened(branch) : branch));
+}
