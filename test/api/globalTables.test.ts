@@ -11,8 +11,13 @@ import type {
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Reply } from '../../src/api/global/calls.ts';
+import { keyOfItem } from '../../src/api/table/itemKeys.ts';
+import { Tables } from '../../src/api/table/tables.ts';
+import { changeText } from '../../src/item/change.ts';
+import { attributesOf } from '../../src/item/json.ts';
 import { HttpRegions } from '../../src/services/global/httpRegions.ts';
-import { wallMs } from '../../src/world/clock.ts';
+import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
+import { realClock, wallMs } from '../../src/world/clock.ts';
 import { clientConfig, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -346,3 +351,25 @@ it('calls the next endpoint of a region where one tells of its own trouble', asy
   await wire.close();
   troubled.close();
 });
+
+it('replicates an item that a released version nested in 32 maps', async () => {
+  const TableName = 'deep';
+  const maps = (n: number): object => (n === 0 ? { N: '0' } : { M: { a: maps(n - 1) } });
+  const old = { ...Key, doc: maps(32) };
+  await east.createTable({ ...plainTable(TableName), StreamSpecification: streamed });
+  await untilActive(TableName, east);
+  // PutItem rejects it now, so it is written to the storage nodes directly.
+  const { items } = started[0]!;
+  const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
+  const tables = new Tables({ items, groups, clock: realClock, nowMs: wallMs });
+  const item = attributesOf(old, -1);
+  const key = keyOfItem(await tables.get(TableName), item);
+  await items.change(key, changeText({ kind: 'put', item, values: new Map() }));
+
+  await changeReplicas({ TableName, ReplicaUpdates: creating('west') }, 'west');
+  await soon(async () => expect((await west.getItem({ TableName, Key })).Item).toEqual(old));
+  await west.updateItem({ TableName, Key, UpdateExpression: 'SET b = k' });
+  await soon(async () =>
+    expect((await east.getItem({ TableName, Key })).Item).toEqual({ ...old, b: Key.k }),
+  );
+}, 240_000);

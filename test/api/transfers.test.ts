@@ -4,6 +4,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type {
+  AttributeValue,
   DynamoDB,
   ExportTableToPointInTimeInput,
   ImportTableInput,
@@ -273,4 +274,34 @@ it('refuses what it cannot do, and lists the rest page by page', { timeout }, as
   expect(
     [first, second].flatMap((page) => page.ImportSummaryList!.map(({ TableArn }) => TableArn)),
   ).toEqual(['void', 'rows', 'again'].map(arnOf));
+});
+
+it('keeps items that released versions nested in 32 maps', { timeout }, async () => {
+  const maps = (n: number): AttributeValue => (n === 0 ? { N: '0' } : { M: { a: maps(n - 1) } });
+  const [TableName, Key] = ['deep', { k: { S: 'old' } }];
+  const items = [
+    { ...Key, doc: maps(32) },
+    { k: { S: 'deeper' }, doc: maps(33) },
+  ];
+  await putFile('deep/in', items.map((Item) => JSON.stringify({ Item })).join('\n'));
+  expect(await imported(importOf(TableName, 'deep/'))).toMatchObject({
+    ImportedItemCount: 1,
+    ErrorCount: 1,
+  });
+  await client.updateItem({ TableName, Key, UpdateExpression: 'SET b = k' });
+  await client.transactWriteItems({
+    TransactItems: [{ Update: { TableName, Key, UpdateExpression: 'SET c = k' } }],
+  });
+  const Statement = "SELECT doc.a FROM deep WHERE k = 'old'";
+  expect((await client.executeStatement({ Statement, ConsistentRead: true })).Items).toEqual([
+    { a: maps(31) },
+  ]);
+
+  const { BackupArn } = (await client.createBackup({ TableName, BackupName: 'deep' }))
+    .BackupDetails!;
+  const TargetTableName = 'deep-restored';
+  await vi.waitFor(() => client.restoreTableFromBackup({ BackupArn, TargetTableName }), patience);
+  await expect
+    .poll(() => scan(TargetTableName), patience)
+    .toEqual([{ ...items[0], b: Key.k, c: Key.k }]);
 });

@@ -28,7 +28,8 @@ function formatOf(given: Parameters): InputFormat {
 async function put({ context, table }: JobRun, { Item }: Json): Promise<Outcome> {
   if (!isObject(Item)) return { is: 'ERROR', fault: 'it has no Item' };
   checkAttributeTypes(Item);
-  const item = attributesOf(Item);
+  // Released versions stored one more level of nesting, and every export must be importable.
+  const item = attributesOf(Item, -1);
   checkItem(item);
   const indexing = indexingOf(table, keyOfItem(table, item), 0);
   indexed({ kind: 'put', item, values: new Map() }, indexing);
