@@ -1,4 +1,5 @@
 /** The forms that a signed request can take, and the region that its response names. */
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
@@ -57,6 +58,35 @@ describe('Signature Version 4', () => {
     const signed = await signer.sign(unsigned({ headers: { tag: 'a, b,c d' } }));
     expect(await outcome(signed, '/', { tag: ['a, b', 'c\td'] })).toBe('ok');
     expect(await outcome(signed, '/', { tag: ['c d', 'a, b'] })).toBe('InvalidSignatureException');
+  });
+
+  // The SDK's signer always uses X-Amz-Date, so the canonical request is written out here.
+  const basic = (date: Date): string => date.toISOString().replace(/[-:]|\.\d+/g, '');
+  async function signedWithDate(signingDate: Date, date: string): Promise<Unsigned> {
+    const headers = Object.entries({ ...unsigned().headers, date }).sort(([a], [b]) =>
+      a.localeCompare(b),
+    );
+    const names = headers.map(([name]) => name).join(';');
+    const lines = headers.map((header) => header.join(':'));
+    const canonical = ['POST', '/', '', ...lines, '', names, hash('sha256', '{}')].join('\n');
+    const scope = `${basic(signingDate).slice(0, 8)}/local/dynamodb/aws4_request`;
+    const toSign = ['AWS4-HMAC-SHA256', basic(signingDate), scope, hash('sha256', canonical)];
+    const signature = await signer.sign(toSign.join('\n'), { signingDate });
+    const authorization = `AWS4-HMAC-SHA256 Credential=app/${scope}, SignedHeaders=${names}, Signature=${signature}`;
+    return unsigned({ headers: { date, authorization } });
+  }
+
+  it.each([
+    ['HTTP', (date: Date): string => date.toUTCString()],
+    ['RFC 2822', (date: Date): string => date.toUTCString().replace('GMT', '-0000')],
+    ['ISO 8601', basic],
+  ])('takes the time from a Date header in %s format', async (_, format) => {
+    const [now, earlier] = [new Date(), new Date(Date.now() - 3_600_000)];
+    expect(await outcome(await signedWithDate(now, format(now)))).toBe('ok');
+    const expired = await signedWithDate(earlier, format(earlier));
+    expect((await send(expired))['message']).toContain('Signature expired');
+    expect(await outcome(expired, '/', { date: format(now) })).toBe('InvalidSignatureException');
+    expect(await outcome(expired, '/', { date: 'today' })).toBe('IncompleteSignatureException');
   });
 
   it.each([
@@ -150,17 +180,39 @@ describe('ARNs', () => {
     expect(records.flat()).toMatchObject([{ awsRegion: signingRegion, dynamodb: { Keys: Item } }]);
   });
 
-  it('are still enforced in policies that name the region "local"', async () => {
-    const Statement = [
-      { Effect: 'Deny', Principal: '*', Action: 'dynamodb:Scan', Resource: older(arn) },
-    ];
-    const Policy = JSON.stringify({ Version: '2012-10-17', Statement });
-    await call('PutResourcePolicy', { ResourceArn: older(arn), Policy });
-    expect((await call('GetResourcePolicy', { ResourceArn: arn }))['Policy']).toContain(older(arn));
-    expect((await call('Scan', { TableName: arn }))['Message']).toContain(
-      `${arn} with an explicit deny`,
-    );
+  it('of exports work with either region, but not with a third', async () => {
+    const PointInTimeRecoverySpecification = { PointInTimeRecoveryEnabled: true };
+    await call('UpdateContinuousBackups', { TableName: arn, PointInTimeRecoverySpecification });
+    const begun = await call('ExportTableToPointInTime', {
+      TableArn: older(arn),
+      S3Bucket: 'files',
+    });
+    const [own = ''] = valuesOf(begun, 'ExportArn');
+    expect(own).toContain(`${arn}/export/`);
+    for (const ExportArn of [own, older(own)])
+      expect(valuesOf(await call('DescribeExport', { ExportArn }), '\\w+Arn')).toEqual([arn, own]);
+    for (const TableArn of [arn, older(arn)])
+      expect(valuesOf(await call('ListExports', { TableArn }), 'ExportArn')).toEqual([own]);
+    const ExportArn = own.replace(signingRegion, 'us-west-2');
+    expect((await call('DescribeExport', { ExportArn }))['__type']).toMatch(/#Validation/);
   });
+
+  it.each(['local', 'us-west-2'])(
+    'are enforced in policies that name the region %s',
+    async (region) => {
+      const Resource = arn.replace(signingRegion, region);
+      const policy = {
+        Version: '2012-10-17',
+        Statement: [{ Effect: 'Deny', Principal: '*', Action: 'dynamodb:Scan', Resource }],
+      };
+      const Policy = JSON.stringify(policy);
+      await call('PutResourcePolicy', { ResourceArn: older(arn), Policy });
+      expect((await call('GetResourcePolicy', { ResourceArn: arn }))['Policy']).toContain(Resource);
+      expect((await call('Scan', { TableName: arn }))['Message']).toContain(
+        `${arn} with an explicit deny`,
+      );
+    },
+  );
 
   it('name the signing region in throttling reasons', () => {
     const error = errorInRegion(throttled({ reason: 'why', resource: older(arn) }), signingRegion);

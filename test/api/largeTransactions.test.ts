@@ -1,0 +1,76 @@
+/** A small request can change more bytes of one partition than a frame or a log record holds. */
+import { paginateScan } from '@aws-sdk/client-dynamodb';
+import type { DynamoDB } from '@aws-sdk/client-dynamodb';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { Unavailable } from '../../src/services/requests/client.ts';
+import { Coordinator } from '../../src/services/transactions/coordinator.ts';
+import { frameBytesMax } from '../../src/world/frames.ts';
+import { officialClient } from './officialClient.ts';
+import { ask, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+const isLong = process.env['BISIM_LONG'] === '1';
+const fill = { S: 'x'.repeat(409_000) };
+const count = isLong ? 100 : Math.ceil(frameBytesMax / fill.S.length);
+const keys = Array.from({ length: count }, (_, i) => ({ k: { N: '1' }, s: { N: `${i}` } }));
+const TableName = 'large';
+const patience = { timeout: 100_000, interval: 1_000 };
+
+let endpoint: StartedEndpoint;
+let client: DynamoDB;
+beforeAll(async () => {
+  endpoint = await startedEndpoint({ hasArchive: isLong });
+  client = officialClient(endpoint.url);
+  await client.createTable({
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
+    AttributeDefinitions: [...'ks'].map((AttributeName) => ({ AttributeName, AttributeType: 'N' })),
+    KeySchema: [
+      { AttributeName: 'k', KeyType: 'HASH' },
+      { AttributeName: 's', KeyType: 'RANGE' },
+    ],
+    ...(isLong && {
+      StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' },
+    }),
+  });
+  for (const key of keys) await client.putItem({ TableName, Item: { ...key, fill } });
+}, patience.timeout);
+afterAll(async () => {
+  await endpoint.close();
+  expect(endpoint.warned).toEqual([]);
+});
+
+async function counters(): Promise<readonly (string | undefined)[]> {
+  const found: (string | undefined)[] = [];
+  const request = { TableName, ConsistentRead: true, ProjectionExpression: 'n' };
+  for await (const { Items = [] } of paginateScan({ client }, request))
+    found.push(...Items.map(({ n }) => n?.N));
+  return found;
+}
+
+it('completes a commit that its coordinator left half done', { timeout: 300_000 }, async () => {
+  const { release } = Object.getOwnPropertyDescriptors(Coordinator.prototype);
+  let commits = 0;
+  vi.spyOn(Coordinator.prototype, 'release').mockImplementation(function (
+    this: Coordinator,
+    holder,
+    part,
+    decision,
+  ) {
+    const isLost = decision === 'commit' && (commits += 1) <= count / 2;
+    return isLost
+      ? Promise.reject(new Unavailable('lost'))
+      : release.value!.call(this, holder, part, decision);
+  });
+  const add = { UpdateExpression: 'ADD n :n', ExpressionAttributeValues: { ':n': { N: '1' } } };
+  const TransactItems = keys.map((Key) => ({ Update: { TableName, Key, ...add } }));
+  // On a slow machine, recovery may cancel an attempt before it is decided.
+  await vi.waitUntil(async () => {
+    await ask(endpoint.url, 'TransactWriteItems', JSON.stringify({ TransactItems }));
+    return commits > 0;
+  }, patience);
+  await vi.waitUntil(() => commits > count, patience);
+  await expect.poll(counters, patience).toEqual(keys.map(() => '1'));
+  // No lock is left.
+  for (const Key of keys) await client.deleteItem({ TableName, Key });
+});
