@@ -26,8 +26,8 @@ it('a write crosses ten files at most, and those that hand it on are all named',
   client.close();
   await region.close();
   vi.restoreAllMocks();
-  const written = stacks.find((stack) => stack.includes('replica/calls.ts')) ?? '';
-  const crossed = [...written.matchAll(/\/(src\/[\w/]+\.ts)/g)].map(([, path = '']) => path);
+  const written = stacks.find((stack) => stack.includes('replica/calls.')) ?? '';
+  const crossed = [...written.matchAll(/\/(src\/[\w/]+)\.[jt]s/g)].map(([, path]) => `${path}.ts`);
   expect(crossed).toContain('src/services/node/serving/requests.ts');
   expect(crossed.filter((path) => !listed.includes(path))).toEqual([]);
   expect(listed.length).toBeLessThanOrEqual(10);
