@@ -27,6 +27,7 @@ import { decodeSegment, encodeSegment, encoding } from './archiveSegment.ts';
 import type { ArchivedEntry } from './archiveSegment.ts';
 import { comparing, inTurns } from '../inPieces.ts';
 import type { Turn } from '../inPieces.ts';
+import { removeLeftovers } from './leftovers.ts';
 import { holeAmong, segmentsAfter, segmentsOf } from './namedSegments.ts';
 import type { ObjectStore } from './objectStore.ts';
 import { contiguous, firstOf, lastOf, withMarks } from './listedRanges.ts';
@@ -91,6 +92,11 @@ export class Archive {
   /** Whether no group has archived anything here. */
   async isEmpty(): Promise<boolean> {
     return (await this.#store.list(groupsPrefix, 1)).length === 0;
+  }
+
+  /** Only for a caller that found it without an owner; see leftovers.ts. */
+  removeLeftovers(wasOurs: boolean): Promise<void> {
+    return removeLeftovers(this.#store, wasOurs);
   }
 
   /** Whether a group with a greater number has archived anything. */

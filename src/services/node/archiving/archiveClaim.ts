@@ -48,7 +48,6 @@ const named = ({ region, history }: ArchiveOwner): string =>
 export class ArchiveClaim {
   readonly #o: ArchiveClaimOptions;
   readonly #compared = new Set<number>();
-  #ownedUntilMs = -Infinity;
   #fault: Error | undefined;
   #timer: Timer;
   #closed = false;
@@ -84,8 +83,7 @@ export class ArchiveClaim {
 
   /** Throws where the archive is another region's; tells whether it is this one's. */
   async isOwned(): Promise<boolean> {
-    const { archive, clock, where, owner: own } = this.#o;
-    if (clock.nowMs() < this.#ownedUntilMs) return true;
+    const { archive, where, owner: own } = this.#o;
     const [owner, ours] = [await archive.owner(), own()];
     if (owner === undefined) return false;
     if (ours.history === '') throw new ForeignArchive(this.#unnamed);
@@ -94,7 +92,6 @@ export class ArchiveClaim {
         `the archive at ${where} belongs to ${named(owner)}, but this is ${named(ours)}. ${next}.`,
       );
     }
-    this.#ownedUntilMs = clock.nowMs() + ownerMs;
     this.#wasOwned = true;
     return true;
   }
@@ -112,13 +109,13 @@ export class ArchiveClaim {
    * region's; undefined: it is led here no more.
    */
   async through(group: number): Promise<number | undefined> {
-    const isCached = this.#o.clock.nowMs() < this.#ownedUntilMs;
-    let isOwned = await this.isOwned();
-    const through = await this.#o.archive.through(group);
-    // An empty archive may have taken the place of the one that was seen.
-    if (through === 0 && isCached) {
-      this.#ownedUntilMs = -Infinity;
-      isOwned = await this.isOwned();
+    const { archive } = this.#o;
+    let through = await archive.through(group);
+    // Read second, so that an archive that was emptied meanwhile is not taken for an owned one.
+    const isOwned = await this.isOwned();
+    if (!isOwned) {
+      await archive.removeLeftovers(this.#wasOwned);
+      through = await archive.through(group);
     }
     const isSame = through > 0 && (await this.#isSame(group, through));
     if (this.#o.replicas.get(group)?.serving !== true) return undefined;

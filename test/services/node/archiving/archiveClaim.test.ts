@@ -185,6 +185,33 @@ describe('an archive that does not say whose it is', () => {
   });
 });
 
+describe('an archive that was emptied under a leader that then crashed', () => {
+  const log = logOf('a', 30);
+  async function leaving(survivors: RegExp) {
+    const { store, archive } = disks();
+    for (const commit of [10, 20, 25]) await archived(archive, 'one', { 1: leading(log, commit) });
+    for (const name of await store.list('')) if (!survivors.test(name)) await store.delete(name);
+    return archive;
+  }
+
+  it('is seeded again although a manifest is left', async () => {
+    const archive = await leaving(/manifest/);
+    expect((await archived(archive, 'one', { 1: leading(log) })).through).toEqual([30]);
+    expect(await archive.verify(1)).toEqual([]);
+  });
+
+  it.each([
+    ['its last segment', /manifest|25\.segment/, true, true],
+    ['a segment of unknown origin', /manifest|25\.segment/, false, false],
+    ['a first segment', /10\.segment/, true, false],
+    ['two segments', /2[05]\.segment/, true, false],
+  ])('is cleared only of what was in flight: %s', async (_, survivors, wasOurs, isCleared) => {
+    const archive = await leaving(survivors);
+    await archive.removeLeftovers(wasOurs);
+    expect(await archive.isEmpty()).toBe(isCleared);
+  });
+});
+
 it('two regions that find one archive empty at the same time do not both archive there', async () => {
   const { archive } = disks();
   const both = await Promise.all(

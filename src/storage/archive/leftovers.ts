@@ -1,0 +1,27 @@
+/**
+ * A leader that is archiving when the archive is emptied may still write one segment and its manifest.
+ * It removes them itself, unless it crashes first. They would then pass for another region's data, or
+ * hide the loss, and the archive would never be seeded again.
+ */
+import { groupName, groupsPrefix, rangeOfName } from './archiveManifest.ts';
+import type { ObjectStore } from './objectStore.ts';
+
+/** Far more than can be in flight at once. */
+const leftoversMax = 1_000;
+
+/**
+ * Empties an archive without an owner record, if it holds only such objects: nothing can be restored
+ * from them. Segments contain data, so they are removed only if the archive `wasOurs`.
+ */
+export async function removeLeftovers(store: ObjectStore, wasOurs: boolean): Promise<void> {
+  const names = await store.list(groupsPrefix, leftoversMax);
+  if (names.length === leftoversMax) return;
+  const groups = new Set<string>();
+  for (const name of names.filter((each) => !each.endsWith('.manifest'))) {
+    const group = name.slice(0, groupName(0).length);
+    const isLaterSegment = (rangeOfName(name)?.first ?? 0) > 1;
+    if (!wasOurs || !isLaterSegment || groups.has(group)) return;
+    groups.add(group);
+  }
+  for (const name of names) await store.delete(name);
+}
