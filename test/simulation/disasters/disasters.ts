@@ -14,7 +14,7 @@ import type { StormResult } from '../stormOptions.ts';
 import { Exercise } from './exercise.ts';
 import { disasters, serviceSeconds } from './kinds.ts';
 import type { DisasterKind, Repair } from './kinds.ts';
-import { restoreAfterTotalLoss } from './restoring.ts';
+import { restoreAfterTotalLoss, stampMs } from './restoring.ts';
 import { Site } from './site.ts';
 
 const limitUs = 1_200_000_000;
@@ -46,7 +46,8 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
   const { customers } = exercise;
   exercise.site.start();
   await customers.createTable();
-  exercise.restorableFromMs = exercise.site.nowMs;
+  // The table's creation, like any write, may be dated to the end of its half second.
+  exercise.restorableFromMs = Math.ceil(exercise.site.nowMs / stampMs) * stampMs;
   customers.start();
   await exercise.archived(serviceSeconds);
 

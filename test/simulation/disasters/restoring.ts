@@ -12,7 +12,7 @@ import type { Exercise } from './exercise.ts';
 import { Site } from './site.ts';
 
 /** Leaders keep one timestamp for each half second. */
-const stampMs = 500;
+export const stampMs = 500;
 /** A mark's slots are read a little after its time. */
 const passMs = 1_000;
 
