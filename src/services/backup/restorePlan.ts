@@ -155,6 +155,11 @@ class Planner {
       findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
     } else if (bounds === undefined) {
       if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
+      // Groups are seeded one by one, and only a mark shows that all of them were.
+      else if (owner?.sinceMs !== undefined)
+        findings.lacks(
+          `proof that it was filled again after ${timeText(owner.sinceMs)}, when it was empty`,
+        );
     } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {
       this.#bounds = bounds;
       this.#atMs = bounds.atMs;

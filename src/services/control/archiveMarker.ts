@@ -72,6 +72,8 @@ export class ArchiveMarker {
   readonly #ended = new Map<number, Ended>();
   /** The last slot that the archive is known to hold of each group, least recently read first. */
   readonly #archived = new Map<number, number>();
+  /** When the archive that `#archived` describes was started; undefined: it had no owner. */
+  #sinceMs: number | undefined;
   #last: StoredMark | undefined;
   #throughMs: number | undefined;
   #publishedMs: number;
@@ -180,8 +182,11 @@ export class ArchiveMarker {
     const owner = await this.#archive.owner();
     if (owner !== undefined && !this.#isOurs(owner)) return 'the archive belongs to another region';
     const head = await this.#marks.head();
-    // The archive was replaced by an empty or an older one.
-    if (this.#last !== undefined && (head?.throughMs ?? 0) < this.#throughMs!) {
+    const isOlder = this.#last !== undefined && (head?.throughMs ?? 0) < this.#throughMs!;
+    // A head that was in flight survives the loss of the archive, so the owner record counts too.
+    const sinceMs = owner && (owner.sinceMs ?? 0);
+    if (isOlder || sinceMs !== this.#sinceMs) {
+      this.#sinceMs = sinceMs;
       this.#archived.clear();
       this.#last = undefined;
     }

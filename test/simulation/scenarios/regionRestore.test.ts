@@ -10,7 +10,11 @@ import { usualLimits } from '../../../src/services/replica/limits.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { groupName } from '../../../src/storage/archive/archiveManifest.ts';
-import { CompleteMarks, marksPrefix } from '../../../src/storage/archive/completeMarks.ts';
+import {
+  CompleteMarks,
+  headName,
+  marksPrefix,
+} from '../../../src/storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import { newHistory } from '../../../src/storage/identity.ts';
 import { storeOf } from '../archiveWatch.ts';
@@ -81,7 +85,7 @@ interface Audit {
 
 /** Starts a region from what was restored, and reads it once it has finished what was under way. */
 function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
-  return inCalmRegion(async ({ region, endpoints, seconds }) => {
+  const work = async ({ region, endpoints, seconds }: Calm): Promise<Audit> => {
     for (const machine of region.machines.values()) {
       region.kill(machine.id);
       machine.wipe();
@@ -108,7 +112,9 @@ function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
     };
     const table = await scan({ ConsistentRead: true });
     return { restored, table, index: await scan({ IndexName: 'byMoney' }) };
-  });
+  };
+  // With the original's seed, new writes would draw its tokens and be taken for retries.
+  return inCalmRegion(work, undefined, 2);
 }
 
 function expectWhole({ restored, table, index }: Audit): void {
@@ -236,6 +242,15 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     );
   });
 
+  it('refuses an archive that is still being seeded after a loss', async () => {
+    const isUnseeded = (name: string) =>
+      name.includes('complete') || name.startsWith(groupName(ofTable));
+    const left = new Map(without(objects, isUnseeded));
+    await new Archive(writable(left)).own({ region: 'sim', history: 'one', sinceMs: tradeMs });
+    for (const atMs of [Infinity, lostMs])
+      await expect(plan(left, { atMs })).rejects.toThrow('proof that it was filled again');
+  });
+
   it('takes an archive of an earlier version with a warning, but not without its table records', async () => {
     const earlier = without(objects, (name) => !name.startsWith('group-'));
     const audit = await restore(earlier, { atMs: tradeMs + 1_000 });
@@ -323,6 +338,21 @@ it('brings back a table with the writes just before its deletion', async () => {
   expect([...slots.keys()]).toEqual(audit.restored.groups.map(({ group }) => group));
   expect(findings.warnings).toContainEqual(expect.stringContaining('before its first'));
 });
+
+it('publishes no false mark after a loss that a head in flight survived', () =>
+  inCalmRegion(async (calm) => {
+    const { nowMs, archive } = await openBank(calm);
+    await calm.seconds(15);
+    const { all } = calm.region.objects;
+    const owner = await new Archive(storeOf(all)).owner();
+    for (const name of all.keys()) if (name !== headName) all.delete(name);
+    const lostMs = nowMs();
+    // As the first leader to notice the loss would.
+    await new Archive(writable(all)).own({ ...owner!, sinceMs: lostMs, marked: false });
+    const throughMs = async () => (await new CompleteMarks(storeOf(all)).head())!.throughMs;
+    for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await calm.seconds(1);
+    expect((await plan(archive(), latest)).provenMs).toBeGreaterThan(lostMs);
+  }));
 
 it.each(['empty', 'older'])(
   'seeds an %s archive again, and refuses the times that it lost',
