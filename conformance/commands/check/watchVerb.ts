@@ -90,8 +90,10 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
   }
   const { report, text } = await checkVerb(spec, flags, around);
   signal.throwIfAborted();
-  print(`\nTLC:\n${text}`);
   const { runs, ...only } = report as CheckReport;
+  // The text itself says where the engine decided in TLC's place.
+  const isByTlc = (runs ?? [only]).every(({ decidedBy }) => decidedBy !== 'engine');
+  print(`\n${isByTlc ? 'TLC' : 'Result'}:\n${text}`);
   for (const run of runs ?? [only]) {
     const own = said.get(basename(run.cfg));
     if (own?.safety.found === undefined) continue;
