@@ -43,6 +43,8 @@ const askMs = 10_000;
 const lookMs = 200;
 /** Copies of which none has grown for so long come to nothing. */
 const stillMs = 60_000;
+/** After this long without progress, the source is checked. */
+const stalledMs = 3_000;
 const groupsMax = 8;
 
 type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
@@ -50,6 +52,7 @@ type Ask = (node: string, group: number, op: Change) => Promise<string | undefin
 /** By all groups of one recovery. */
 interface Shared extends RecoveryWorld {
   readonly leaseMs: number;
+  readonly nodes: RegionConfig['nodes'];
   readonly growth: CopyGrowth;
 }
 
@@ -58,7 +61,12 @@ export function recover(
   plans: readonly Recovery[],
   world: RecoveryWorld = realWorld(),
 ): Promise<readonly Recovered[]> {
-  const shared = { ...world, leaseMs: region.leaseMs, growth: new CopyGrowth() };
+  const shared = {
+    ...world,
+    leaseMs: region.leaseMs,
+    nodes: region.nodes,
+    growth: new CopyGrowth(),
+  };
   return each(region, world, plans, (plan, ask) => recoverOne(plan, ask, shared));
 }
 
@@ -163,12 +171,22 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
   }
 }
 
+/** A source that restarts may forget part of its commit, which the copy then never reaches. */
+async function isOutdated({ group, commit, from }: Recovery, shared: Shared): Promise<boolean> {
+  const { http } = shared.nodes.find(({ id }) => id === from)!;
+  const page = (await shared.fetchPage(http, '/status').catch(() => undefined)) as
+    NodeStatus | undefined;
+  return page?.groups.some((each) => each.group === group && each.commit < commit) === true;
+}
+
 /** Waits until the copy has what the other one knows to be chosen; gives its name. */
 async function copied(
-  { group, commit, to }: Recovery,
+  plan: Recovery,
   build: () => Promise<string | undefined>,
-  { clock, fetchPage: ask, growth }: Shared,
+  shared: Shared,
 ): Promise<string> {
+  const { group, commit, from, to } = plan;
+  const { clock, fetchPage: ask, growth } = shared;
   const beganMs = clock.nowMs();
   for (;;) {
     const replica = await build();
@@ -176,8 +194,10 @@ async function copied(
     const copy = page.groups.find((each) => each.group === group && each.replica === replica);
     growth.see(page, group, clock.nowMs());
     if (replica !== undefined && copy !== undefined && copy.copied >= commit) return replica;
-    if (clock.nowMs() - Math.max(beganMs, growth.grownMs) > stillMs)
-      throw new Error(`${to.id} did not receive a copy of the group`);
+    const waitedMs = clock.nowMs() - Math.max(beganMs, growth.grownMs);
+    if (waitedMs > stalledMs && (await isOutdated(plan, shared)))
+      throw new Error(`${from} restarted after this recovery was planned: run it again`);
+    if (waitedMs > stillMs) throw new Error(`${to.id} did not receive a copy of the group`);
     await sleep(clock, lookMs);
   }
 }
