@@ -155,11 +155,6 @@ class Planner {
       findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
     } else if (bounds === undefined) {
       if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
-      // Groups are seeded one by one, and only a mark shows that all of them were.
-      else if (owner?.sinceMs !== undefined)
-        findings.lacks(
-          `proof that it was filled again after ${timeText(owner.sinceMs)}, when it was empty`,
-        );
     } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {
       this.#bounds = bounds;
       this.#atMs = bounds.atMs;
@@ -279,7 +274,12 @@ class Planner {
       'the archive has no completeness mark for this time, so it cannot prove that every group ' +
         `is complete. Transactions and global indexes near its end may be inconsistent.${newest}`,
     );
-    this.#findings.warnEmpty(groups.filter((group) => this.#archived.get(group) === 0));
+    const empty = groups.filter((group) => this.#archived.get(group) === 0);
+    if ((await this.#archive.owner())?.sinceMs === undefined)
+      return this.#findings.warnEmpty(empty);
+    // The region ran before this archive began, and its groups are seeded one by one.
+    for (const group of empty)
+      this.#findings.lacks(`all of group ${group}, which is not seeded yet`);
   }
 
   /** Completes the cut's transactions, and finds the index updates that it may disagree with. */

@@ -10,7 +10,7 @@ import type { FileKind } from '../fileFormat.ts';
 export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
   /** When it was found empty by a region that had already run. It knows nothing of earlier times. */
   readonly sinceMs?: number;
-  /** Completeness marks were published, so their absence is a loss. */
+  /** A restore needs completeness marks: some were published, or this replaces a lost archive. */
   readonly marked?: boolean;
 }
 

@@ -248,7 +248,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     const left = new Map(without(objects, isUnseeded));
     await new Archive(writable(left)).own({ region: 'sim', history: 'one', sinceMs: tradeMs });
     for (const atMs of [Infinity, lostMs])
-      await expect(plan(left, { atMs })).rejects.toThrow('proof that it was filled again');
+      await expect(plan(left, { atMs })).rejects.toThrow(`group ${ofTable}, which is not seeded`);
   });
 
   it('takes an archive of an earlier version with a warning, but not without its table records', async () => {

@@ -111,20 +111,22 @@ export class ArchiveClaim {
   async through(group: number): Promise<number | undefined> {
     const { archive } = this.#o;
     let through = await archive.through(group);
+    // Another group's first claim may succeed meanwhile, which is no sign of a loss.
+    const wasOwned = this.#wasOwned;
     // Read second, so that an archive that was emptied meanwhile is not taken for an owned one.
     const isOwned = await this.isOwned();
     if (!isOwned) {
-      await archive.removeLeftovers(this.#wasOwned);
+      await archive.removeLeftovers(wasOwned);
       through = await archive.through(group);
     }
     const isSame = through > 0 && (await this.#isSame(group, through));
     if (this.#o.replicas.get(group)?.serving !== true) return undefined;
-    if (!isOwned) await this.#own(isSame);
+    if (!isOwned) await this.#own(isSame, wasOwned);
     return through;
   }
 
   /** An archive without an owner becomes this region's where it is empty, or agrees with the logs. */
-  async #own(isSame: boolean): Promise<void> {
+  async #own(isSame: boolean, wasOwned: boolean): Promise<void> {
     const { archive, clock, where, owner, fresh, wallMs } = this.#o;
     const ours = owner();
     if (ours.history === '') {
@@ -139,8 +141,10 @@ export class ArchiveClaim {
           `cannot be matched to ${named(ours)}. ${next}.`,
       );
     }
-    const isLate = isEmpty && wallMs !== undefined && (fresh !== true || this.#wasOwned);
-    await archive.own({ ...ours, ...(isLate && { sinceMs: wallMs() }) });
+    const isLate = isEmpty && wallMs !== undefined && (fresh !== true || wasOwned);
+    // After a known loss, only a mark can show that all groups were seeded again.
+    const late = isLate && { sinceMs: wallMs(), ...(wasOwned && { marked: true }) };
+    if (!(await this.isOwned())) await archive.own({ ...ours, ...late });
     // Another region may have found it empty at the same time: the last one that wrote has it.
     await sleep(clock, settleMs);
     await this.isOwned();
