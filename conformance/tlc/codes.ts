@@ -58,7 +58,8 @@ const byCode = new Map<number, Meaning>([
   [2114, violation('deadlock')],
   [2116, violation('liveness')],
   [2104, violation('assume')],
-  [2404, violation('postcondition')],
+  // A false postcondition. Released reports give it this kind.
+  [2404, violation('assume')],
   [code.assertFailed, violation('assert')],
   [code.parseFailed, error('parse')],
   [2171, error('parse')],
