@@ -76,7 +76,11 @@ const testMode = defineConfig({
     dir: `${quick}-triad`,
     cleanDir: true,
     comments: false,
-    minify: { mangle: false, compress: false, codegen: { asciiOnly: true, removeWhitespace: true } },
+    minify: {
+      mangle: false,
+      compress: false,
+      codegen: { asciiOnly: true, removeWhitespace: true },
+    },
   },
 });
 

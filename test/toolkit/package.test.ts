@@ -111,6 +111,7 @@ describe('the packed package', () => {
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(conformance|quick|src)\/.*\.(js|d\.ts)$/,
+      /^dist\/quick-triad\/(testEndpoint\.js|LICENSES\.txt)$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
     const strange = listed
