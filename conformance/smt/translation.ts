@@ -1,0 +1,116 @@
+// The input and output of the translation from TLA+ to SMT-LIB.
+
+import type { Cfg } from '../spec/cfg.ts';
+import type { Span, SpecSyntax } from '../spec/syntax.ts';
+import type { TlaValue } from '../value/value.ts';
+
+export interface TranslationInput {
+  readonly syntax: SpecSyntax;
+  /** Supplies the behaviour and the constants. Its invariants, properties and constraints are ignored. */
+  readonly cfg: Cfg;
+  /** Their conjuncts are the lemmas. `TypeOK` is added if they leave a variable without a type. */
+  readonly invariants: readonly string[];
+  /** State predicates, `[]P`, `[][A]_v`, or a specification without fairness (refinement). */
+  readonly properties: readonly string[];
+  /**
+   * Entries of the cfg to generalize. A constant takes any value that the assumptions allow, and an
+   * overridden definition gets its original body back.
+   */
+  readonly open: readonly string[];
+  /**
+   * Limits open sets, unbounded sets and sequences to this many elements, while integers stay
+   * unbounded. Models are then easy to find and to read, but `unsat` proves nothing.
+   */
+  readonly maxSize?: number | undefined;
+}
+
+export interface Named {
+  readonly name: string;
+  readonly span: Span;
+}
+
+export interface ConstantScope {
+  readonly name: string;
+  readonly isOpen: boolean;
+  /** The fixed value, or the values covered, such as "any integer". */
+  readonly description: string;
+}
+
+/** Sends SMT-LIB commands to one solver process and returns its output. Rejects on `(error ...)`. */
+export type SendCommands = (commands: string) => Promise<string>;
+
+export type State = Readonly<Record<string, TlaValue>>;
+
+/** A part is undefined if it does not apply, or has no finite representation. */
+export interface Model {
+  /** The open constants. Restored definitions have no entry. */
+  readonly constants: State | undefined;
+  /** The state that satisfies the hypotheses. */
+  readonly before: State | undefined;
+  /** The successor, or the initial state. */
+  readonly after: State | undefined;
+  readonly args: readonly TlaValue[] | undefined;
+}
+
+export interface Query {
+  /** Set if a model of this query makes an expression undefined. */
+  readonly undefinedAt?: { readonly reason: string; readonly span: Span } | undefined;
+  /**
+   * Deterministic declarations and assertions, without options, `set-logic` or `check-sat`. With
+   * `lemmas`, only those and the type lemmas are assumed, so `sat` refutes nothing.
+   */
+  script(lemmas?: readonly string[]): string;
+  /** Finds and shrinks a model, in an empty solver that has models enabled and a resource limit. */
+  findModel(send: SendCommands): Promise<Model | 'unsat' | 'unknown'>;
+}
+
+export interface Obligation {
+  /** Independent of `open` and `maxSize`. */
+  readonly id: string;
+  readonly kind: 'definedness' | 'initiation' | 'consecution' | 'implication';
+  /** The initial predicate or an action. Undefined if the obligation is about one state. */
+  readonly action?: string | undefined;
+  /** A lemma or property. Undefined for the definedness of an action or of the assumptions. */
+  readonly goal?: string | undefined;
+  readonly span: Span;
+  /** The obligation holds if all are unsatisfiable. Empty if simplification already proved it. */
+  readonly queries: readonly Query[];
+}
+
+/** Guards against a vacuous proof. */
+export interface Satisfiability extends Named {
+  readonly kind: 'assumptions' | 'init' | 'invariant' | 'action';
+  /** The check passes if any is satisfiable, so it fails if there is none. */
+  readonly queries: readonly Query[];
+}
+
+export interface Lemma extends Named {
+  /** The invariant that has this lemma as a conjunct. An unnamed conjunct is called `Inv!2`. */
+  readonly invariant: string;
+}
+
+export interface Translation {
+  readonly constants: readonly ConstantScope[];
+  readonly init: Named;
+  readonly actions: readonly Named[];
+  readonly lemmas: readonly Lemma[];
+  readonly properties: readonly Named[];
+  /** Definedness comes first: where it fails, the other results are meaningless. */
+  readonly obligations: readonly Obligation[];
+  readonly satisfiability: readonly Satisfiability[];
+  /** Facts that the report must show, such as an assumption that was not used. */
+  readonly notes: readonly string[];
+}
+
+/** The spec uses something that has no sound translation. */
+export class Untranslatable extends Error {
+  override readonly name = 'Untranslatable';
+
+  constructor(
+    message: string,
+    readonly hint?: string,
+    public span?: Span,
+  ) {
+    super(message);
+  }
+}
