@@ -5,6 +5,7 @@ export type EnvironmentErrorCode =
   | 'no-java'
   | 'java-too-old'
   | 'no-jar'
+  | 'no-solver'
   | 'wrong-hash'
   | 'download'
   | 'interrupted'

@@ -1,0 +1,42 @@
+// Solver options. No single setting decides all quantified queries, so several are tried in order.
+
+import type { SolverProgram } from './findSolver.ts';
+
+type Options = Readonly<Record<string, string | number | boolean>>;
+
+export interface Settings {
+  /** In the solver's own deterministic units, for each `check-sat`. */
+  readonly rlimit: number;
+  /** An index below `strategyCount`. The default is 0. */
+  readonly strategy?: number;
+}
+
+/** Z3's default tactic switches methods on timers, so its answers depend on the machine's load. */
+const z3Defaults: Options = {
+  'tactic.default_tactic': '|(then simplify propagate-values solve-eqs simplify smt)|',
+};
+
+const strategies: Readonly<Record<SolverProgram['name'], readonly Options[]>> = {
+  z3: [
+    { 'smt.qi.eager_threshold': 2 },
+    { 'smt.ematching': false },
+    { 'smt.qi.eager_threshold': 1, 'smt.random_seed': 1, 'smt.arith.solver': 2 },
+    { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 2 },
+  ],
+  cvc5: [{ 'enum-inst': true }, { 'finite-model-find': true }, { 'nl-ext-tplanes': true }],
+};
+
+export function strategyCount({ name }: SolverProgram): number {
+  return strategies[name].length;
+}
+
+/** The commands that precede a script. */
+export function preamble({ name }: SolverProgram, { rlimit, strategy = 0 }: Settings): string {
+  const options: Options = {
+    'produce-models': true,
+    ...(name === 'z3' ? { ...z3Defaults, rlimit } : { 'rlimit-per': rlimit }),
+    ...strategies[name][strategy],
+  };
+  const lines = Object.entries(options).map(([key, value]) => `(set-option :${key} ${value})\n`);
+  return lines.join('') + (name === 'cvc5' ? '(set-logic ALL)\n' : '');
+}
