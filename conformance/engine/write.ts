@@ -40,7 +40,7 @@ function definedIn(reader: TermReader, module: string, name: string): readonly D
   throw new Refused(`the cfg's override of ${name} in module ${module}`);
 }
 
-function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
+export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const variables = syntax.visible
     .filter(({ kind }) => kind === 'variable')
     .sort((a, b) => Number(a.id) - Number(b.id));
@@ -274,6 +274,33 @@ export function writeAlias(
   );
   const text = new Writer(c, names.length).text(runtime, ['alias']);
   return { text, literals: c.literals, objects: c.objects, variables: names };
+}
+
+export interface TermOptions {
+  /** Evaluate the term, or enumerate the states that it allows as an initial predicate or action. */
+  readonly mode: 'value' | 'init' | 'step';
+  /** The ids of its free parameters. */
+  readonly params?: readonly string[];
+}
+
+/** A function `run` of one term. */
+export function writeTerm(
+  syntax: SpecSyntax,
+  declared: Declared,
+  term: Term,
+  { runtime, mode, params = [] }: TermOptions & Pick<WriteOptions, 'runtime'>,
+): Pick<Written, 'text' | 'literals' | 'objects'> {
+  const c = compilerFor(syntax, declared);
+  const writer = new Writer(c, declared.variables.size);
+  const js = params.map(() => c.code.fresh('p'));
+  const scope = withNames(
+    outermost,
+    params.map((id, i) => [id, { kind: 'value', js: js[i]!, isNext: false, isRigid: true }]),
+  );
+  if (mode === 'value')
+    c.code.functionNamed('run', js, () => c.code.add(`return ${c.value(term, scope)};`));
+  else writer.search('run', [{ term, instances: [] }], mode === 'init');
+  return { text: writer.text(runtime, ['run']), literals: c.literals, objects: c.objects };
 }
 
 export interface ActionOptions {

@@ -41,7 +41,8 @@ export function stepTitle({ action, args }: Pick<ShownStep, 'action' | 'args'>):
 }
 
 function stepLines(step: ShownStep, number: number): string[] {
-  const head = step.action === undefined && number === 1 ? 'initial state' : stepTitle(step);
+  const head =
+    step.action === undefined && number === 1 ? (step.label ?? 'initial state') : stepTitle(step);
   const changes = step.changes?.map(changeLine) ?? wholeValues(step);
   const shown = changes.slice(0, changesMax);
   if (changes.length > shown.length) shown.push(`and ${changes.length - shown.length} more`);

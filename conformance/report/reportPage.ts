@@ -61,6 +61,8 @@ export interface CoverageRow {
 export interface ShownStep {
   /** Absent for the initial state. */
   readonly action?: string;
+  /** Describes a first state that need not be an initial state. */
+  readonly label?: string;
   readonly args: readonly { readonly name: string; readonly value: string }[];
   readonly state: Readonly<Record<string, string>>;
   /** Names of the variables that this step changed. */

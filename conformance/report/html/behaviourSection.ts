@@ -58,7 +58,7 @@ function laneNames({ lanes, width }: Diagram): Markup {
 }
 
 function row(step: ShownStep, at: number): Markup {
-  const { action = 'initial state', changed } = step;
+  const { action = step.label ?? 'initial state', changed } = step;
   const names =
     step.action === undefined ? none : markup`<span class="changed">${changed.join(', ')}</span>`;
   return markup`<li${step.apart === undefined ? none : markup` class="parts"`} style="height:${rowHeight}px"><button type="button" data-step="${at}"><span class="number">${at + 1}</span><span class="action">${action}<span class="args">${argumentText(step)}</span></span>${names}</button></li>`;
@@ -71,7 +71,7 @@ function argumentText({ args }: ShownStep): string {
 }
 
 function detail(step: ShownStep, at: number, before: ShownStep | undefined): Markup {
-  const { action = 'Initial state', process, sent = [], received = [] } = step;
+  const { action = step.label ?? 'Initial state', process, sent = [], received = [] } = step;
   const names = Object.keys(step.state);
   const changed = before === undefined ? names : names.filter((one) => step.changed.includes(one));
   const rest = names.filter((one) => !changed.includes(one));

@@ -1,0 +1,142 @@
+// Evaluates individual terms of a spec with the engine, independently of the SMT translation.
+
+import { builtin } from '../../engine/actionSteps.ts';
+import { readBehaviour, type Behaviour, type Part } from '../../engine/behaviour.ts';
+import type { Declared } from '../../engine/compile/compiler.ts';
+import { isStandard } from '../../engine/compile/standard.ts';
+import { fromTla } from '../../engine/fromTla.ts';
+import { runtimeNames, started } from '../../engine/program.ts';
+import { isForTlc, NoValue, Refused } from '../../engine/refused.ts';
+import { TermReader, type Operator, type Term } from '../../engine/term.ts';
+import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
+import type { Value } from '../../engine/value/value.ts';
+import { declaredIn, writeTerm, type TermOptions } from '../../engine/write.ts';
+import type { State } from '../../smt/translation.ts';
+import type { Cfg } from '../../spec/cfg.ts';
+import type { Span, SpecSyntax } from '../../spec/syntax.ts';
+
+/** A state, in the order of `Evaluator.variables`. */
+export type Row = readonly Value[];
+
+export const noSpan: Span = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
+
+export const conjunction = (terms: readonly Term[]): Term =>
+  builtin(terms.length === 0 ? 'TRUE' : '$ConjList', terms, terms[0]?.span ?? noSpan);
+
+export const termOf = ({ term, instances }: Part): Term =>
+  instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);
+
+export const isEngineError = (error: unknown): error is Error =>
+  isForTlc(error) || error instanceof RangeError;
+
+/** The engine also throws `NoValue` for expressions that are defined but beyond its means. */
+const engineLimit = /more than 32 bits$|^all elements of|^(?!SubSeq).* of \S+ elements$|none yet$/;
+
+export const isUndefined = (error: unknown): error is NoValue =>
+  error instanceof NoValue && !engineLimit.test(error.message);
+
+/** Returns undefined if the engine cannot finish the work. */
+export function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (isEngineError(error)) return undefined;
+    throw error;
+  }
+}
+
+export class Evaluator {
+  readonly reader: TermReader;
+  readonly variables: readonly string[];
+  readonly declared: Declared;
+  readonly init: Term;
+  readonly next: Term;
+  readonly #cfg: Cfg;
+  readonly #values: Map<string, Value>;
+  readonly #order: MetOrder;
+
+  /** `constants` supplies those that the cfg omits. */
+  constructor(
+    readonly syntax: SpecSyntax,
+    cfg: Cfg,
+    rules: OrderRules,
+    constants: State = {},
+  ) {
+    this.reader = new TermReader(syntax);
+    const { names, declared } = declaredIn(this.reader, syntax, cfg);
+    this.#values = new Map(declared.values);
+    for (const [name, value] of Object.entries(constants))
+      this.#values.set(syntax.named(name)?.id ?? name, fromTla(value));
+    this.variables = names;
+    this.declared = { ...declared, values: this.#values };
+    this.#cfg = cfg;
+    this.#order = new MetOrder(rules);
+    const { initial, next } = this.behaviour([]);
+    this.init = conjunction(initial.map(termOf));
+    this.next = next === undefined ? builtin('FALSE', [], noSpan) : termOf(next);
+  }
+
+  behaviour(properties: readonly string[]): Behaviour {
+    return readBehaviour(this.reader, { ...this.#cfg, invariants: [], properties }, this.declared);
+  }
+
+  named(name: string): Term {
+    const operator = this.reader.named(name);
+    if (operator === undefined) throw new Refused(name);
+    return { kind: 'call', operator, args: [], span: operator.span };
+  }
+
+  /** The definition that a call uses; undefined for standard operators and values from the cfg. */
+  definition(operator: Operator): Operator | undefined {
+    if (this.#values.has(operator.id)) return undefined;
+    const used = this.declared.operators.get(operator.id) ?? operator;
+    return isStandard(used.name, used.module) ? undefined : used;
+  }
+
+  literal(value: Value): Term {
+    const id = `literal ${this.#values.size}`;
+    this.#values.set(id, value);
+    return { kind: 'constant', id, name: id, args: [], span: noSpan };
+  }
+
+  row(state: State): Row {
+    return this.variables.map((name) => fromTla(state[name]!));
+  }
+
+  compile(term: Term, params: readonly string[] = []): (now: Row, next?: Row, args?: Row) => Value {
+    const { set, setStep, run } = this.#start(term, { mode: 'value', params }, []);
+    return (now, next, args = []) => {
+      if (next === undefined) set!(now);
+      else setStep!(now, next);
+      return run!(...args) as Value;
+    };
+  }
+
+  /** Enumerates initial states or successors until `isWanted` accepts one, which is returned. */
+  search(
+    term: Term,
+    mode: 'init' | 'step',
+  ): (now: Row, isWanted: (state: Row) => boolean) => Row | undefined {
+    const next: Value[] = [];
+    const { listen, set, run } = this.#start(term, { mode }, next);
+    const stop = new Error('found');
+    return (now, isWanted) => {
+      listen!(() => {
+        if (isWanted([...next])) throw stop;
+      });
+      set!(now);
+      try {
+        run!();
+        return undefined;
+      } catch (error) {
+        if (error === stop) return [...next];
+        throw error;
+      }
+    };
+  }
+
+  #start(term: Term, o: TermOptions, next: Value[]): ReturnType<typeof started>['made'] {
+    const written = writeTerm(this.syntax, this.declared, term, { ...o, runtime: runtimeNames });
+    return started(written, { order: this.#order, next }).made;
+  }
+}

@@ -1,0 +1,158 @@
+// The models are written out, so that they can also be wrong.
+import { beforeAll, describe, expect, it } from 'vitest';
+import {
+  confirmCounterexample,
+  type CounterexampleInput,
+} from '../../../conformance/prove/counterexample/counterexample.ts';
+import { behaviourText } from '../../../conformance/report/behaviourText.ts';
+import { shownCounterexample } from '../../../conformance/report/shownCounterexample.ts';
+import type { Model, Obligation } from '../../../conformance/smt/translation.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+import { contentKey } from '../../../conformance/spec/contentKey.ts';
+import { loadSyntax } from '../../../conformance/spec/loadSpec.ts';
+import { spanOf } from '../../../conformance/spec/syntax.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn } = writtenSpecs();
+
+const spec = String.raw`
+EXTENDS Integers
+CONSTANT Max
+ASSUME 10 \div Max >= 0
+VARIABLES x, y
+Amount == Nat
+Few == {0}
+Init == x \in {0, 4} /\ y = 0
+Add(n) == x + 2 * n <= Max /\ x' = x + 2 * n /\ y' = y
+Copy == y' = x /\ x' = x
+Divide == y = 5 /\ x' = 6 \div x /\ y' = y
+Next == Copy \/ Divide \/ \E n \in Amount : Add(n)
+Avoids == \A k \in {3, 6} : k > 0 => (x >= 0 /\ y # k)
+Inv == /\ x \in 0..Max
+       /\ Avoids
+       /\ 1 \div (y + 1) >= 0
+Small == x < 7
+Slow == [][x' <= x + 2]_x`;
+
+type Task = Pick<Obligation, 'kind' | 'action' | 'goal'>;
+const copy: Task = { kind: 'consecution', action: 'Copy', goal: 'Avoids' };
+
+describe.skipIf(!hasJava)('confirmCounterexample', () => {
+  let shared: Pick<CounterexampleInput, 'source' | 'input' | 'translation'>;
+
+  beforeAll(async () => {
+    const source = { module: await specIn('Steps', spec) };
+    const syntax = await loadSyntax(source, await contentKey(source));
+    const named = (name: string) => ({ name, span: syntax.named(name)!.span });
+    const lemmas = syntax.operands(syntax.named('Inv')!.body!).map((each, i) => ({
+      name: i === 1 ? 'Avoids' : `Inv!${i + 1}`,
+      span: spanOf(each),
+      invariant: 'Inv',
+    }));
+    const cfg = parseCfg('INIT Init NEXT Next CONSTANTS Max = 4 Amount <- Few');
+    const actions = ['Add', 'Copy', 'Divide'].map(named);
+    const translation = { init: named('Init'), actions, lemmas };
+    shared = { source, input: { syntax, cfg, open: [] }, translation };
+  });
+
+  const confirm = (task: Task, model: Partial<Model>, open = ['Max']) =>
+    confirmCounterexample({
+      ...shared,
+      input: { ...shared.input, open },
+      obligation: { id: '', span: shared.translation.init.span, queries: [], ...task },
+      query: {},
+      model: {
+        constants: { Max: 9 },
+        before: undefined,
+        after: undefined,
+        args: undefined,
+        ...model,
+      },
+    });
+
+  it.each([{ x: 3, y: 3 }, { x: 1, y: 3 }, undefined])(
+    "shows the engine's step and the false conjunct, given the successor %j",
+    async (after) => {
+      const found = await confirm(copy, { before: { x: 3, y: 0 }, after });
+      expect(found.overrides).toEqual({ Amount: 'Few' });
+      expect(behaviourText(shownCounterexample(found)).split('\n')).toEqual([
+        'Copy does not preserve Avoids: y # k is false for k = 3 (Steps.tla:14:49)',
+        'Constants: Max = 9',
+        'State 1 is unreachable: add a lemma that excludes it.',
+        ' 1. a state that the lemmas allow',
+        '      x = 3',
+        '      y = 0',
+        ' 2. Copy',
+        '      y = 3 (was 0)',
+      ]);
+    },
+  );
+
+  it('finds an initial state that violates an unnamed conjunct', async () => {
+    const task: Task = { kind: 'initiation', action: 'Init', goal: 'Inv!1' };
+    expect(await confirm(task, { constants: { Max: 2 } })).toMatchObject({
+      reachability: 'reachable',
+      steps: [{ state: { x: '4', y: '0' } }],
+      culprit: { text: String.raw`x \in 0..Max` },
+    });
+  });
+
+  it('prefers a reachable violation of the same lemma', async () => {
+    const task: Task = { kind: 'consecution', action: 'Divide', goal: 'Inv!1' };
+    expect(await confirm(task, { constants: { Max: 2 }, before: { x: 1, y: 5 } })).toMatchObject({
+      title: 'Inv!1 does not hold',
+      reachability: 'reachable',
+      steps: [{ state: { x: '4' } }],
+    });
+  });
+
+  it('confirms a step over a restored infinite set, and shows how to reach it', async () => {
+    const task: Task = { kind: 'implication', action: 'Add', goal: 'Slow' };
+    const model = { before: { x: 0, y: 0 }, after: { x: 6, y: 0 }, args: [3] };
+    expect(await confirm(task, model, ['Max', 'Amount'])).toMatchObject({
+      confirmed: true,
+      reachability: 'reachable',
+      steps: [{}, { action: 'Add', args: [{ name: 'n', value: '3' }] }],
+    });
+  });
+
+  it('confirms that the invariant does not imply a property', async () => {
+    const found = await confirm({ kind: 'implication', goal: 'Small' }, { before: { x: 7, y: 0 } });
+    expect(found).toMatchObject({ confirmed: true, culprit: { text: 'x < 7' } });
+  });
+
+  it.each([
+    [{}, { constants: { Max: 0 } }, 10],
+    [{ action: 'Divide' }, { before: { x: 0, y: 5 } }, 6],
+    [{ goal: 'Inv!3' }, { before: { x: 0, y: -1 } }, 1],
+  ])('confirms an undefined expression in %j', async (task, model, dividend) => {
+    expect(await confirm({ kind: 'definedness', ...task }, model)).toMatchObject({
+      confirmed: true,
+      culprit: { undefinedReason: String.raw`${dividend} \div 0` },
+    });
+  });
+
+  const before = { x: 3, y: 0 };
+  it.each<[string, Task, Partial<Model>]>([
+    ['the assumption at', copy, { before, constants: { Max: -1 } }],
+    ['the hypothesis Avoids is false', copy, { before: { x: 3, y: 3 } }],
+    ['Avoids holds', { ...copy, action: 'Add' }, { before, after: { x: 3, y: 3 } }],
+    ['Inv!1 holds', { ...copy, goal: 'Inv!1' }, { before }],
+    ['32 bits', copy, { before, constants: { Max: 2n ** 70n } }],
+    ['state has no finite', copy, {}],
+    ['constants have no finite', copy, { before, constants: undefined }],
+    ['has a value', { kind: 'definedness', action: 'Copy' }, { before }],
+    ['32 bits', { kind: 'definedness', goal: 'Inv!3' }, { before: { x: 0, y: 2 ** 31 - 1 } }],
+  ])('does not confirm a model if: %s', async (reason, task, model) => {
+    const found = await confirm(task, model);
+    expect(found.confirmed).toBe(false);
+    expect(found.unconfirmedReason).toContain(reason);
+  });
+
+  it('does not take an infinite set for an undefined expression', async () => {
+    const task: Task = { kind: 'definedness', action: 'Add' };
+    const found = await confirm(task, { before }, ['Max', 'Amount']);
+    expect(found.unconfirmedReason).toContain('all elements of Nat');
+  });
+});
