@@ -197,7 +197,8 @@ async function copied(
     const waitedMs = clock.nowMs() - Math.max(beganMs, growth.grownMs);
     if (waitedMs > stalledMs && (await isOutdated(plan, shared)))
       throw new Error(`${from} restarted after this recovery was planned: run it again`);
-    if (waitedMs > stillMs) throw new Error(`${to.id} did not receive a copy of the group`);
+    if (waitedMs > stillMs)
+      throw new Error(`${to.id} did not receive a copy of the group from ${from}`);
     await sleep(clock, lookMs);
   }
 }

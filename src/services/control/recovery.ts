@@ -83,9 +83,7 @@ function recoveryOf(
   });
   if (2 * left.length > members.length) return undefined;
   const best = bestOf(left.filter(({ status }) => storage.includes(status.replica)));
-  if (best === undefined) {
-    return { group: number, why: 'only a log replica survives: restore it from the archive' };
-  }
+  if (best === undefined) return { group: number, why: whyNoSource(seen, newest) };
   const names = left.map(({ status }) => status.replica);
   const gone = members.filter((member) => !names.includes(member));
   const lost = gone.map((member) => nodeOf(group, member));
@@ -113,6 +111,23 @@ function recoveryOf(
       return node !== place.to.id && status?.remains?.includes(number) === true;
     }),
   };
+}
+
+/** No storage member is in the newest epoch. One that is behind will learn it from the log replica. */
+function whyNoSource(
+  seen: readonly (NodeStatus | undefined)[],
+  { group, storage }: GroupStatus,
+): string {
+  const behind = seen.find(
+    (each) =>
+      each?.damaged?.includes(group) !== true &&
+      each?.groups.some((one) => one.group === group && storage.includes(one.replica)),
+  );
+  if (behind === undefined) return 'only a log replica survives: restore it from the archive';
+  return (
+    `${behind.node} has not yet learned the latest membership change: check that the surviving ` +
+    'nodes have free space and reach each other, and try again. If that fails, restore it from the archive'
+  );
 }
 
 /**

@@ -229,6 +229,7 @@ export class Replica {
       case 'question':
         return this.#answer(message, node, nowMs);
       case 'answer':
+        if (!message.hears && this.#announcesEpoch) this.#news.announce(node);
         return this.#suspicion.receiveAnswer(message, nowMs);
       case 'epoch':
         return this.#news.install(message, node);
@@ -366,9 +367,20 @@ export class Replica {
       else if (this.#resending.isDue(this.lasting)) this.#resend();
     } else if (group.storage.includes(group.id) && !this.#isOut) {
       this.#suspicion.tick(nowMs);
+    } else if (this.#announcesEpoch) {
+      this.#suspicion.probe(nowMs);
     }
     this.#idleUntilMs = this.#isIdle ? this.floor.dueMs : 0;
     return this.#dueMs;
+  }
+
+  /**
+   * A log replica may be the only survivor that knows of a membership change. A storage replica would
+   * spread it by campaigning; this one announces it to the members that have no leader either.
+   */
+  get #announcesEpoch(): boolean {
+    const { id, members, storage } = this.lasting.group;
+    return this.lasting.epoch > 1 && members.includes(id) && !storage.includes(id) && !this.#isOut;
   }
 
   /** Of those that copy and are copied from every tick counts. */

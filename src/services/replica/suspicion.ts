@@ -29,6 +29,8 @@ const nobody = '';
 const doubledMax = 2;
 /** How long an announced successor is preferred, in case the leader decides not to hand over. */
 const successorMs = 2_000;
+/** Timeouts between two probes: an ordinary failover is over before the first. */
+const probeTimeouts = 2;
 
 export class Suspicion {
   readonly #times: SuspicionTimes;
@@ -264,6 +266,17 @@ export class Suspicion {
     this.#ask({ type: 'question', from: this.#setup.self, number });
     // In a group of one there is nobody to ask.
     this.#take(detector.elect(this.#state, this.#setup), nowMs);
+  }
+
+  /**
+   * Replaces `tick` for a replica that cannot lead. While there is no leader, it asks the other members
+   * whether they hear one. The detector takes no step, so it ignores the answers.
+   */
+  probe(nowMs: number): void {
+    this.#catchUp();
+    if (nowMs < this.#nextMs + probeTimeouts * this.#times.suspectMs) return;
+    this.#nextMs = nowMs;
+    this.#ask({ type: 'question', from: this.#setup.self, number: 0 });
   }
 
   /** Whether it hears the leader itself. */

@@ -1,0 +1,83 @@
+/** The only surviving storage member has missed a membership change, which only a log replica knows of. */
+import { expect, it } from 'vitest';
+import { NodeAsks } from '../../../src/services/control/nodeAsks.ts';
+import type { Replica } from '../../../src/services/replica/replica.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { Calm } from '../calmRegion.ts';
+import { clientHosts } from '../faults.ts';
+import { forceRecovery } from '../operator.ts';
+
+const replicaOn = ({ region }: Calm, node: string): Replica =>
+  region.machine(node).node!.replicas.get(1)!;
+
+/** Cuts a node off from the other nodes. Returns what reconnects it. */
+function isolate({ region }: Calm, node: string): () => void {
+  const cuts = region.hosts.flatMap((other) => [
+    region.network.cut(node, other),
+    region.network.cut(other, node),
+  ]);
+  return () => cuts.forEach((end) => end());
+}
+
+/** Builds a replica on `to`. Returns what makes it a member in place of the one on `out`. */
+async function prepare(calm: Calm, out: string, to: string): Promise<() => Promise<void>> {
+  const { region, seconds } = calm;
+  const life = region.lifeOn('control');
+  const wire = region.network.wireOf(life);
+  const nodes = new NodeAsks({ region: region.config, wire, clock: life.clock });
+  await nodes.ask(to, 1, { kind: 'build', source: region.leader });
+  nodes.close();
+  await seconds(1);
+  const { id } = replicaOn(calm, to).state.group;
+  return async () => {
+    const leader = replicaOn(calm, region.leader);
+    const { epoch, group } = leader.state;
+    const members = group.members.map((member) => (member.startsWith(out) ? id : member));
+    const storage = members.filter((member) => !member.startsWith('l1'));
+    expect(leader.reconfigure({ epoch, members, storage })).toBe(true);
+    await seconds(4);
+  };
+}
+
+it.each([
+  { survivor: 'n3', epoch: 1, state: 'is still in the previous epoch', restarts: false },
+  { survivor: 'n3', epoch: 1, state: 'meets a restarted log replica', restarts: true },
+  { survivor: 'n4', epoch: 0, state: 'does not know that it is a member', restarts: false },
+])('serves again, without loss, if the survivor $state', ({ survivor, epoch, restarts }) => {
+  const work = async (calm: Calm): Promise<void> => {
+    const { region, seconds } = calm;
+    for (const { life } of region.controls) life.stop();
+    await seconds(4);
+    let change = await prepare(calm, 'n2', 'l1');
+    if (survivor === 'n4') {
+      await change();
+      change = await prepare(calm, 'n3', 'n4');
+    }
+    const reconnect = isolate(calm, survivor);
+    await change();
+    const { client } = region.clientOn(clientHosts[0]!, 10_000);
+    await client.put('key', 'acknowledged');
+
+    const lost = region.hosts.filter((node) => node !== survivor && node !== 'l1');
+    for (const node of lost) {
+      region.machine(node).isAway = true;
+      region.powerOff(node);
+    }
+    // Otherwise the survivor would still get what the lost nodes had sent.
+    region.network.reset(survivor);
+    if (restarts) {
+      region.kill('l1');
+      region.start('l1');
+    }
+    await seconds(10);
+    expect(replicaOn(calm, survivor).state.epoch).toBe(epoch);
+    const advice = await forceRecovery(region, lost);
+
+    reconnect();
+    await seconds(20);
+    expect(replicaOn(calm, survivor).serving).toBe(true);
+    expect(await client.get('key')).toBe('acknowledged');
+    expect(advice).toEqual([{ group: 1, why: expect.stringContaining(`${survivor} has not yet`) }]);
+  };
+  return inCalmRegion(work, undefined, 1, { ...calmTimes, isWide: true });
+});
