@@ -34,7 +34,7 @@ export function proceedWithout(
 
 /**
  * All of `triad recover --lost`, which may lose writes. Returns the outcome for each group that needed recovery.
- * Throws where the command would refuse: a group has lost a node that is not named.
+ * If a group has lost a node that is not named, it does nothing, like the command, and returns only that refusal.
  */
 export async function forceRecovery(
   region: SimulatedRegion,
@@ -45,9 +45,10 @@ export async function forceRecovery(
   const world = { wire: region.network.wireOf(life), clock: life.clock, fetchPage };
   const seen = await nodeStatuses(region.config, undefined, fetchPage);
   const { plans, waiting, stuck } = toRecover(region.config, seen);
-  const all = [...plans, ...waiting].flatMap((plan) => plan.lost);
-  const unnamed = all.find((node) => !lost.includes(node));
-  if (unnamed !== undefined) throw new Error(`--lost must also name ${unnamed}`);
+  for (const { group, lost: needed } of [...plans, ...waiting]) {
+    const unnamed = needed.find((node) => !lost.includes(node));
+    if (unnamed !== undefined) return [{ group, why: `--lost must also name ${unnamed}` }];
+  }
   region.say(`an operator forces recovery without ${lost.join(', ')}`);
   const config = withPlaced(region.config, seen);
   return [
