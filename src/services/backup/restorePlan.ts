@@ -7,6 +7,7 @@ import type { Mark as IndexUpdate } from '../../item/indexes.ts';
 import * as protocol from '../../protocol/regionRestore.ts';
 import type { Mark, Slots } from '../../protocol/regionRestore.ts';
 import { Archive, ArchiveDamaged } from '../../storage/archive/archive.ts';
+import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
 import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { placedAfter } from '../../storage/placement.ts';
@@ -154,7 +155,7 @@ class Planner {
     if (this.#atMs < firstMs) {
       findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
     } else if (bounds === undefined) {
-      if (owner?.marked === true) findings.lacks('its completeness marks (complete-*)');
+      await this.#checkPredatesMarks(owner);
     } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {
       this.#bounds = bounds;
       this.#atMs = bounds.atMs;
@@ -163,6 +164,17 @@ class Planner {
       findings.suggest(bounds.atMs);
     }
     findings.refuseIfMissing();
+  }
+
+  /** Only an archive of a version that published no marks may be restored without one. */
+  async #checkPredatesMarks(owner: ArchiveOwner | undefined): Promise<void> {
+    if (owner?.marked === true || (await this.#marks.head()) !== undefined) {
+      this.#findings.lacks('its completeness marks (complete-*)');
+    } else if (owner?.needsMarks === true || owner?.sinceMs !== undefined) {
+      this.#findings.lacks(
+        'a first completeness mark, which the control plane publishes once every group is archived',
+      );
+    }
   }
 
   async #lastOf(group: number): Promise<number> {
@@ -274,12 +286,7 @@ class Planner {
       'the archive has no completeness mark for this time, so it cannot prove that every group ' +
         `is complete. Transactions and global indexes near its end may be inconsistent.${newest}`,
     );
-    const empty = groups.filter((group) => this.#archived.get(group) === 0);
-    if ((await this.#archive.owner())?.sinceMs === undefined)
-      return this.#findings.warnEmpty(empty);
-    // The region ran before this archive began, and its groups are seeded one by one.
-    for (const group of empty)
-      this.#findings.lacks(`all of group ${group}, which is not seeded yet`);
+    this.#findings.warnEmpty(groups.filter((group) => this.#archived.get(group) === 0));
   }
 
   /** Completes the cut's transactions, and finds the index updates that it may disagree with. */

@@ -271,7 +271,7 @@ export class ArchiveMarker {
     this.#closing.abort();
     const last = async (): Promise<void> => {
       await this.#loops;
-      if (this.#last === undefined) return;
+      if (this.#last === undefined && (await this.#archive.owner()) === undefined) return;
       [this.#state, this.#beganMs, this.#observed] = [init, undefined, []];
       await this.#observe();
       await this.#observe();

@@ -95,8 +95,8 @@ export class Archive {
   }
 
   /** Only for a caller that found it without an owner; see leftovers.ts. */
-  removeLeftovers(wasOurs: boolean): Promise<void> {
-    return removeLeftovers(this.#store, wasOurs);
+  removeLeftovers(isOurs: () => Promise<boolean>): Promise<void> {
+    return removeLeftovers(this.#store, isOurs);
   }
 
   /** Whether a group with a greater number has archived anything. */

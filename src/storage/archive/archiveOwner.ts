@@ -10,7 +10,9 @@ import type { FileKind } from '../fileFormat.ts';
 export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
   /** When it was found empty by a region that had already run. It knows nothing of earlier times. */
   readonly sinceMs?: number;
-  /** A restore needs completeness marks: some were published, or this replaces a lost archive. */
+  /** It was started by a version that publishes completeness marks, so a restore needs one. */
+  readonly needsMarks?: boolean;
+  /** Completeness marks were published, so their absence is a loss. */
   readonly marked?: boolean;
 }
 
@@ -18,8 +20,13 @@ export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
 export const ownerName = 'archive-identity';
 export const ownerKind: FileKind = { magic: 'triadaid', format: 1 };
 
-export const encodeOwner = ({ region, history, sinceMs, marked }: ArchiveOwner): Buffer =>
-  sealJson(ownerKind, { region, history, sinceMs, marked });
+export const encodeOwner = ({
+  region,
+  history,
+  sinceMs,
+  needsMarks,
+  marked,
+}: ArchiveOwner): Buffer => sealJson(ownerKind, { region, history, sinceMs, needsMarks, marked });
 
 /** Undefined where the bytes are damaged; throws NewerFormat. */
 export const decodeOwner = (bytes: Buffer): ArchiveOwner | undefined =>

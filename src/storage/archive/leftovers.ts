@@ -11,17 +11,21 @@ const leftoversMax = 1_000;
 
 /**
  * Empties an archive without an owner record, if it holds only such objects: nothing can be restored
- * from them. Segments contain data, so they are removed only if the archive `wasOurs`.
+ * from them. Segments contain data, so they are removed only if the archive `isOurs`.
  */
-export async function removeLeftovers(store: ObjectStore, wasOurs: boolean): Promise<void> {
+export async function removeLeftovers(
+  store: ObjectStore,
+  isOurs: () => Promise<boolean>,
+): Promise<void> {
   const names = await store.list(groupsPrefix, leftoversMax);
   if (names.length === leftoversMax) return;
   const groups = new Set<string>();
   for (const name of names.filter((each) => !each.endsWith('.manifest'))) {
     const group = name.slice(0, groupName(0).length);
     const isLaterSegment = (rangeOfName(name)?.first ?? 0) > 1;
-    if (!wasOurs || !isLaterSegment || groups.has(group)) return;
+    if (!isLaterSegment || groups.has(group)) return;
     groups.add(group);
   }
+  if (groups.size > 0 && !(await isOurs())) return;
   for (const name of names) await store.delete(name);
 }

@@ -242,13 +242,9 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     );
   });
 
-  it('refuses an archive that is still being seeded after a loss', async () => {
-    const isUnseeded = (name: string) =>
-      name.includes('complete') || name.startsWith(groupName(ofTable));
-    const left = new Map(without(objects, isUnseeded));
-    await new Archive(writable(left)).own({ region: 'sim', history: 'one', sinceMs: tradeMs });
-    for (const atMs of [Infinity, lostMs])
-      await expect(plan(left, { atMs })).rejects.toThrow(`group ${ofTable}, which is not seeded`);
+  it('refuses an archive that has lost its marks and its owner, but not its head', async () => {
+    const left = without(objects, (name) => !name.startsWith('group-') && name !== headName);
+    await expect(plan(left, latest)).rejects.toThrow('its completeness marks');
   });
 
   it('takes an archive of an earlier version with a warning, but not without its table records', async () => {
@@ -260,6 +256,30 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     await expect(plan(left, latest)).rejects.toThrow('all of group 1,');
   });
 });
+
+it.each(['new', 'lost during a restart'])(
+  'refuses an archive that is %s until its first mark, which a planned stop publishes',
+  (kind) =>
+    inCalmRegion(async ({ region, endpoints, seconds }) => {
+      await endpoints.insist('CreateTable', createBank);
+      for (const account of accounts) await endpoints.insist('UpdateItem', add(account, 0));
+      const { all } = region.objects;
+      if (kind !== 'new') {
+        await seconds(8);
+        for (const id of region.hosts) region.kill(id);
+        all.clear();
+        region.startAll();
+      }
+      await seconds(15);
+      await expect(plan(all, latest)).rejects.toThrow('a first completeness mark');
+      const { findings } = await plan(all, { ...latest, allowPartial: true });
+      expect(findings.missing).toEqual([expect.stringContaining('a first completeness mark')]);
+
+      const control = region.controls[0]!;
+      await control.beginMarking(region.objects.storeOf(control.life)).close();
+      expect((await plan(all, latest)).provenMs).toBeGreaterThan(0);
+    }),
+);
 
 it('rewrites one object while it is idle, and can be restored to any time of that', () =>
   inCalmRegion(async (calm) => {

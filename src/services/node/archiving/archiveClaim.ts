@@ -116,7 +116,8 @@ export class ArchiveClaim {
     // Read second, so that an archive that was emptied meanwhile is not taken for an owned one.
     const isOwned = await this.isOwned();
     if (!isOwned) {
-      await archive.removeLeftovers(wasOwned);
+      // A node that has restarted since the loss knows its own segments only by their contents.
+      await archive.removeLeftovers(async () => wasOwned || this.#isAnySame());
       through = await archive.through(group);
     }
     const isSame = through > 0 && (await this.#isSame(group, through));
@@ -142,9 +143,13 @@ export class ArchiveClaim {
       );
     }
     const isLate = isEmpty && wallMs !== undefined && (fresh !== true || wasOwned);
-    // After a known loss, only a mark can show that all groups were seeded again.
-    const late = isLate && { sinceMs: wallMs(), ...(wasOwned && { marked: true }) };
-    if (!(await this.isOwned())) await archive.own({ ...ours, ...late });
+    const record: ArchiveOwner = {
+      ...ours,
+      ...(isLate && { sinceMs: wallMs() }),
+      // Only an archive that had data before it ever had an owner can predate marks.
+      ...((isEmpty || wasOwned) && { needsMarks: true }),
+    };
+    if (!(await this.isOwned())) await archive.own(record);
     // Another region may have found it empty at the same time: the last one that wrote has it.
     await sleep(clock, settleMs);
     await this.isOwned();

@@ -96,7 +96,7 @@ describe('an archive', () => {
     const { archive } = disks();
     const log = logOf('a', 40);
     expect((await archived(archive, 'one', { 1: leading(log, 20) })).through).toEqual([20]);
-    expect(await archive.owner()).toEqual({ region: 'shop', history: 'one' });
+    expect(await archive.owner()).toEqual({ region: 'shop', history: 'one', needsMarks: true });
     expect(await archived(archive, 'one', { 1: leading(log) })).toEqual({
       ...{ through: [40], why: undefined, told: [] },
     });
@@ -194,10 +194,20 @@ describe('an archive that was emptied under a leader that then crashed', () => {
     return archive;
   }
 
-  it('is seeded again although a manifest is left', async () => {
-    const archive = await leaving(/manifest/);
+  it.each([
+    ['a manifest', /manifest/],
+    ['a manifest with its last segment', /manifest|25\.segment/],
+  ])('is seeded again by a restarted node although %s is left', async (_, survivors) => {
+    const archive = await leaving(survivors);
     expect((await archived(archive, 'one', { 1: leading(log) })).through).toEqual([30]);
     expect(await archive.verify(1)).toEqual([]);
+    expect(await archive.owner()).toMatchObject({ needsMarks: true });
+  });
+
+  it('is not cleared by another region', async () => {
+    const archive = await leaving(/manifest|25\.segment/);
+    const { why } = await archived(archive, 'two', { 1: leading(logOf('b', 30)) });
+    expect([why?.name, await archive.through(1)]).toEqual(['ForeignArchive', 25]);
   });
 
   it.each([
@@ -207,7 +217,7 @@ describe('an archive that was emptied under a leader that then crashed', () => {
     ['two segments', /2[05]\.segment/, true, false],
   ])('is cleared only of what was in flight: %s', async (_, survivors, wasOurs, isCleared) => {
     const archive = await leaving(survivors);
-    await archive.removeLeftovers(wasOurs);
+    await archive.removeLeftovers(async () => wasOurs);
     expect(await archive.isEmpty()).toBe(isCleared);
   });
 });
