@@ -8,6 +8,7 @@ type Verb = Command<CommandContext>;
 
 const verbs: Readonly<Record<string, () => Promise<Verb>>> = {
   check: async () => (await import('./check.ts')).checkCommand,
+  prove: async () => (await import('./prove.ts')).proveCommand,
   simulate: async () => (await import('./simulate.ts')).simulateCommand,
   graph: async () => (await import('./graph.ts')).graphCommand,
   worker: async () => (await import('./worker.ts')).workerCommand,

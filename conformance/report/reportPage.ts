@@ -3,6 +3,7 @@
  * text; the page escapes everything.
  */
 import type { ReportVerdict } from './outcome.ts';
+import type { ProofReport } from './schemas/proveReport.ts';
 
 export interface ReportPage {
   readonly title: string;
@@ -10,12 +11,17 @@ export interface ReportPage {
   /** Label and value, as the page's head shows them. */
   readonly facts: readonly (readonly [label: string, value: string])[];
   readonly models?: readonly ModelRow[];
+  readonly proofs?: readonly ShownProof[];
   readonly graphs?: readonly DrawnGraph[];
   readonly coverage?: readonly CoverageRow[];
   readonly counterexamples?: readonly ShownBehaviour[];
   readonly histories?: readonly ShownHistory[];
   readonly mutants?: readonly ShownMutant[];
   readonly problems?: readonly string[];
+}
+
+export interface ShownProof extends ProofReport {
+  readonly name: string;
 }
 
 export interface ModelRow {

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { findSolver, pinnedZ3Version } from '../../prove/solver/findSolver.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { getJar } from '../../tlc/jar.ts';
@@ -12,6 +13,7 @@ import { finding, type Finding } from './findings.ts';
 import { makeFolder } from '../../sources/makeFolder.ts';
 
 interface MachineOptions {
+  readonly cwd: string;
   readonly environment: NodeJS.ProcessEnv;
   /** Nothing is fetched: a jar that is not here is missing. */
   readonly offline: boolean;
@@ -29,11 +31,18 @@ export async function machineFindings(o: MachineOptions): Promise<Finding[]> {
   });
   const found: Finding[] = [node, java];
   found.push(...(await jarFindings(o, java.state === 'ok')));
+  found.push(await finding('Z3', 'absent', () => z3Version(o.cwd)));
   found.push(
     await finding('cache', 'missing', () => writable(cacheFolder('results', o.environment))),
   );
   found.push(await finding('temporary files', 'missing', () => writable(tmpdir())));
   return found;
+}
+
+async function z3Version(cwd: string): Promise<string> {
+  const { version } = await findSolver({ folders: [cwd] });
+  const caveat = version === pinnedZ3Version ? '' : `; Bisim is tested with ${pinnedZ3Version}`;
+  return `z3-solver ${version}${caveat}`;
 }
 
 export function nodeVersion(version: string): string {

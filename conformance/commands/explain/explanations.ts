@@ -9,6 +9,13 @@ import type { ErrorReport } from '../../report/schemas/errorReport.ts';
 import type { ExplainReport, Finding } from '../../report/schemas/explainReport.ts';
 import type { LinearizeReport } from '../../report/schemas/linearizeReport.ts';
 import type { MutateReport } from '../../report/schemas/mutateReport.ts';
+import {
+  failureParagraphs,
+  nextSteps,
+  proofSummary,
+  proofWarnings,
+} from '../../report/proofText.ts';
+import type { ProveReport } from '../../report/schemas/proveReport.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
 import type { ReportingVerb } from '../../report/reportSchemas.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
@@ -39,6 +46,8 @@ function explain(verb: ReportingVerb, report: object): Explanation {
   switch (verb) {
     case 'check':
       return ofCheck(report as CheckReport);
+    case 'prove':
+      return explainProof(report as ProveReport);
     case 'simulate':
       return ofSimulate(report as SimulateReport);
     case 'replay':
@@ -94,6 +103,15 @@ function ofCheck(report: CheckReport): Explanation {
       neverTaken.map((action) => `${action} is never taken in ${cfg}: is a guard too strong?`),
     );
   return { summary: `${inWords(report.verdict)} (${searched})`, findings, next: unreached };
+}
+
+function explainProof(report: ProveReport): Explanation {
+  const findings = failureParagraphs(report).map((paragraph) => {
+    const [title = '', ...lines] = paragraph.split('\n');
+    return { title, text: lines.join('\n'), repeat: null };
+  });
+  const next = [...proofWarnings(report), ...nextSteps(report)];
+  return { summary: `it is ${proofSummary(report)}`, findings, next };
 }
 
 function ofSimulate(report: SimulateReport): Explanation {

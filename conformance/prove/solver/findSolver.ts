@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { workerOf } from '../../model/workerPool.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 
 /** Resource limits give reproducible results only with one version. */
 export const pinnedZ3Version = '5.2.0';
-export const installZ3Command = `npm install --save-dev --save-exact z3-solver@${pinnedZ3Version}`;
+const installZ3Command = `npm install --save-dev --save-exact z3-solver@${pinnedZ3Version}`;
 
 export interface SolverProgram {
   readonly name: 'z3' | 'cvc5';
@@ -21,8 +21,11 @@ export interface SolverProgram {
 const wasmFlags = ['--wasm-lazy-validation', '--wasm-tiering-budget=50000000'];
 
 /** Looks beside Bisim, then in the user's project, which a global Bisim would not otherwise see. */
-export function findWasmZ3(cwd: string): SolverProgram | undefined {
-  for (const base of [import.meta.url, join(resolve(cwd), 'package.json')]) {
+function findWasmZ3(folders: readonly string[]): SolverProgram | undefined {
+  for (const base of [
+    import.meta.url,
+    ...folders.map((folder) => resolve(folder, 'package.json')),
+  ]) {
     const require = createRequire(base);
     try {
       const manifest = require.resolve('z3-solver/package.json');
@@ -60,13 +63,18 @@ async function findNative(command: string, signal?: AbortSignal): Promise<Solver
 export interface SolverChoice {
   /** The name or path of a native z3 or cvc5. The default is the z3-solver package. */
   readonly solver?: string | undefined;
-  readonly cwd?: string | undefined;
+  /** Where to resolve the package from. The default is the current directory. */
+  readonly folders?: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
 
-export async function findSolver({ solver, cwd, signal }: SolverChoice): Promise<SolverProgram> {
+export async function findSolver({
+  solver,
+  folders,
+  signal,
+}: SolverChoice): Promise<SolverProgram> {
   if (solver !== undefined) return findNative(solver, signal);
-  const program = findWasmZ3(cwd ?? process.cwd());
+  const program = findWasmZ3(folders ?? [process.cwd()]);
   if (program !== undefined) return program;
   const message = 'proofs need the z3-solver package, which is not installed';
   throw new EnvironmentError('no-solver', message, `Run: ${installZ3Command}`);

@@ -12,6 +12,7 @@ import { historySection } from './historySection.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
 import { pageScript } from './pageScript.ts';
 import { pageStyle } from './pageStyle.ts';
+import { proofSection } from './proofSection.ts';
 import type { Section } from './section.ts';
 import { fitting } from './section.ts';
 import {
@@ -32,6 +33,7 @@ const takenOrder = [
   'warnings',
   'counterexamples',
   'models',
+  'proofs',
   'coverage',
   'checks',
   'mutants',
@@ -42,6 +44,7 @@ const shownOrder = [
   'problems',
   'warnings',
   'models',
+  'proofs',
   'counterexamples',
   'graph',
   'coverage',
@@ -86,6 +89,7 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
     ...some(problems, problemSection),
     ...some(warned(cases), warningSection),
     ...some(models, modelSection),
+    ...some(page.proofs, proofSection),
     ...some(counterexamples, behaviourSection),
     ...(graphs === undefined || graphs.length === 0 ? [] : [await graphSection(graphs)]),
     ...some(coverage, coverageSection),

@@ -65,6 +65,11 @@ td.wide{width:34%;min-width:6rem;vertical-align:middle}
 .groups{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,26rem),1fr));gap:1.75rem 3rem}
 .path{display:block;color:var(--muted);font-size:.85em}.why{color:var(--muted)}
 .mutants td:nth-child(3){min-width:14rem}.mutants td:nth-child(5){min-width:12rem}
+.proof{width:auto;border-collapse:separate;border-spacing:3px;margin-top:1rem}
+.proof th,.proof td{border:0;padding:.2rem;min-width:2.1rem;text-align:center;vertical-align:middle;white-space:nowrap;border-radius:4px}
+.proof thead th{vertical-align:bottom}.proof thead span{writing-mode:vertical-rl;transform:rotate(180deg)}
+.proof tbody th{position:sticky;left:0;background:var(--paper);text-align:left;padding-right:.9rem}.proof .dull{background:var(--raised)}
+.proof-legend{display:flex;flex-wrap:wrap;gap:.3rem 1.25rem;margin:.75rem 0 0;color:var(--muted);font-size:.85rem}
 .filters{display:flex;flex-wrap:wrap;gap:.4rem;margin:0 0 .9rem}.filters input{flex:0 1 14rem;min-width:8rem}
 .score{display:flex;align-items:center;gap:1rem;max-width:32rem}.score span{white-space:nowrap;color:var(--muted)}
 .problems{margin:0;padding:0;list-style:none;display:grid;gap:.75rem}

@@ -17,9 +17,11 @@ export function badge(verdict: string): Markup {
 
 function tone(verdict: string): string {
   const [word = ''] = verdict.split(/[ ,(]/);
-  if (['ok', 'passed', 'killed', 'conforms', 'linearizable'].includes(word)) return 'good';
-  if (['violation', 'failed', 'survived', 'error', 'rejected'].includes(word)) return 'bad';
-  return ['unknown', 'interrupted', 'inconclusive'].includes(word) ? 'warn' : 'dull';
+  if (['ok', 'passed', 'killed', 'conforms', 'linearizable', 'proved'].includes(word))
+    return 'good';
+  if (['violation', 'failed', 'survived', 'error', 'rejected', 'refuted'].includes(word))
+    return 'bad';
+  return ['unknown', 'interrupted', 'inconclusive', 'undecided'].includes(word) ? 'warn' : 'dull';
 }
 
 function table(head: readonly string[], rows: readonly Markup[], name = ''): Markup {

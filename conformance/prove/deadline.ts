@@ -1,0 +1,19 @@
+/**
+ * Runs `work` with a signal that also aborts, with a `TimeoutError`, after the time limit.
+ * Node 20 may garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
+ */
+export async function withDeadline<T>(
+  signal: AbortSignal,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = new AbortController();
+  const expire = (): void =>
+    deadline.abort(new DOMException('the time limit was reached', 'TimeoutError'));
+  const timer = setTimeout(expire, timeoutMs);
+  try {
+    return await work(AbortSignal.any([signal, deadline.signal]));
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,15 @@
+import { basename } from 'node:path';
+import { parseCfg } from '../spec/cfg.ts';
+import { contentKey } from '../spec/contentKey.ts';
+import { loadSyntax } from '../spec/loadSpec.ts';
+import type { SpecSource } from '../spec/sany.ts';
+import { readCfgText } from '../tlc/cfgText.ts';
+import type { ProofRequest } from './request.ts';
+
+export async function loadInput(
+  source: SpecSource,
+  cfgPath: string,
+): Promise<Pick<ProofRequest, 'source' | 'syntax' | 'cfg'>> {
+  const cfg = parseCfg(readCfgText(cfgPath), basename(cfgPath));
+  return { source, cfg, syntax: await loadSyntax(source, await contentKey(source)) };
+}

@@ -1,0 +1,70 @@
+// The order of attempts at one query. It depends only on the input, never on timing or on other
+// queries, so a proof that closes once closes on every machine.
+
+import type { Obligation, Query } from '../smt/translation.ts';
+import type { ProofRequest } from './request.ts';
+import type { Answers } from './solver/answers.ts';
+import type { Answer } from './solver/solver.ts';
+import type { Settings } from './solver/strategies.ts';
+
+export const defaultRlimit = 20_000_000;
+const firstRlimit = 200_000;
+
+export interface Attempt extends Settings {
+  /** The lemmas to assume, if not all. */
+  readonly lemmas?: readonly string[];
+}
+
+/** One limit for each round. Raising the highest leaves the earlier rounds cached. */
+export function escalatingLimits(highest: number): number[] {
+  const limits: number[] = [];
+  for (let limit = firstRlimit; limit < highest; limit *= 10) limits.push(limit);
+  return [...limits, highest];
+}
+
+export interface Round {
+  readonly rlimit: number;
+  readonly strategies: number;
+  readonly lemmas: readonly string[];
+  readonly uses: ProofRequest['uses'];
+}
+
+export function attemptsAt({ kind, action, goal }: Obligation, round: Round): Attempt[] {
+  const { rlimit, lemmas } = round;
+  const full: Attempt[] = Array.from({ length: round.strategies }, (_, strategy) => ({
+    rlimit,
+    strategy,
+  }));
+  if (goal === undefined || kind === 'definedness' || kind === 'initiation') return full;
+  const withGoal = (others: readonly string[]): string[] =>
+    lemmas.filter((name) => name === goal || others.includes(name));
+  const uses = new Map(Object.entries(round.uses ?? {}));
+  const hint = uses.get(`${action}/${goal}`) ?? uses.get(goal);
+  if (hint !== undefined) {
+    return [...full.map((settings) => ({ ...settings, lemmas: withGoal(hint) })), ...full];
+  }
+  if (rlimit <= firstRlimit) return full.toSpliced(1, 0, { rlimit, lemmas: withGoal([]) });
+  // Unneeded quantified hypotheses are the usual cause of divergence.
+  const others = lemmas.filter((name) => name !== goal);
+  const subsets = [
+    ...others.map((name) => withGoal([name])),
+    ...others.map((name) => lemmas.filter((other) => other !== name)),
+  ];
+  return [
+    ...full,
+    ...subsets.map((subset) => ({ rlimit: Math.ceil(rlimit / 10), lemmas: subset })),
+  ];
+}
+
+/** `unsat` from any attempt is a proof, but `sat` counts only with all hypotheses. */
+export async function decide(
+  query: Query,
+  attempts: readonly Attempt[],
+  answers: Answers,
+): Promise<Answer> {
+  for (const { lemmas, ...settings } of attempts) {
+    const answer = await answers.check(query.script(lemmas), settings);
+    if (answer === 'unsat' || (answer === 'sat' && lemmas === undefined)) return answer;
+  }
+  return 'unknown';
+}

@@ -1,0 +1,145 @@
+// Proves that an invariant is inductive and implies the properties.
+
+import { placeText } from '../report/proofText.ts';
+import type { ProofProblem, ProofReport } from '../report/schemas/proveReport.ts';
+import { Untranslatable } from '../smt/translation.ts';
+import { defaultRlimit, escalatingLimits } from './portfolio.ts';
+import type { Refutation } from './refute.ts';
+import type { ProofRequest } from './request.ts';
+import { checkFormulaNames, checkHints, locate, unusedCfgEntries } from './request.ts';
+import type { ProofTools, Run } from './run.ts';
+import type { Scope, WidestScope } from './scope.ts';
+import { Scopes } from './scope.ts';
+import { ScopeProof } from './scopeProof.ts';
+import { Answers } from './solver/answers.ts';
+
+export interface Proof {
+  readonly verdict: ProofReport['result'];
+  readonly report: ProofReport;
+  /** The counterexamples that the engine confirmed. */
+  readonly refutations: readonly Refutation[];
+  /** What the verdict is about. Undefined if the spec has no translation. */
+  readonly scope?: Scope;
+}
+
+/** Before a wider scope, the instance only serves to find counterexamples early. */
+const instanceRounds = 1;
+
+export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
+  checkFormulaNames(request);
+  const run: Run = {
+    ...tools,
+    request,
+    scopes: new Scopes(request),
+    answers: new Answers(tools.solver, tools.cache),
+    limits: escalatingLimits(request.rlimit ?? defaultRlimit),
+    startedMs: performance.now(),
+  };
+  const widest = run.scopes.widest();
+  if (widest instanceof Untranslatable) {
+    const location = widest.span && locate(request, widest.span);
+    const problem = {
+      kind: 'untranslatable',
+      message: widest.message,
+      next: widest.hint,
+      location,
+    } as const;
+    return {
+      verdict: 'undecided',
+      report: { ...emptyReport(run), problems: [problem] },
+      refutations: [],
+    };
+  }
+  checkHints(request, widest.scope.translation);
+  const general = new ScopeProof(run, widest.scope);
+  const instance = instanceProof(run, widest.scope);
+  const isSpecialCase = run.scopes.restoredDefinitions(widest.scope).length === 0;
+  const problems = await untilTimeout(run, async () => {
+    await instance?.attempt();
+    if (instance?.result !== 'refuted' || !isSpecialCase) await general.attempt();
+  });
+  const decisive =
+    instance?.result === 'refuted' && general.result === 'undecided' ? instance : general;
+  const report = reportOf(run, decisive, widest.obstacles);
+  report.problems.push(...problems);
+  if (decisive === general) report.instance = instance?.result;
+  else if (!isSpecialCase)
+    report.notes.push('Without the cfg’s overrides of definitions, the result is undecided.');
+  return {
+    verdict: report.result,
+    report,
+    refutations: decisive.refutations,
+    scope: decisive.scope,
+  };
+}
+
+function instanceProof(run: Run, widest: Scope): ScopeProof | undefined {
+  if (run.request.skipInstance || widest.open.length === 0) return undefined;
+  const scope = run.scopes.get([]);
+  if (scope instanceof Untranslatable) return undefined;
+  return new ScopeProof({ ...run, limits: run.limits.slice(0, instanceRounds) }, scope);
+}
+
+async function untilTimeout({ signal }: Run, work: () => Promise<void>): Promise<ProofProblem[]> {
+  try {
+    await work();
+    return [];
+  } catch (error) {
+    if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
+    const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
+    return [{ kind: 'timeout', message: 'the time limit was reached', next }];
+  }
+}
+
+function emptyReport({ request, solver, answers, startedMs }: Run): ProofReport {
+  const { name, version, build } = solver.program;
+  return {
+    result: 'undecided',
+    invariants: [...request.invariants],
+    properties: [...request.properties],
+    lemmas: [],
+    constants: [],
+    obligations: [],
+    satisfiability: [],
+    problems: [],
+    unused: [],
+    notes: [],
+    solver: { name, version, build, rlimit: request.rlimit ?? defaultRlimit },
+    cached: answers.isCached,
+    seconds: (performance.now() - startedMs) / 1_000,
+  };
+}
+
+function reportOf(run: Run, proof: ScopeProof, obstacles: WidestScope['obstacles']): ProofReport {
+  const { result, obligations, satisfiability } = proof;
+  const { translation } = proof.scope;
+  const lemmas = translation.lemmas.map(({ name }) => name);
+  const constants = translation.constants.map((constant) => {
+    const obstacle = obstacles.get(constant.name);
+    if (obstacle === undefined) return constant;
+    const place = obstacle.span ? `${placeText(locate(run.request, obstacle.span))}: ` : '';
+    return { ...constant, reason: place + obstacle.message };
+  });
+  const failures = [...run.answers.failures]
+    .sort()
+    .slice(0, 3)
+    .map((text) => `a solver call failed: ${text}`);
+  const next = 'Try another solver with --solver, or inspect the queries with --dump.';
+  const isUndecided = result === 'undecided';
+  const solverProblems = failures.map((message): ProofProblem => ({
+    kind: 'solver',
+    message,
+    next,
+  }));
+  return {
+    ...emptyReport(run),
+    result,
+    lemmas,
+    constants,
+    obligations,
+    satisfiability,
+    problems: [...(isUndecided ? solverProblems : []), ...proof.problems],
+    unused: unusedCfgEntries(run.request, lemmas),
+    notes: [...translation.notes, ...(isUndecided ? [] : failures)],
+  };
+}

@@ -1,0 +1,61 @@
+import type { ProofCounterexample } from '../report/schemas/proofCounterexample.ts';
+import type { Model, Obligation, Query } from '../smt/translation.ts';
+import { confirmCounterexample } from './counterexample/counterexample.ts';
+import type { Run } from './run.ts';
+import type { Scope } from './scope.ts';
+import { SolverFailure } from './solver/solverProcess.ts';
+
+export interface Refutation {
+  /** Where the model was found. */
+  readonly scope: Scope;
+  readonly obligation: Obligation;
+  readonly query: Query;
+  readonly model: Model;
+  readonly counterexample: ProofCounterexample;
+}
+
+/** The cached check comes first, because most queries here have no model. */
+async function modelOf(
+  { answers, solver }: Run,
+  query: Query,
+  rlimit: number,
+): Promise<Model | undefined> {
+  if ((await answers.check(query.script(), { rlimit })) !== 'sat') return undefined;
+  answers.solverCalls += 1;
+  try {
+    // Shrinking solves incrementally, which can take more work than the first check.
+    const settings = { rlimit: Math.min(4 * rlimit, 2 ** 31 - 1) };
+    const model = await solver.session(settings, (send) => query.findModel(send));
+    return typeof model === 'string' ? undefined : model;
+  } catch (error) {
+    if (!(error instanceof SolverFailure)) throw error;
+    answers.failures.add(error.message);
+    return undefined;
+  }
+}
+
+/** The first counterexample that the engine confirms, or else the first that it does not. */
+export async function refute(
+  run: Run,
+  general: Scope,
+  id: string,
+  rlimit: number,
+): Promise<Refutation | undefined> {
+  const { source, syntax, cfg } = run.request;
+  let unconfirmed: Refutation | undefined;
+  for (const scope of run.scopes.specialCases(general)) {
+    const { translation, open } = scope;
+    const obligation = translation.obligations.find((each) => each.id === id);
+    if (obligation === undefined) continue;
+    for (const query of obligation.queries) {
+      const model = await modelOf(run, query, rlimit);
+      if (model === undefined) continue;
+      const found = { obligation, query, model };
+      const input = { syntax, cfg, open };
+      const counterexample = await confirmCounterexample({ source, input, translation, ...found });
+      if (counterexample.confirmed) return { scope, counterexample, ...found };
+      unconfirmed ??= { scope, counterexample, ...found };
+    }
+  }
+  return unconfirmed;
+}

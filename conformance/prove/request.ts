@@ -1,0 +1,103 @@
+import { existsSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import type { SourceLocation } from '../report/schemas/proveReport.ts';
+import type { Translation } from '../smt/translation.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { Cfg } from '../spec/cfg.ts';
+import type { SpecSource } from '../spec/sany.ts';
+import type { Span, SpecSyntax } from '../spec/syntax.ts';
+
+export interface ProofRequest {
+  readonly source: SpecSource;
+  readonly syntax: SpecSyntax;
+  readonly cfg: Cfg;
+  readonly invariants: readonly string[];
+  readonly properties: readonly string[];
+  /** Opens exactly the constants in `any`, or as many as possible outside `fixed`. */
+  readonly scope: { readonly any: readonly string[] } | { readonly fixed: readonly string[] };
+  /** By `Goal` or `Action/Goal`: the lemmas to try as hypotheses first. */
+  readonly uses?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** The highest resource limit of one attempt. */
+  readonly rlimit?: number | undefined;
+  /** For proofs that are expected to close: looks for counterexamples last instead of first. */
+  readonly skipInstance?: boolean;
+  /** Stops at the first confirmed counterexample. */
+  readonly stopAtFailure?: boolean;
+  /** Tries only to refute this lemma, invariant or property. The result is never `proved`. */
+  readonly focus?: string;
+}
+
+/** The properties that are proved if none is named. */
+export function defaultProperties(cfg: Cfg, invariants: readonly string[]): string[] {
+  return cfg.invariants.filter((name) => !invariants.includes(name));
+}
+
+export function requireKnown(
+  names: readonly string[],
+  known: readonly string[],
+  what: string,
+): void {
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  const next =
+    known.length === 0 ? 'There is none; remove it.' : `Choose from ${known.join(', ')}.`;
+  throw new UsageError('unknown-name', `${JSON.stringify(unknown)} is not ${what}`, next);
+}
+
+export function checkFormulaNames({ syntax, invariants, properties }: ProofRequest): void {
+  const refuse = (message: string): never => {
+    throw new UsageError('formula', message, 'Name a state predicate that takes no arguments.');
+  };
+  if (invariants.length === 0) refuse('no invariant was given');
+  for (const name of [...invariants, ...properties]) {
+    const { arity, level } =
+      syntax.named(name) ?? refuse(`${syntax.root} does not define ${JSON.stringify(name)}`);
+    if (arity > 0) refuse(`${name} takes arguments`);
+    if (level > 1 && invariants.includes(name)) refuse(`${name} is not a state predicate`);
+  }
+}
+
+/** A misspelt hint would otherwise be ignored. */
+export function checkHints(
+  { uses = {}, focus, invariants }: ProofRequest,
+  translation: Translation,
+): void {
+  const lemmas = translation.lemmas.map(({ name }) => name);
+  const goals = [...lemmas, ...translation.properties.map(({ name }) => name)];
+  const actions = translation.actions.map(({ name }) => name);
+  for (const [key, assumed] of Object.entries(uses)) {
+    const parts = key.split('/');
+    requireKnown(parts.slice(0, -1), actions, 'an action');
+    requireKnown(parts.slice(-1), goals, 'a lemma or property');
+    requireKnown(assumed, lemmas, 'a lemma');
+  }
+  if (focus !== undefined) requireKnown([focus], [...invariants, ...goals], 'a lemma or property');
+}
+
+export function unusedCfgEntries(
+  { cfg, invariants, properties }: ProofRequest,
+  lemmas: readonly string[],
+): string[] {
+  const goals = new Set([...invariants, ...properties, ...lemmas]);
+  const entries = {
+    INVARIANT: cfg.invariants.filter((name) => !goals.has(name)),
+    PROPERTY: cfg.properties.filter((name) => !goals.has(name)),
+    CONSTRAINT: cfg.constraints,
+    ACTION_CONSTRAINT: cfg.actionConstraints,
+    SYMMETRY: cfg.symmetry,
+    VIEW: cfg.view,
+    POSTCONDITION: cfg.postcondition,
+    CHECK_DEADLOCK: cfg.checkDeadlock === true ? 'TRUE' : undefined,
+  };
+  return Object.entries(entries).flatMap(([keyword, names = []]) =>
+    [names].flat().map((name) => `${keyword} ${name}`),
+  );
+}
+
+/** The file is relative to the current directory, as editors and CI annotations expect. */
+export function locate({ source }: ProofRequest, { module, line, column }: Span): SourceLocation {
+  const name = `${module}.tla`;
+  const folders = [dirname(source.module), ...(source.libraryPaths ?? [])];
+  const path = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
+  return { file: path === undefined ? name : relative('', path), line, column };
+}

@@ -1,0 +1,102 @@
+// Chooses which constants are open, and translates the spec once for each scope.
+
+import { openableConstants, translate } from '../smt/translate.ts';
+import type { Translation } from '../smt/translation.ts';
+import { Untranslatable } from '../smt/translation.ts';
+import type { ProofRequest } from './request.ts';
+import { requireKnown } from './request.ts';
+
+export interface Scope {
+  readonly open: readonly string[];
+  readonly maxSize: number | undefined;
+  readonly translation: Translation;
+}
+
+export interface WidestScope {
+  readonly scope: Scope;
+  /** The constants that had to stay fixed. */
+  readonly obstacles: ReadonlyMap<string, Untranslatable>;
+}
+
+const modelSizes = [1, 2, 3, 4];
+
+export class Scopes {
+  readonly #request: ProofRequest;
+  readonly #translated = new Map<string, Scope | Untranslatable>();
+
+  constructor(request: ProofRequest) {
+    this.#request = request;
+  }
+
+  get(open: readonly string[], maxSize?: number): Scope | Untranslatable {
+    const key = JSON.stringify([open, maxSize]);
+    const scope = this.#translated.get(key) ?? this.#translate(open, maxSize);
+    this.#translated.set(key, scope);
+    return scope;
+  }
+
+  widest(): WidestScope | Untranslatable {
+    const { syntax, cfg, scope: wanted } = this.#request;
+    const openable = openableConstants(syntax, cfg);
+    const named = 'any' in wanted ? wanted.any : wanted.fixed;
+    const known = [...new Set([...openable, ...cfg.constants.map(({ name }) => name)])];
+    requireKnown(named, known, 'a constant of the cfg');
+    const candidates =
+      'any' in wanted
+        ? known.filter((name) => named.includes(name))
+        : openable.filter((name) => !named.includes(name));
+    const scope = this.get(candidates);
+    if (!(scope instanceof Untranslatable)) return { scope, obstacles: new Map() };
+    if ('any' in wanted) return scope;
+    // Some constants can only be opened together, which adding one at a time would miss.
+    for (const name of candidates.toReversed()) {
+      const rest = this.get(candidates.filter((other) => other !== name));
+      if (!(rest instanceof Untranslatable))
+        return { scope: rest, obstacles: new Map([[name, scope]]) };
+    }
+    return this.#widen([], candidates);
+  }
+
+  /**
+   * The open definitions that the cfg overrides. If there is one, such as `Nat <- 0..3`, the cfg's
+   * instance is a different spec and not a special case of this scope.
+   */
+  restoredDefinitions({ open }: Scope): string[] {
+    return open.filter((name) => this.#request.syntax.named(name)?.kind !== 'constant');
+  }
+
+  /** Where to look for a model of `scope`: at the cfg's constants, at small sizes, then in all of it. */
+  *specialCases(scope: Scope): Generator<Scope> {
+    const seen = new Set<Scope>();
+    const restored = this.restoredDefinitions(scope);
+    const cases: [readonly string[], number?][] = modelSizes.map((size) => [scope.open, size]);
+    for (const [open, maxSize] of [[restored] as const, ...cases, [scope.open] as const]) {
+      const special = this.get(open, maxSize);
+      if (special instanceof Untranslatable || seen.has(special)) continue;
+      seen.add(special);
+      yield special;
+    }
+  }
+
+  #widen(open: readonly string[], candidates: readonly string[]): WidestScope | Untranslatable {
+    const obstacles = new Map<string, Untranslatable>();
+    for (const name of candidates.filter((candidate) => !open.includes(candidate))) {
+      const wider = this.get(candidates.filter((other) => other === name || open.includes(other)));
+      if (!(wider instanceof Untranslatable)) return this.#widen(wider.open, candidates);
+      obstacles.set(name, wider);
+    }
+    const scope = this.get(open);
+    return scope instanceof Untranslatable ? scope : { scope, obstacles };
+  }
+
+  #translate(open: readonly string[], maxSize: number | undefined): Scope | Untranslatable {
+    const { syntax, cfg, invariants, properties } = this.#request;
+    try {
+      const translation = translate({ syntax, cfg, invariants, properties, open, maxSize });
+      return { open, maxSize, translation };
+    } catch (error) {
+      if (error instanceof Untranslatable) return error;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,197 @@
+import { grouped } from '../report/columns.ts';
+import type {
+  ObligationReport,
+  ProofProblem,
+  ProofReport,
+  SatisfiabilityReport,
+} from '../report/schemas/proveReport.ts';
+import type { Obligation, Query, Satisfiability } from '../smt/translation.ts';
+import { attemptsAt, decide } from './portfolio.ts';
+import type { Refutation } from './refute.ts';
+import { refute } from './refute.ts';
+import { locate } from './request.ts';
+import type { Run } from './run.ts';
+import { forEachInParallel } from './run.ts';
+import { isSatisfiable, vacuityProblem } from './satisfiability.ts';
+import type { Scope } from './scope.ts';
+import { strategyCount } from './solver/strategies.ts';
+
+interface Goal {
+  readonly obligation: Obligation;
+  /** The queries not yet shown unsatisfiable. The obligation is proved when none is left. */
+  readonly remaining: Set<Query>;
+  /** Why further attempts are pointless. */
+  givenUp?: 'sat' | 'limit';
+  refutation?: Refutation | undefined;
+  seconds: number;
+}
+
+const isProved = ({ remaining }: Goal): boolean => remaining.size === 0;
+const isRefuted = ({ refutation }: Goal): boolean => refutation?.counterexample.confirmed === true;
+
+/** The proof in one scope. Its results can be read at any time, such as after a timeout. */
+export class ScopeProof {
+  readonly scope: Scope;
+  readonly satisfiability: SatisfiabilityReport[] = [];
+  readonly problems: ProofProblem[] = [];
+  readonly #run: Run;
+  readonly #goals: readonly Goal[];
+  #isNonVacuous = false;
+
+  constructor(run: Run, scope: Scope) {
+    if (scope.maxSize !== undefined) throw new Error('a size-limited scope proves nothing');
+    this.#run = run;
+    this.scope = scope;
+    this.#goals = scope.translation.obligations.map((obligation) => ({
+      obligation,
+      remaining: new Set(obligation.queries),
+      seconds: 0,
+    }));
+  }
+
+  get result(): ProofReport['result'] {
+    if (this.#goals.some(isRefuted)) return 'refuted';
+    return this.#isNonVacuous && this.#goals.every(isProved) ? 'proved' : 'undecided';
+  }
+
+  get obligations(): ObligationReport[] {
+    return this.#goals.map((goal) => this.#report(goal));
+  }
+
+  get refutations(): Refutation[] {
+    return this.#goals.filter(isRefuted).flatMap(({ refutation }) => refutation ?? []);
+  }
+
+  async attempt(): Promise<void> {
+    const { focus } = this.#run.request;
+    if (focus !== undefined) return this.#discharge(this.#goalsOf(focus));
+    if (!(await this.#hasModel('assumptions'))) return;
+    await this.#discharge(
+      this.#goals.filter(({ obligation }) => obligation.kind === 'definedness'),
+    );
+    if (this.#goals.some(isRefuted)) return;
+    await this.#discharge(
+      this.#goals.filter(({ obligation }) => obligation.kind !== 'definedness'),
+    );
+    if (!this.#goals.every(isProved)) return;
+    this.#isNonVacuous =
+      (await this.#hasModel('init')) &&
+      (await this.#hasModel('invariant')) &&
+      (await this.#hasModel('action'));
+  }
+
+  #goalsOf(name: string): Goal[] {
+    const lemmas = this.scope.translation.lemmas.filter(({ invariant }) => invariant === name);
+    const names = [name, ...lemmas.map((lemma) => lemma.name)];
+    return this.#goals.filter(({ obligation }) => names.includes(obligation.goal ?? ''));
+  }
+
+  /** A false obligation rarely gets `sat` in an open scope, so small models are sought between rounds. */
+  async #discharge(goals: readonly Goal[]): Promise<void> {
+    const { limits, request } = this.#run;
+    for (const rlimit of limits) {
+      const pending = goals.filter((goal) => !isProved(goal) && goal.givenUp === undefined);
+      await forEachInParallel(this.#run, pending, (goal) => this.#tryToProve(goal, rlimit));
+      for (const goal of goals.filter((each) => !isProved(each))) {
+        if (request.skipInstance && goal.givenUp === undefined) continue;
+        await this.#tryToRefute(goal, rlimit);
+        if (request.stopAtFailure && isRefuted(goal)) return;
+      }
+      if (goals.some(isRefuted)) return;
+    }
+  }
+
+  async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
+    const { request, solver, answers, limits } = this.#run;
+    this.#announce(`${goal.obligation.id}, resource limit ${grouped(rlimit)}`);
+    const started = performance.now();
+    const attempts = attemptsAt(goal.obligation, {
+      rlimit,
+      strategies: strategyCount(solver.program),
+      lemmas: this.scope.translation.lemmas.map(({ name }) => name),
+      uses: request.uses,
+    });
+    for (const query of goal.remaining) {
+      const answer = await decide(query, attempts, answers);
+      if (answer === 'sat') goal.givenUp = 'sat';
+      if (answer === 'unknown' && rlimit === limits.at(-1)) goal.givenUp = 'limit';
+      if (answer !== 'unsat') break;
+      goal.remaining.delete(query);
+    }
+    goal.seconds += (performance.now() - started) / 1_000;
+  }
+
+  async #tryToRefute(goal: Goal, rlimit: number): Promise<void> {
+    if (goal.refutation !== undefined) return;
+    this.#announce(`looking for a counterexample to ${goal.obligation.id}`);
+    const started = performance.now();
+    goal.refutation = await refute(this.#run, this.scope, goal.obligation.id, rlimit);
+    // A model of a special case rules out a proof, even if the engine cannot confirm it.
+    if (goal.refutation !== undefined) goal.givenUp = 'sat';
+    goal.seconds += (performance.now() - started) / 1_000;
+  }
+
+  async #hasModel(kind: Satisfiability['kind']): Promise<boolean> {
+    const reports: SatisfiabilityReport[] = [];
+    for (const check of this.scope.translation.satisfiability) {
+      if (check.kind !== kind) continue;
+      this.#announce(`looking for a model of ${check.name}`);
+      const answer = await isSatisfiable(this.#run, this.scope, check);
+      const location = locate(this.#run.request, check.span);
+      reports.push({ kind, name: check.name, location, answer });
+    }
+    this.satisfiability.push(...reports);
+    const problem = vacuityProblem(kind, reports);
+    if (problem !== undefined) this.problems.push(problem);
+    return problem === undefined;
+  }
+
+  #announce(activity: string): void {
+    this.#run.signal?.throwIfAborted();
+    this.#run.onProgress?.({
+      isInstance: this.scope.open.length === 0,
+      proved: this.#goals.filter(isProved).length,
+      total: this.#goals.length,
+      activity,
+    });
+  }
+
+  #report(goal: Goal): ObligationReport {
+    const { obligation, refutation, givenUp, seconds } = goal;
+    const { id, kind, action, queries } = obligation;
+    const [failed] = goal.remaining;
+    const undefinedAt = (refutation?.query ?? failed)?.undefinedAt;
+    const location = locate(this.#run.request, (undefinedAt ?? obligation).span);
+    const report = {
+      id,
+      kind,
+      action,
+      goal: obligation.goal,
+      location,
+      queries: queries.length,
+      seconds,
+    };
+    if (refutation !== undefined) {
+      const { counterexample, model } = refutation;
+      const reason = counterexample.confirmed
+        ? counterexample.title
+        : 'the engine could not confirm the solver’s counterexample';
+      const chosenConstants = Object.keys(model.constants ?? {});
+      return {
+        ...report,
+        status: isRefuted(goal) ? 'refuted' : 'undecided',
+        reason,
+        counterexample,
+        chosenConstants,
+      };
+    }
+    if (isProved(goal)) return { ...report, status: 'proved' };
+    if (givenUp === undefined) return { ...report, status: 'skipped' };
+    const cause =
+      givenUp === 'sat'
+        ? 'the solver reports a counterexample, but no finite one was found'
+        : `no answer within the resource limit of ${grouped(this.#run.limits.at(-1) ?? 0)}`;
+    const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;
+    return { ...report, status: 'undecided', reason };
+  }
+}

@@ -1,0 +1,183 @@
+/** A proof as plain text. */
+import { behaviourText } from './behaviourText.ts';
+import { columns, grouped, seconds } from './columns.ts';
+import type {
+  ObligationReport,
+  ProofProblem,
+  ProofReport,
+  ProveReport,
+  SourceLocation,
+} from './schemas/proveReport.ts';
+import { shownCounterexample } from './shownCounterexample.ts';
+
+const maxCounterexamples = 3;
+
+export function placeText({ file, line, column }: SourceLocation): string {
+  return `${file}:${line}:${column}`;
+}
+
+/** The claim that an obligation makes. */
+export function obligationTitle({ kind, action, goal }: ObligationReport): string {
+  switch (kind) {
+    case 'definedness':
+      if (goal !== undefined && action !== undefined) return `${goal} is defined after ${action}`;
+      return `${goal ?? action ?? 'every assumption'} is defined`;
+    case 'initiation':
+      return `${action ?? 'Init'} establishes ${goal}`;
+    case 'consecution':
+      return `${action} preserves ${goal}`;
+    case 'implication':
+      return action === undefined ? `the invariant implies ${goal}` : `${action} satisfies ${goal}`;
+  }
+}
+
+export function solverText({ solver }: ProofReport): string {
+  return `${solver.name} ${solver.version}${solver.build === 'wasm' ? ' (WebAssembly)' : ''}`;
+}
+
+/** Such as `for any Member, with Limit fixed`. Empty if the spec has no constants. */
+export function scopeText({ constants }: ProofReport): string {
+  const names = (isOpen: boolean): string =>
+    constants
+      .filter((each) => each.isOpen === isOpen)
+      .map(({ name }) => name)
+      .join(', ');
+  const [open, fixed] = [names(true), names(false)];
+  return [open && `for any ${open}`, fixed && `with ${fixed} fixed`].filter(Boolean).join(', ');
+}
+
+/** The result in one line. */
+export function proofSummary(proof: ProofReport): string {
+  return proof.result === 'proved' ? `proved ${scopeText(proof)}`.trimEnd() : proof.result;
+}
+
+export function constantText({
+  isOpen,
+  description,
+  reason,
+}: ProofReport['constants'][number]): string {
+  if (isOpen) return description;
+  return `fixed: ${description}${reason === undefined ? '' : ` (${reason})`}`;
+}
+
+export function obligationCounts({ obligations }: ProofReport): string {
+  const count = (wanted: string): number =>
+    obligations.filter(({ status }) => status === wanted).length;
+  const others = ['refuted', 'undecided', 'skipped']
+    .filter((status) => count(status) > 0)
+    .map((status) => `${grouped(count(status))} ${status}`);
+  return [`${grouped(count('proved'))} of ${grouped(obligations.length)} proved`, ...others].join(
+    ', ',
+  );
+}
+
+/** A disabled action preserves every invariant, so it may hide a mistake in the spec. */
+export function proofWarnings({ satisfiability, instance, result }: ProofReport): string[] {
+  const warnings = satisfiability
+    .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
+    .map(({ name, location, answer }) => {
+      const finding = answer === 'unsat' ? 'is never enabled' : 'was not shown to be enabled';
+      return `${placeText(location)}: ${name} ${finding}`;
+    });
+  if (instance !== 'refuted' || result !== 'proved') return warnings;
+  return [
+    ...warnings,
+    'the proof holds for the original definitions, but not with the cfg’s overrides',
+  ];
+}
+
+export function problemText({ message, location, next }: ProofProblem): string {
+  const text = location === undefined ? message : `${placeText(location)}: ${message}`;
+  return next === undefined ? text : `${text}\nnext: ${next}`;
+}
+
+function failureLine(obligation: ObligationReport): string {
+  const { location, status, reason } = obligation;
+  const text =
+    status === 'refuted' ? reason : `undecided whether ${obligationTitle(obligation)}: ${reason}`;
+  return `${placeText(location)}: ${text}`;
+}
+
+export function failureText(obligation: ObligationReport): string {
+  const { counterexample } = obligation;
+  if (counterexample === undefined) return failureLine(obligation);
+  const text = behaviourText(shownCounterexample(counterexample));
+  return counterexample.confirmed ? text : `${failureLine(obligation)}\n${text}`;
+}
+
+/** Refuted obligations first. */
+export function failedObligations({ obligations }: ProofReport): ObligationReport[] {
+  return ['refuted', 'undecided'].flatMap((wanted) =>
+    obligations.filter(({ status }) => status === wanted),
+  );
+}
+
+/** Everything that prevents the proof, as paragraphs. */
+export function failureParagraphs(proof: ProofReport): string[] {
+  const failed = failedObligations(proof);
+  const detailed = failed
+    .filter(({ counterexample }) => counterexample)
+    .slice(0, maxCounterexamples);
+  const others = failed.filter((each) => !detailed.includes(each)).map(failureLine);
+  return [
+    ...detailed.map(failureText),
+    others.join('\n'),
+    ...proof.problems.map(problemText),
+  ].filter(Boolean);
+}
+
+export function nextSteps(proof: ProofReport): string[] {
+  const [first] = failedObligations(proof);
+  if (first === undefined || proof.problems.length > 0) return [];
+  if (first.counterexample === undefined) {
+    return [
+      'Raise --rlimit, name the lemmas that are needed with --uses, or keep constants --fixed.',
+    ];
+  }
+  const chosen = (first.chosenConstants ?? []).join(',');
+  const restrict = `If the spec is not meant for these constants, add an ASSUME or pass --fixed ${chosen}.`;
+  return chosen === '' ? [] : [restrict];
+}
+
+function closing(report: ProveReport): string {
+  const { result, invariants, properties, cached, exitCode } = report;
+  const ending = `in ${seconds(report.seconds)} s${cached ? ', cached' : ''} (exit ${exitCode})`;
+  if (result !== 'proved') return `${result.toUpperCase()} ${ending}`;
+  const implied = properties.length === 0 ? '' : ` and implies ${properties.join(', ')}`;
+  const claim = `${invariants.join(' /\\ ')} is inductive${implied} ${scopeText(report)}`;
+  return `${claim.trimEnd()}\nproved ${ending}`;
+}
+
+export function proofText(report: ProveReport): string {
+  const { constants, lemmas, obligations, unused, notes, instance, result } = report;
+  const summary = {
+    Constants: columns(
+      constants.map((each) => [each.name, constantText(each)]),
+      { indent: '' },
+    ),
+    Lemmas: lemmas.length === 0 ? [] : [lemmas.join(', ')],
+    Obligations: obligations.length === 0 ? [] : [obligationCounts(report)],
+    Instance:
+      instance === 'proved' && result !== 'proved'
+        ? ['holds for the cfg’s constants (--finite)']
+        : [],
+    'Not used': unused.length === 0 ? [] : [unused.join(', ')],
+    Notes: notes,
+  };
+  const rows = Object.entries(summary).flatMap(([label, lines]) =>
+    lines.map((line, index) => [index === 0 ? label : '', line]),
+  );
+  const paragraphs = [
+    `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}`,
+    columns(rows, { indent: '' }).join('\n'),
+    ...failureParagraphs(report),
+    nextSteps(report)
+      .map((text) => `next: ${text}`)
+      .join('\n'),
+    proofWarnings(report)
+      .map((text) => `WARNING: ${text}`)
+      .join('\n'),
+    closing(report),
+  ];
+  return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
+}

@@ -1,0 +1,117 @@
+/** The result of `bisim prove` for every reporter. */
+import { basename } from 'node:path';
+import { seconds } from './columns.ts';
+import { exitCodes } from './exitCodes.ts';
+import type { Outcome, ReportCase } from './outcome.ts';
+import {
+  failedObligations,
+  failureText,
+  obligationCounts,
+  obligationTitle,
+  problemText,
+  proofSummary,
+  proofText,
+  proofWarnings,
+  scopeText,
+  solverText,
+} from './proofText.ts';
+import type { ShownBehaviour } from './reportPage.ts';
+import type { ObligationReport, ProofReport, ProveReport } from './schemas/proveReport.ts';
+import { shownCounterexample } from './shownCounterexample.ts';
+
+const verdicts = {
+  proved: { verdict: 'ok', exitCode: exitCodes.ok },
+  refuted: { verdict: 'violation', exitCode: exitCodes.violation },
+  undecided: { verdict: 'unknown', exitCode: exitCodes.inconclusive },
+} as const;
+
+const caseVerdicts = {
+  proved: 'passed',
+  refuted: 'failed',
+  undecided: 'error',
+  skipped: 'skipped',
+} as const;
+
+function obligationCase(group: string, obligation: ObligationReport): ReportCase {
+  const { file, line } = obligation.location;
+  return {
+    group,
+    name: obligationTitle(obligation),
+    verdict: caseVerdicts[obligation.status],
+    seconds: obligation.seconds,
+    message: obligation.reason ?? obligation.status,
+    details: failureText(obligation),
+    file,
+    line,
+  };
+}
+
+/** One case for the whole proof, and one for each failure at its place in the spec. */
+function proofCases(group: string, name: string, proof: ProofReport): ReportCase[] {
+  const problems = proof.problems.map((problem): ReportCase => {
+    const { kind, message, location } = problem;
+    const place = location && { file: location.file, line: location.line };
+    return {
+      group,
+      name: `${name}: ${kind}`,
+      verdict: 'error',
+      message,
+      details: problemText(problem),
+      ...place,
+    };
+  });
+  const whole: ReportCase = {
+    group,
+    name,
+    verdict: caseVerdicts[proof.result],
+    seconds: proof.seconds,
+    message: proofSummary(proof),
+    warnings: proofWarnings(proof),
+  };
+  return [
+    whole,
+    ...failedObligations(proof).map((each) => obligationCase(group, each)),
+    ...problems,
+  ];
+}
+
+export function confirmedCounterexamples({ obligations }: ProofReport): ShownBehaviour[] {
+  return obligations.flatMap(({ counterexample }) =>
+    counterexample?.confirmed ? [shownCounterexample(counterexample)] : [],
+  );
+}
+
+export function proveOutcome(
+  files: { readonly spec: string; readonly cfg: string },
+  proof: ProofReport,
+): Outcome {
+  const report: ProveReport = {
+    schema: 'bisim.prove.1',
+    ...verdicts[proof.result],
+    ...files,
+    ...proof,
+  };
+  const module = basename(files.spec, '.tla');
+  const name = proof.invariants.join(' /\\ ');
+  const undecided = proof.obligations.filter(({ status }) => status === 'undecided');
+  return {
+    exitCode: report.exitCode,
+    report,
+    text: proofText(report),
+    cases: proofCases(module, name, proof),
+    page: {
+      title: `bisim prove ${module}`,
+      verdict: report.verdict,
+      facts: [
+        ['Result', proof.result],
+        ['Scope', scopeText(proof) || '–'],
+        ['Obligations', obligationCounts(proof)],
+        ['Solver', solverText(proof)],
+        ['Seconds', seconds(proof.seconds)],
+      ],
+      problems: [...proof.problems.map(problemText), ...undecided.map(failureText)],
+      proofs: [{ name, ...proof }],
+      counterexamples: confirmedCounterexamples(proof),
+    },
+  };
+}
