@@ -57,7 +57,7 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
         kind: 'parsed',
         parse: text,
         brief:
-          'Check only models whose name or spec directory contains this text, and their mutants',
+          'Check only models and proofs whose name or spec directory contains this text, and their mutants',
         optional: true,
       },
       ...secondOpinionFlags,

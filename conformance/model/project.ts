@@ -12,8 +12,9 @@ import { withoutComments } from '../sources/specText.ts';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
+import { readProof, type DeclaredProof } from './declaredProof.ts';
 import { nearBindings } from './nearBindings.ts';
-import type { ModelRow, MutantRow } from './tables.ts';
+import type { ModelRow, MutantRow, ProofRow } from './tables.ts';
 import { closureOf, namesOf } from './bindingFiles.ts';
 import { librariesIn } from './specFiles.ts';
 import { readModels, readMutants } from './tables.ts';
@@ -65,7 +66,9 @@ export interface Project {
   readonly seed: number;
   readonly parallel: number;
   readonly models: readonly Model[];
+  /** The mutants of models. A proof lists its own. */
   readonly mutants: readonly Mutant[];
+  readonly proofs: readonly DeclaredProof[];
 }
 
 /** Reads the whole project, whatever its tiers; a table that names what is not there is refused. */
@@ -73,6 +76,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
   const { root, config } = loaded;
   const libraries = await librariesIn(root, config);
   const models: Model[] = [];
+  const proofRows: { row: ProofRow; folder: string }[] = [];
   const tables: { path: string; room: string }[] = [];
   for (const room of config.rooms) {
     const folder = resolve(root, room.specs);
@@ -83,18 +87,35 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     const path = join(folder, 'models.json');
     const table = readModels(path);
     if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), room: path });
+    proofRows.push(...table.proofs.map((row) => ({ row, folder })));
     for (const row of table.models) {
       const context = { root, folder, libraries, bindings, exec: room.exec };
       await addNearBinding(context, row, cacheFolder);
       models.push(readModel(context, row));
     }
   }
-  refuseTwins(models);
-  const mutants = tables.flatMap(({ path }) =>
-    readMutants(path).map((row) => tieMutant(root, path, row, models)),
+  refuseTwins(
+    models,
+    proofRows.map(({ row }) => row),
   );
+  const seeded = tables.flatMap(({ path }) => readMutants(path).map((row) => ({ path, row })));
+  const proofs = proofRows.map(({ row, folder }) =>
+    readProof(row, { root, folder, libraries, mutants: seeded.map((each) => each.row) }),
+  );
+  const mutants = seeded
+    .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
+    .map(({ path, row }) => tieMutant(root, path, row, models));
   const { timeoutMs, memoryMb, seed, parallel } = config;
-  return { root, libraries, limits: { timeoutMs, memoryMb }, seed, parallel, models, mutants };
+  return {
+    root,
+    libraries,
+    limits: { timeoutMs, memoryMb },
+    seed,
+    parallel,
+    models,
+    mutants,
+    proofs,
+  };
 }
 
 async function readBinding(root: string, given: string, cache?: string): Promise<BindingFile> {
@@ -208,11 +229,18 @@ function rootModule(folder: string, { module, model }: ModelRow): string {
   return module === undefined && !existsSync(own) && existsSync(shared) ? shared : own;
 }
 
-function refuseTwins(models: readonly Model[]): void {
+function refuseTwins(models: readonly Model[], proofs: readonly ProofRow[]): void {
   const seen = new Set<string>();
   for (const { name } of models) {
     if (seen.has(name)) {
       throw new UsageError('twin-model', `two models are called ${name}`, 'Rename one cfg.');
+    }
+    seen.add(name);
+  }
+  for (const { name } of proofs) {
+    if (seen.has(name)) {
+      const message = `another model or proof is called ${name}`;
+      throw new UsageError('twin-model', message, 'Rename the proof.');
     }
     seen.add(name);
   }
@@ -231,6 +259,10 @@ function tieMutant(root: string, table: string, row: MutantRow, models: readonly
   };
   const kind = row.file.endsWith('.tla') ? 'spec' : 'code';
   const model = find(row.killedBy);
+  if (row.tier !== undefined) {
+    const what = `${relative(root, table)}: ${row.id} runs in the tier of its model ${model.name}`;
+    throw new UsageError('bad-table', what, 'Remove tier, which is for the mutants of proofs.');
+  }
   if (model.row.mode === 'guided') {
     const what = `${relative(root, table)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
     throw new UsageError('guided-mutant', what, 'Set killedBy to a model that TLC can finish.');

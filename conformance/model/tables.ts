@@ -61,10 +61,31 @@ export const modelRow = anyRow
     },
   );
 
-const modelsSchema = z.strictObject({
-  models: z.array(modelRow).min(1),
-  mutants: z.string().optional(),
+const proofRow = z.strictObject({
+  name: z.string().min(1),
+  module: z.string().min(1),
+  cfg: z.string().endsWith('.cfg'),
+  invariant: z.string().min(1),
+  /** The default is the cfg's invariants. */
+  properties: z.array(z.string()).optional(),
+  /** Required, so that an edit of the spec cannot narrow the proof unnoticed. */
+  any: z.array(z.string()),
+  uses: z.record(z.string(), z.array(z.string())).optional(),
+  rlimit: z.int32().positive().optional(),
+  tier: z.enum(['fast', 'long']).default('fast'),
+  about: z.string().default(''),
 });
+
+const modelsSchema = z
+  .strictObject({
+    models: z.array(modelRow).default([]),
+    proofs: z.array(proofRow).default([]),
+    mutants: z.string().optional(),
+  })
+  .refine(({ models, proofs }) => models.length + proofs.length > 0, {
+    path: ['models'],
+    error: 'list at least one model or proof',
+  });
 
 const mutantsSchema = z.array(
   z.strictObject({
@@ -76,10 +97,13 @@ const mutantsSchema = z.array(
     killedBy: z.string().min(1),
     property: z.string().min(1),
     control: z.string().min(1),
+    /** Only for the mutants of a proof. */
+    tier: z.enum(['fast', 'long']).optional(),
   }),
 );
 
 export type ModelRow = z.output<typeof modelRow>;
+export type ProofRow = z.output<typeof proofRow>;
 export type MutantRow = z.output<typeof mutantsSchema>[number];
 
 export function readModels(path: string): z.output<typeof modelsSchema> {

@@ -4,6 +4,7 @@
  */
 import { columns, grouped, seconds } from './columns.ts';
 import { guidedSummary } from './guidedText.ts';
+import { proofSummary, proofWarnings } from './proofText.ts';
 import { protocolTable } from './protocolTable.ts';
 import type { MutantReport, VerifyReport } from './schemas/verifyReport.ts';
 import { secondOpinionSummary } from './secondOpinionText.ts';
@@ -28,6 +29,7 @@ export function verifyPage(
   const parts = [
     heading(report),
     isSummary ? protocolTable(report) : modelTable(report),
+    proofTable(report),
     totals(report).join('\n'),
     skippedList(report, verbose ? Infinity : isSummary ? shownInSummaryMax : shownMax),
     warningList(report),
@@ -45,6 +47,7 @@ function heading({ environment, seed }: VerifyReport): string {
 }
 
 function modelTable({ models }: VerifyReport): string {
+  if (models.length === 0) return '';
   const rows = [['model', 'states', 'depth', 'TLC s', 'edges', 'replayed', 'histories', 'verdict']];
   for (const model of models) {
     const graph = model.edges === 0 ? ['', ''] : [grouped(model.edges), grouped(model.replayed)];
@@ -59,6 +62,14 @@ function modelTable({ models }: VerifyReport): string {
     ]);
   }
   return ['Models', ...columns(rows, { right: [1, 2, 3, 4, 5, 6] })].join('\n');
+}
+
+function proofTable({ proofs = [] }: VerifyReport): string {
+  const rows = proofs.map((proof) => [
+    proof.name,
+    proofSummary(proof) + (proof.cached ? ' (cached)' : ''),
+  ]);
+  return rows.length === 0 ? '' : ['Proofs', ...columns(rows)].join('\n');
 }
 
 // A recorded graph that replays is no model that was checked, and is not called so.
@@ -178,8 +189,11 @@ function skippedList({ skipped }: VerifyReport, limit: number): string {
   return ['Skipped', ...lines].join('\n');
 }
 
-function warningList({ models }: VerifyReport): string {
-  const lines = models.flatMap(({ name, warnings = [] }) =>
+function warningList({ models, proofs = [] }: VerifyReport): string {
+  const passed = proofs
+    .filter(({ verdict }) => verdict === 'ok')
+    .map((proof) => ({ name: proof.name, warnings: proofWarnings(proof) }));
+  const lines = [...models, ...passed].flatMap(({ name, warnings = [] }) =>
     warnings.map((text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`),
   );
   return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');

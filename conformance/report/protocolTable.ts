@@ -1,12 +1,18 @@
 /** The summary table of `bisim verify`: one row for each spec directory. */
 import { columns, grouped } from './columns.ts';
-import type { ModelReport, MutantReport, VerifyReport } from './schemas/verifyReport.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedProof,
+  VerifyReport,
+} from './schemas/verifyReport.ts';
 
-export function protocolTable({ models, mutants, titles = {} }: VerifyReport): string {
+export function protocolTable({ models, mutants, proofs = [], titles = {} }: VerifyReport): string {
   const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
   for (const directory of new Set(models.map(({ room }) => room))) {
     const ownModels = models.filter(({ room }) => room === directory);
-    const names = new Set(ownModels.map(({ name }) => name));
+    const ownProofs = proofs.filter(({ room }) => room === directory);
+    const names = new Set([...ownModels, ...ownProofs].map(({ name }) => name));
     const ownMutants = mutants.list.filter(({ model }) => names.has(model));
     const killed = ownMutants.filter(({ verdict }) => verdict === 'killed');
     const total = (field: 'distinct' | 'edges' | 'replayed'): number =>
@@ -17,7 +23,7 @@ export function protocolTable({ models, mutants, titles = {} }: VerifyReport): s
       grouped(total('distinct')),
       share(total('replayed'), total('edges')),
       share(killed.length, ownMutants.length),
-      verdictOf(ownModels, ownMutants),
+      verdictOf(ownModels, [...ownProofs, ...ownMutants]),
     ]);
   }
   return columns(rows, { indent: '', right: [1, 2, 3, 4] }).join('\n');
@@ -29,8 +35,11 @@ function share(part: number, whole: number): string {
 }
 
 /** The worst verdict wins, so that a summary never hides a failed or skipped check. */
-function verdictOf(models: readonly ModelReport[], mutants: readonly MutantReport[]): string {
-  const verdicts = [...models, ...mutants].map(({ verdict }) => verdict);
+function verdictOf(
+  models: readonly ModelReport[],
+  others: readonly (MutantReport | VerifiedProof)[],
+): string {
+  const verdicts = [...models, ...others].map(({ verdict }) => verdict);
   if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';
   if (verdicts.includes('error')) return 'error';
   if (verdicts.includes('unknown')) return 'unknown';
@@ -40,5 +49,5 @@ function verdictOf(models: readonly ModelReport[], mutants: readonly MutantRepor
   const isSampled = models.every(({ mode }) => mode === 'guided');
   const word = isRecorded ? 'replayed, not checked' : isSampled ? 'ok, sampled' : 'ok';
   if (skipped > 0) return `${word} (${skipped} skipped)`;
-  return [...models, ...mutants].every(({ cached }) => cached) ? `${word} (cached)` : word;
+  return [...models, ...others].every(({ cached }) => cached) ? `${word} (cached)` : word;
 }

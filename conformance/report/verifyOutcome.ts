@@ -6,8 +6,15 @@ import { grouped, seconds } from './columns.ts';
 import { guidedSummary } from './guidedText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { verifyPage, type PageOptions } from './page.ts';
+import { failedObligations, proofSummary, proofWarnings } from './proofText.ts';
+import { confirmedCounterexamples } from './proveOutcome.ts';
 import type { DrawnGraph, ReportPage, ShownBehaviour, ShownHistory } from './reportPage.ts';
-import type { ModelReport, MutantReport, VerifyReport } from './schemas/verifyReport.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedProof,
+  VerifyReport,
+} from './schemas/verifyReport.ts';
 import { verifyOnly } from './verifyOnly.ts';
 
 /** What the page shows beside the report, and the report is too small for. */
@@ -31,9 +38,18 @@ export function verifyOutcome(
   };
 }
 
-function casesOf({ models, mutants, knownBad, problems, skipped }: VerifyReport): ReportCase[] {
-  const cases = [...models.map(modelCase), ...mutants.list.map(mutantCase)];
-  const others = problems.filter((text) => !saidBy(text, models, mutants.list));
+function casesOf(report: VerifyReport): ReportCase[] {
+  const { models, proofs = [], mutants, knownBad, problems, skipped } = report;
+  const cases = [
+    ...models.map(modelCase),
+    ...proofs.map((proof) => proofCase(proof, problems)),
+    ...mutants.list.map(mutantCase),
+  ];
+  const others = problems.filter(
+    (text) =>
+      !saidBy(text, models, mutants.list) &&
+      !proofs.some(({ name }) => text.startsWith(`${name}: `)),
+  );
   return [
     ...cases,
     ...(knownBad.total === 0 ? [] : [knownBadCase(knownBad)]),
@@ -90,6 +106,21 @@ function modelCase(model: ModelReport): ReportCase {
   return { ...base, message: first, details };
 }
 
+function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCase {
+  const { name, room, verdict, seconds: time } = proof;
+  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time };
+  if (verdict === 'ok')
+    return { ...base, message: proofSummary(proof), warnings: proofWarnings(proof) };
+  const problem = problems.find((text) => text.startsWith(`${name}: `)) ?? proof.result;
+  const location = [...failedObligations(proof), ...proof.problems][0]?.location;
+  return {
+    ...base,
+    ...(location && { file: location.file, line: location.line }),
+    message: problem.split('\n')[0] ?? '',
+    details: `${problem}\nrepeat: ${verifyOnly(name)}`,
+  };
+}
+
 const mutantVerdicts = {
   killed: 'passed',
   survived: 'failed',
@@ -128,7 +159,7 @@ function knownBadCase({ rejected, total }: VerifyReport['knownBad']): ReportCase
 }
 
 function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
-  const { models, mutants, problems, verdict } = report;
+  const { models, proofs = [], mutants, problems, verdict } = report;
   return {
     title: 'bisim verify',
     verdict,
@@ -164,7 +195,9 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
       by: `${property} in ${model}`,
       reason,
     })),
+    proofs,
     ...pictures,
+    counterexamples: [...pictures.counterexamples, ...proofs.flatMap(confirmedCounterexamples)],
   };
 }
 

@@ -11,6 +11,9 @@ export interface Judged extends MutantVerdict {
   readonly cached: boolean;
 }
 
+/** `model` is the model or proof that must kill it. */
+type NamedMutant = Pick<Mutant, 'row'> & { readonly model: { readonly name: string } };
+
 interface Reported {
   readonly report: MutantReport;
   readonly errors: readonly TaskError[];
@@ -18,7 +21,7 @@ interface Reported {
 
 /** A mutant that cannot be run, one whose patch no longer applies say, fails the suite. */
 export async function reported(
-  mutant: Mutant,
+  mutant: NamedMutant,
   { signal }: TaskTools,
   judge: () => Promise<Judged>,
 ): Promise<Reported> {
@@ -47,7 +50,7 @@ export async function remembered(
   return { ...verdict, cached: false };
 }
 
-function reportOf({ row, model }: Mutant, judged: Judged): MutantReport {
+function reportOf({ row, model }: NamedMutant, judged: Judged): MutantReport {
   const { id, title, file, property } = row;
   const { verdict, reason, cached, seconds, judgedBy, breaks } = judged;
   return {

@@ -5,17 +5,18 @@
 import { basename } from 'node:path';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
+import { planProofs } from './planProofs.ts';
 import type { Scheduled } from './schedule.ts';
 import { directoryOf, type Task } from './task.ts';
 
-interface PlanOptions {
+export interface PlanOptions {
   readonly tier: 'fast' | 'long';
   /** Models whose name or room holds this text, and the mutants they kill. */
   readonly only?: string;
   readonly java: boolean;
 }
 
-interface Plan {
+export interface Plan {
   readonly tasks: readonly Scheduled<Task>[];
   readonly skipped: VerifyReport['skipped'];
 }
@@ -27,24 +28,26 @@ export function plan(project: Project, options: PlanOptions): Plan {
   // A mutant's control runs too, else its killing would prove nothing.
   for (const { control } of mutants) names.add(control.name);
   const models = project.models.filter(({ name }) => names.has(name));
+  const proofs = planProofs(project.proofs, options);
   const tasks = [
+    ...proofs.tasks,
     ...models.map((model) => modelTask(model, mutants)),
     ...codeMutantTasks(mutants, options.tier === 'long'),
     ...(options.java ? specMutantTasks(mutants, options.tier === 'long') : []),
     ...(options.java ? [knownBadTask()] : []),
   ];
   return {
-    tasks: inConfigOrder(tasks, models),
-    skipped: leftOut(project, { names, mutants, options }),
+    tasks: inConfigOrder(tasks, [...models, ...project.proofs]),
+    skipped: [...leftOut(project, { names, mutants, options }), ...proofs.skipped],
   };
 }
 
 /** Results arrive protocol by protocol, so the config decides what a user sees first. */
 function inConfigOrder(
   tasks: readonly Scheduled<Task>[],
-  models: readonly Model[],
+  checks: readonly { readonly room: string }[],
 ): Scheduled<Task>[] {
-  const directories = [...new Set(models.map(({ room }) => room))];
+  const directories = [...new Set(checks.map(({ room }) => room))];
   return tasks.map((scheduled) => {
     const directory = directoryOf(scheduled.task);
     const rank = directory === undefined ? directories.length : directories.indexOf(directory);

@@ -25,7 +25,7 @@ export async function runTask(
   }
 }
 
-function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<TaskAnswer> {
+async function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<TaskAnswer> {
   switch (task.kind) {
     case 'model':
       return runModel(task, context, tools);
@@ -33,6 +33,8 @@ function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<Ta
       return runSpecMutants(task, context, tools);
     case 'code-mutants':
       return runCodeMutants(task, context, tools);
+    case 'proof':
+      return (await import('./proofTask.ts')).runProof(task, context, tools);
     case 'known-bad':
       return runKnownBad(context, tools);
   }

@@ -3,7 +3,13 @@
  * the exit code.
  */
 import { exitCodes } from '../report/exitCodes.ts';
-import type { ModelReport, MutantReport, VerifyReport } from '../report/schemas/verifyReport.ts';
+import { failureParagraphs, proofWarnings } from '../report/proofText.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedProof,
+  VerifyReport,
+} from '../report/schemas/verifyReport.ts';
 import type { Project } from '../model/project.ts';
 import type { TaskAnswer } from './task.ts';
 import type { TaskError } from '../model/runContext.ts';
@@ -31,15 +37,20 @@ export function summarize(input: SummaryInput): VerifyReport {
     answers.flatMap((one) => one.models),
     project.models.map(({ name }) => name),
   );
-  const mutants = withControls(
-    answers.flatMap((one) => one.mutants),
-    project,
-    models,
+  const proofs = inOrder(
+    answers.flatMap((one) => one.proofs ?? []),
+    project.proofs.map(({ name }) => name),
   );
+  const judged = answers.flatMap((one) => one.mutants);
+  const proofMutants = proofs.flatMap(({ name }) => judged.filter(({ model }) => model === name));
+  const modelMutants = judged.filter((mutant) => !proofMutants.includes(mutant));
+  const mutants = [...withControls(modelMutants, project, models), ...proofMutants];
+  const checks = [...models, ...proofs];
   const errors = answers.flatMap((one) => one.errors);
   const knownBad = answers.flatMap((one) => one.knownBad);
   const problems = [
     ...models.flatMap(({ name, problems: list }) => list.map((text) => `${name}: ${text}`)),
+    ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
     ...mutants.filter(isProblem).filter(notSaidBy(errors)).map(mutantProblem),
     ...knownBad
       .filter(({ rejected }) => !rejected)
@@ -47,15 +58,16 @@ export function summarize(input: SummaryInput): VerifyReport {
     ...(knownBad.length === 0 && models.some(isChecked) ? [unproved] : []),
     ...errors.map(errorText),
     ...(input.complete ? unreached(models) : []),
-    ...(models.length === 0 && errors.length === 0 ? ['no model was checked'] : []),
-    ...(nothingRan(models) ? [`${noBasis}\nnext: ${noBasisNext}`] : []),
+    ...(checks.length === 0 && errors.length === 0 ? ['no model was checked'] : []),
+    ...(nothingRan(checks) ? [`${noBasis}\nnext: ${noBasisNext}`] : []),
   ];
-  const exit = exitOf(input, { models, mutants, errors, problems });
+  const exit = exitOf(input, { checks, mutants, errors, problems });
   return {
     schema: 'bisim.verify.1',
     verdict: verdictOf(exit),
     exitCode: exitCodes[exit],
     models,
+    ...(project.proofs.length > 0 && { proofs }),
     ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
     edges: sum(models, (one) => one.replayed),
     edgesTotal: sum(models, (one) => one.edges),
@@ -72,7 +84,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     },
     skipped: [...input.skipped, ...answers.flatMap((one) => one.skipped)],
     problems,
-    cached: models.length > 0 && [...models, ...mutants].every(({ cached }) => cached),
+    cached: checks.length > 0 && [...checks, ...mutants].every(({ cached }) => cached),
     environment: input.environment,
     seed: project.seed,
     seconds: input.seconds,
@@ -85,8 +97,10 @@ const isChecked = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
 type Exit = keyof typeof exitCodes;
 
+type Check = ModelReport | VerifiedProof;
+
 interface Found {
-  readonly models: readonly ModelReport[];
+  readonly checks: readonly Check[];
   readonly mutants: readonly MutantReport[];
   readonly errors: readonly TaskError[];
   readonly problems: readonly string[];
@@ -94,18 +108,18 @@ interface Found {
 
 // A violation outweighs what could not be done: it is certain. On a machine that fails, what
 // looks like a mistake in a spec may be its doing: a full disk cuts files short.
-function exitOf(input: SummaryInput, { models, mutants, errors, problems }: Found): Exit {
+function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Found): Exit {
   if (input.interrupted) return 'interrupted';
   const kinds = new Set<Exit>(errors.map(({ exit }) => exit));
   const violated =
-    models.some(({ verdict }) => verdict === 'violation') ||
+    checks.some(({ verdict }) => verdict === 'violation') ||
     mutants.some(({ verdict }) => verdict === 'survived');
   if (violated || kinds.has('violation')) return 'violation';
   for (const kind of ['environment', 'usage', 'inconclusive'] as const) {
     if (kinds.has(kind)) return kind;
   }
-  if (nothingRan(models)) return 'environment';
-  if (models.some(({ verdict }) => verdict === 'unknown')) return 'inconclusive';
+  if (nothingRan(checks)) return 'environment';
+  if (checks.some(({ verdict }) => verdict === 'unknown')) return 'inconclusive';
   return problems.length > 0 ? 'violation' : 'ok';
 }
 
@@ -118,8 +132,8 @@ function sum<T>(list: readonly T[], of: (one: T) => number): number {
   return list.reduce((total, one) => total + of(one), 0);
 }
 
-function inOrder(models: readonly ModelReport[], names: readonly string[]): ModelReport[] {
-  return [...models].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
+function inOrder<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
+  return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
 }
 
 // Killing proves nothing where the unpatched model fails as well.
@@ -172,8 +186,12 @@ function notSaidBy(errors: readonly TaskError[]): (mutant: MutantReport) => bool
 }
 
 /** Not even one model could be checked or replayed: that is no pass. */
-function nothingRan(models: readonly ModelReport[]): boolean {
-  return models.length > 0 && models.every(({ verdict }) => verdict === 'skipped');
+function nothingRan(checks: readonly Check[]): boolean {
+  return checks.length > 0 && checks.every(({ verdict }) => verdict === 'skipped');
+}
+
+function proofProblem(proof: VerifiedProof): string {
+  return `${proof.name}: ${[...failureParagraphs(proof), ...proofWarnings(proof)].join('\n')}`;
 }
 
 function mutantProblem({ id, title, file, model, verdict, reason }: MutantReport): string {

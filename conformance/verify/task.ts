@@ -2,8 +2,10 @@
  * What a worker of the main job is asked and what it answers. Plain data: both cross from
  * one thread to another.
  */
-import type { ModelReport, MutantReport } from '../report/schemas/verifyReport.ts';
+import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
 import type { VerifyPictures } from '../report/verifyOutcome.ts';
+import type { DeclaredProof } from '../model/declaredProof.ts';
+import type { MutantRow } from '../model/tables.ts';
 import type { Model, Mutant } from '../model/project.ts';
 import type { TaskError } from '../model/runContext.ts';
 import type { KnownBadCase } from '../replay/knownBadCase.ts';
@@ -35,22 +37,32 @@ export interface CodeMutantsTask {
   readonly isLong: boolean;
 }
 
+export interface ProofTask {
+  readonly kind: 'proof';
+  readonly name: string;
+  readonly proof: DeclaredProof;
+  /** The proof's mutants in the chosen tier. */
+  readonly mutants: readonly MutantRow[];
+}
+
 /** The checks themselves, shown something wrong. */
 interface KnownBadTask {
   readonly kind: 'known-bad';
   readonly name: string;
 }
 
-export type Task = ModelTask | SpecMutantsTask | CodeMutantsTask | KnownBadTask;
+export type Task = ModelTask | SpecMutantsTask | CodeMutantsTask | ProofTask | KnownBadTask;
 
 /** The spec directory that a task checks. The known-bad cases belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad') return undefined;
+  if (task.kind === 'proof') return task.proof.room;
   return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
 }
 
 export interface TaskAnswer {
   readonly models: readonly ModelReport[];
+  readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
   readonly knownBad: readonly KnownBadCase[];
   readonly skipped: readonly { readonly what: string; readonly reason: string }[];

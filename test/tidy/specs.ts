@@ -10,6 +10,11 @@ interface ModelRow {
   readonly module?: string;
   readonly cfg: string;
 }
+interface ProofRow {
+  readonly name: string;
+  readonly module: string;
+  readonly cfg: string;
+}
 interface MutantRow {
   readonly id: string;
   readonly title: string;
@@ -75,12 +80,18 @@ function table<T>(files: FileSet, path: string, violations: Violation[]): T | un
   }
 }
 
+function modelsAndProofs(files: FileSet, path: string, violations: Violation[]): ModelRow[] {
+  const { models = [], proofs = [] } =
+    table<{ models?: ModelRow[]; proofs?: ProofRow[] }>(files, path, violations) ?? {};
+  return [...models, ...proofs.map(({ name, module, cfg }) => ({ model: name, module, cfg }))];
+}
+
 /** Every model of a room's table exists, and no cfg or MC module is left out of it. */
 export function modelsAreComplete(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
     if (!/^specs\/.*\/models\.json$/.test(path)) continue;
-    const models = table<{ models: ModelRow[] }>(files, path, violations)?.models ?? [];
+    const models = modelsAndProofs(files, path, violations);
     const room = dirname(path);
     const cfgs = new Set(models.map(({ cfg }) => join(room, cfg)));
     for (const row of models) {
@@ -110,7 +121,7 @@ export function mutantsApply(files: FileSet): Violation[] {
     if (!/^specs\/.*\/mutants\.json$/.test(path)) continue;
     const mutants = table<MutantRow[]>(files, path, violations) ?? [];
     const modelsPath = join(dirname(path), 'models.json');
-    const models = table<{ models: ModelRow[] }>(files, modelsPath, violations)?.models ?? [];
+    const models = modelsAndProofs(files, modelsPath, violations);
     const names = new Set(models.flatMap(({ model, cfg }) => [model, cfg.replace(/\.cfg$/, '')]));
     const seen = new Set<string>();
     for (const mutant of mutants) {

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
+import { proofSchema } from './proveReport.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 
 const count = z.number().int().nonnegative();
@@ -42,6 +43,14 @@ const modelReport = z.object({
   warnings: z.array(z.string()).optional(),
 });
 
+const verifiedProof = z.object({
+  name: z.string(),
+  room: z.string(),
+  /** `violation` if the proof is refuted, or has an action that is never enabled. */
+  verdict: z.enum(['ok', 'violation', 'unknown']),
+  ...proofSchema.shape,
+});
+
 const breach = z.object({
   action: z.string(),
   /**
@@ -75,6 +84,8 @@ export const verifyReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
   exitCode: z.number().int(),
   models: z.array(modelReport),
+  /** Present if the project declares proofs. */
+  proofs: z.array(verifiedProof).optional(),
   /** The titles that the config gives to spec directories, keyed by a model's `room`. */
   titles: z.record(z.string(), z.string()).optional(),
   /** Unique edges (source, action with arguments, target) that ran on the code, of `edgesTotal`. */
@@ -100,6 +111,7 @@ export const verifyReportSchema = z.object({
 
 /** The output of `bisim verify --json`. */
 export type VerifyReport = z.output<typeof verifyReportSchema>;
+export type VerifiedProof = z.output<typeof verifiedProof>;
 export type Breach = z.output<typeof breach>;
 /** The results for one model in a {@link VerifyReport}. */
 export type ModelReport = z.output<typeof modelReport>;

@@ -27,7 +27,11 @@ describe('the tasks of verify', () => {
     ...['L1', 'L2'].map((id) => mutantOf(id, 'spec', large)),
     mutantOf('S1', 'spec', small),
   ];
-  const project = { models: [small, live, large], mutants } as Partial<Project> as Project;
+  const project = {
+    models: [small, live, large],
+    mutants,
+    proofs: [],
+  } as Partial<Project> as Project;
 
   it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });

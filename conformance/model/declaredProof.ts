@@ -1,0 +1,50 @@
+/** The proofs of models.json, with the mutants that are aimed at them. */
+import { join, relative, resolve } from 'node:path';
+import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { requireFile } from './specFiles.ts';
+import type { MutantRow, ProofRow } from './tables.ts';
+
+export interface DeclaredProof {
+  /** Unique among proofs and models. */
+  readonly name: string;
+  readonly row: ProofRow;
+  /** The spec directory, relative to the root. */
+  readonly room: string;
+  readonly module: string;
+  readonly cfg: string;
+  readonly mutants: readonly MutantRow[];
+}
+
+interface ProofContext {
+  readonly root: string;
+  readonly folder: string;
+  readonly libraries: readonly string[];
+  /** All mutants of the project. */
+  readonly mutants: readonly MutantRow[];
+}
+
+export function readProof(row: ProofRow, context: ProofContext): DeclaredProof {
+  const { root, folder, libraries } = context;
+  const { name } = row;
+  const next = `Correct the proof ${name} in models.json.`;
+  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', next);
+  const cfg = requireFile(join(folder, row.cfg), 'cfg', next);
+  const closure = specClosure(module, libraries);
+  const mutants = context.mutants.filter(({ killedBy }) => killedBy === name);
+  for (const { id, file, control } of mutants) {
+    if (!includesModule(closure, resolve(root, file))) {
+      const message = `${id}: ${file} is not part of the proof ${name}`;
+      throw new UsageError(
+        'not-part-of-model',
+        message,
+        'Correct file or killedBy in mutants.json.',
+      );
+    }
+    if (control !== name) {
+      const message = `${id}: a proof is the control of its own mutants`;
+      throw new UsageError('no-model', message, `Set control to ${name} in mutants.json.`);
+    }
+  }
+  return { name, row, room: relative(root, folder), module, cfg, mutants };
+}

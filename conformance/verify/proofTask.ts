@@ -1,0 +1,124 @@
+/** A proof of models.json and its mutants, which share one solver process. */
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import type { DeclaredProof } from '../model/declaredProof.ts';
+import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
+import type { MutantRow } from '../model/tables.ts';
+import { applyPatch } from '../mutate/patch.ts';
+import type { MutantVerdict } from '../mutate/specMutant.ts';
+import { withDeadline } from '../prove/deadline.ts';
+import { loadInput } from '../prove/loadInput.ts';
+import { prove } from '../prove/prove.ts';
+import type { ProofRequest } from '../prove/request.ts';
+import { defaultProperties } from '../prove/request.ts';
+import type { ProofTools } from '../prove/run.ts';
+import { openSolver } from '../prove/solver/solver.ts';
+import { failedObligations, obligationTitle, proofSummary } from '../report/proofText.ts';
+import type { ProofReport } from '../report/schemas/proveReport.ts';
+import type { MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
+import { Cache } from '../sources/cache.ts';
+import type { GeneratedModule } from '../tlc/stage.ts';
+import type { Judged } from './judgedMutant.ts';
+import { reported } from './judgedMutant.ts';
+import type { ProofTask, TaskAnswer } from './task.ts';
+import { nothing } from './task.ts';
+
+interface Work {
+  readonly proof: DeclaredProof;
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  readonly prover: ProofTools;
+}
+
+async function requestOf(
+  { proof, context, tools }: Work,
+  modules: readonly GeneratedModule[] = [],
+): Promise<ProofRequest> {
+  const { module, cfg, row } = proof;
+  const jar = context.tlc && { jar: { jar: context.tlc.jar } };
+  const source = { module, modules, libraryPaths: context.libraries, signal: tools.signal, ...jar };
+  const input = await loadInput(source, cfg);
+  const invariants = [row.invariant];
+  return {
+    ...input,
+    invariants,
+    properties: row.properties ?? defaultProperties(input.cfg, invariants),
+    scope: { any: row.any },
+    uses: row.uses,
+    rlimit: row.rlimit,
+    stopAtFailure: true,
+  };
+}
+
+/** An unattended run has no reader for warnings, so an action that is never enabled fails it. */
+function verdictOf({ result, satisfiability }: ProofReport): VerifiedProof['verdict'] {
+  if (result === 'undecided') return 'unknown';
+  const hasDisabledAction = satisfiability.some(({ answer }) => answer === 'unsat');
+  return result === 'proved' && !hasDisabledAction ? 'ok' : 'violation';
+}
+
+/** A refused translation, a crash or a timeout says nothing about the seeded bug. */
+function mutantVerdict(report: ProofReport, property: string): Omit<MutantVerdict, 'seconds'> {
+  const [failed] = failedObligations(report);
+  const [problem] = report.problems;
+  if (failed?.counterexample?.confirmed)
+    return { verdict: 'killed', reason: failed.counterexample.title };
+  if (problem !== undefined) return { verdict: 'error', reason: problem.message };
+  if (failed === undefined) return { verdict: 'survived', reason: `${property} is still proved` };
+  return {
+    verdict: 'killed',
+    reason: `no longer proved, though not refuted: ${obligationTitle(failed)}`,
+  };
+}
+
+async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work): Promise<Judged> {
+  if (control.verdict !== 'ok') {
+    const reason = `its control ${control.name} did not pass (${control.verdict})`;
+    return { verdict: 'error', reason, seconds: 0, cached: false };
+  }
+  const text = applyPatch(readFileSync(resolve(work.context.root, row.file), 'utf8'), row);
+  const request = await requestOf(work, [{ name: basename(row.file, '.tla'), text }]);
+  const { report } = await prove({ ...request, focus: row.property }, work.prover);
+  return { ...mutantVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
+}
+
+async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskAnswer> {
+  const { proof, prover, tools } = work;
+  const { report } = await prove({ ...(await requestOf(work)), skipInstance: true }, prover);
+  const verified = { name: proof.name, room: proof.room, verdict: verdictOf(report), ...report };
+  const mutants: MutantReport[] = [];
+  const errors: TaskError[] = [];
+  for (const row of rows) {
+    const judged = await reported({ row, model: proof }, tools, () =>
+      judgeMutant(row, verified, work),
+    );
+    mutants.push(judged.report);
+    errors.push(...judged.errors);
+  }
+  const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const line =
+    proofSummary(report) +
+    (rows.length === 0 ? '' : `; ${killed} of ${rows.length} mutants killed`);
+  return { ...nothing, proofs: [verified], mutants, errors, line };
+}
+
+export function runProof(
+  { proof, mutants }: ProofTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskAnswer> {
+  const timeoutMs = Math.min(context.limits.timeoutMs * (1 + mutants.length), 2 ** 31 - 1);
+  return withDeadline(tools.signal, timeoutMs, async (signal) => {
+    const prover: ProofTools = {
+      solver: await openSolver({ folders: [context.root], signal }),
+      signal,
+      cache: new Cache({ folder: context.cache, warn: tools.warn }),
+      onProgress: ({ proved, total }) => tools.detail(`${proved} of ${total} obligations`),
+    };
+    try {
+      return await proveWithMutants(mutants, { proof, context, tools, prover });
+    } finally {
+      prover.solver.close();
+    }
+  });
+}
