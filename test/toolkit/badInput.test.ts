@@ -59,6 +59,12 @@ async function refused(args: readonly string[], { codes, says }: Expected): Prom
 const places: [string, Role, (path: string) => string[]][] = [
   ['check SPEC', 'spec', (path) => ['check', '--', path]],
   ['check --config', 'cfg', (path) => ['check', 'specs/Register.tla', '--config', path]],
+  ['prove SPEC', 'spec', (path) => ['prove', '--invariant=TypeOK', '--', path]],
+  [
+    'prove --config',
+    'cfg',
+    (path) => ['prove', 'specs/Register.tla', '--invariant=TypeOK', '--config', path],
+  ],
   ['simulate SPEC', 'spec', (path) => ['simulate', '--', path]],
   ['simulate --config', 'cfg', (path) => ['simulate', 'specs/Register.tla', '--config', path]],
   ['graph SPEC', 'spec', (path) => ['graph', '--', path]],

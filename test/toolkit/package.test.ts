@@ -9,6 +9,7 @@ import {
   readdirSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
@@ -273,11 +274,28 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
   }
 
   it('is listed here', async () => {
-    const tested = [...commands.map(([name]) => name), 'worker', 'completion'];
+    const tested = [...commands.map(([name]) => name), 'prove', 'worker', 'completion'];
     expect(tested.sort()).toEqual(Object.keys(await verbsFor(undefined)).sort());
   });
 
   it.each(commands)('%s', expectReports);
+
+  it('prove, once the project of the spec has the optional solver', () => {
+    const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
+    const project = join(production, 'proof');
+    copyExample('twoPhase', project);
+    const { exit, err } = bisim('prove', ...args);
+    const manifest = readFileSync(join(repository, 'package.json'), 'utf8');
+    const version = /"z3-solver": "(.*)"/.exec(manifest)?.[1];
+    expect([exit, err]).toEqual([3, expect.stringContaining(`--save-exact z3-solver@${version}`)]);
+    writeFileSync(join(project, 'package.json'), '{}');
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(
+      join(repository, 'node_modules/z3-solver'),
+      join(project, 'node_modules/z3-solver'),
+    );
+    expectReports('prove', args, 0);
+  });
 
   it('worker, whose server does not answer', async () => {
     const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');

@@ -35,6 +35,7 @@ const lines: [name: string, args: string[], exitCodes: number[]][] = [
     [0],
   ],
   ['simulate', ['simulate', register, '--num', '2'], [0]],
+  ['prove', ['prove', register, '--invariant=TypeOK', '--property=TypeOK', '--finite'], [0]],
   ['graph', ['graph', register], [0]],
   ['types', ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg'], [0]],
   ['replay', ['replay', 'test/running.ts'], [0]],

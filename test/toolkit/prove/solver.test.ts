@@ -1,0 +1,125 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { decide } from '../../../conformance/prove/portfolio.ts';
+import { Answers } from '../../../conformance/prove/solver/answers.ts';
+import { Solver, openSolver } from '../../../conformance/prove/solver/solver.ts';
+import { SolverFailure } from '../../../conformance/prove/solver/solverProcess.ts';
+import { strategyCount } from '../../../conformance/prove/solver/strategies.ts';
+import type { Query } from '../../../conformance/smt/translation.ts';
+import { Cache } from '../../../conformance/sources/cache.ts';
+
+const settings = { rlimit: 20_000 };
+const positive = '(declare-const x Int)(assert (> x 0))';
+const contradiction = `${positive}(assert (< x 0))`;
+
+/** Unsatisfiable, and exponentially hard. */
+function pigeonhole(holes: number): string {
+  const pigeons = Array.from({ length: holes + 1 }, (_, i) => `p${i}`);
+  const placed = pigeons.map(
+    (name) => `(declare-const ${name} Int)(assert (<= 1 ${name} ${holes}))`,
+  );
+  return `${placed.join('')}(assert (distinct ${pigeons.join(' ')}))`;
+}
+
+const wasm = await openSolver();
+afterAll(() => wasm.close());
+
+for (const name of [undefined, 'z3', 'cvc5']) {
+  const installed = name ? await openSolver({ solver: name }).catch(() => undefined) : wasm;
+  describe.skipIf(installed === undefined)(name ?? 'z3-solver', () => {
+    const solver = installed!;
+
+    it('gives no answer to a script with an error', async () => {
+      await expect(solver.check(`${contradiction}(assert y)`, settings)).rejects.toThrow(
+        SolverFailure,
+      );
+    });
+
+    it('starts every session empty, with every strategy', async () => {
+      for (let strategy = 0; strategy < strategyCount(solver.program); strategy++) {
+        expect(await solver.check(contradiction, { ...settings, strategy })).toBe('unsat');
+        expect(await solver.check(positive, { ...settings, strategy })).toBe('sat');
+      }
+    });
+
+    it('answers unknown at the resource limit', async () => {
+      expect(await solver.check(pigeonhole(20), settings)).toBe('unknown');
+    });
+  });
+}
+
+it('spends the same resources on a query whatever ran before it', async () => {
+  const cost = (strategy: number): Promise<string> =>
+    wasm.session({ rlimit: 1e6, strategy }, (send) =>
+      send(`${pigeonhole(4)}(check-sat)(get-info :rlimit)`),
+    );
+  const first = await cost(0);
+  expect(await cost(2)).not.toBe(first);
+  expect(await cost(0)).toBe(first);
+});
+
+it('stops a running query when the signal is aborted', async () => {
+  const controller = new AbortController();
+  const solver = new Solver(wasm.program, controller.signal);
+  const answer = solver.session({ rlimit: 2e9 }, (send) => {
+    setTimeout(() => controller.abort(new Error('stopped')), 50);
+    return send(`${pigeonhole(20)}(check-sat)`);
+  });
+  await expect(answer).rejects.toThrow('stopped');
+});
+
+it.each([
+  ['no-such-solver', 'was not found'],
+  [process.execPath, 'is neither z3 nor cvc5'],
+])('refuses the solver %s', async (solver, message) => {
+  await expect(openSolver({ solver })).rejects.toThrow(message);
+});
+
+describe('cached answers', () => {
+  function emptyCache(): Cache {
+    const folder = mkdtempSync(join(tmpdir(), 'bisim-answers-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    return new Cache({ folder });
+  }
+
+  /** Prints `output` for a check, and then exits. */
+  function brokenSolver(output: string, version = wasm.program.version): Solver {
+    const script = `process.stdin.on('data', (text) => text.includes('check-sat')
+      ? process.stdout.write(${JSON.stringify(output)}, () => process.exit(1))
+      : console.log('bisim-end-of-reply'))`;
+    const solver = new Solver({ ...wasm.program, version, args: ['-e', script] });
+    onTestFinished(solver.close);
+    return solver;
+  }
+
+  it.each([
+    'unsat\n',
+    'unsat\nsat\nbisim-end-of-reply\n',
+    'unsupported\nunsat\nbisim-end-of-reply\n',
+  ])('never come from the broken reply %j', async (output) => {
+    const cache = emptyCache();
+    const answers = new Answers(brokenSolver(output), cache);
+    expect(await answers.check(positive, settings)).toBe('unknown');
+    expect(answers.failures.size).toBe(1);
+    expect(await new Answers(wasm, cache).check(positive, settings)).toBe('sat');
+  });
+
+  it('apply only to the same script, limit and version', async () => {
+    const cache = emptyCache();
+    await new Answers(wasm, cache).check(contradiction, settings);
+    const cached = (version?: string): Answers => new Answers(brokenSolver('', version), cache);
+    expect(await cached().check(contradiction, settings)).toBe('unsat');
+    expect(await cached().check(positive, settings)).toBe('unknown');
+    expect(await cached().check(contradiction, { rlimit: 1 })).toBe('unknown');
+    expect(await cached('0.1').check(contradiction, settings)).toBe('unknown');
+  });
+});
+
+it('does not take a model under fewer hypotheses for a counterexample', async () => {
+  const query = { script: (lemmas) => (lemmas ? positive : contradiction) } as Query;
+  const fewer = { ...settings, lemmas: [] };
+  expect(await decide(query, [fewer], new Answers(wasm))).toBe('unknown');
+  expect(await decide(query, [fewer, settings], new Answers(wasm))).toBe('unsat');
+});

@@ -1,0 +1,142 @@
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { loadInput } from '../../../conformance/prove/loadInput.ts';
+import { prove } from '../../../conformance/prove/prove.ts';
+import type { ProofRequest } from '../../../conformance/prove/request.ts';
+import type { ProofTools } from '../../../conformance/prove/run.ts';
+import { openSolver } from '../../../conformance/prove/solver/solver.ts';
+import { proveOutcome } from '../../../conformance/report/proveOutcome.ts';
+import { proveReportSchema } from '../../../conformance/report/schemas/proveReport.ts';
+import { Cache } from '../../../conformance/sources/cache.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { ToyProject } from '../toyProject.ts';
+import { bucketCfg, bucketSpec } from './bucketSpec.ts';
+
+const project = new ToyProject({ 'Bucket.tla': bucketSpec });
+const solver = await openSolver();
+const cache = new Cache({ folder: project.cache });
+afterAll(() => {
+  solver.close();
+  project.remove();
+});
+
+/** The text report. The other reports must agree with it. */
+async function run(
+  request: Partial<ProofRequest>,
+  cfg = bucketCfg(),
+  tools: Partial<ProofTools> = {},
+): Promise<string> {
+  project.write({ 'Bucket.cfg': cfg });
+  const files = { spec: join(project.root, 'Bucket.tla'), cfg: join(project.root, 'Bucket.cfg') };
+  const input = await loadInput({ module: files.spec }, files.cfg);
+  const defaults = { invariants: ['Inv'], properties: ['Bounded'], scope: { fixed: [] } };
+  const proof = await prove({ ...input, ...defaults, ...request }, { solver, cache, ...tools });
+  const { report, cases, exitCode, text } = proveOutcome(files, proof.report);
+  expect(proveReportSchema.parse(report)).toEqual(report);
+  expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(exitCode === 0);
+  return text;
+}
+
+describe.skipIf(!hasJava)('proved', () => {
+  it('covers all constants, and lists the cfg entries that it ignores', async () => {
+    const text = await run({}, bucketCfg({ more: 'CONSTRAINT Small PROPERTY Drains' }));
+    expect(text).toContain(
+      'Inv is inductive and implies Bounded for any Capacity, Clients\nproved',
+    );
+    expect(text).toMatch(/Not used +PROPERTY Drains, CONSTRAINT Small/);
+    expect(await run({})).toContain('cached (exit 0)');
+  });
+
+  it('names a constant that had to stay fixed, unless it was required to be open', async () => {
+    const invariants = ['Inv', 'FewServed'];
+    expect(await run({ invariants })).toMatch(
+      /Clients +fixed: .*Bucket.tla:18:.*Cardinality[^]*for any Capacity, with Clients fixed\nproved/,
+    );
+    expect(await run({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
+  });
+
+  it('warns of an action that is never enabled', async () => {
+    expect(await run({}, bucketCfg({ next: 'NextOrOverflow' }))).toMatch(
+      /WARNING: .*Overflow is never enabled[^]*exit 0/,
+    );
+  });
+
+  it('is not prevented by a counterexample that needs the cfg’s override', async () => {
+    const text = await run({ scope: { any: ['Count'] } }, bucketCfg({ more: 'Count <- Bit' }));
+    expect(text).toMatch(/not with the cfg’s overrides[^]*exit 0/);
+  });
+});
+
+describe.skipIf(!hasJava)('refuted', () => {
+  it('prefers the cfg’s constants', async () => {
+    const text = await run({ invariants: ['Weak'] });
+    expect(text).toMatch(/Refill does not preserve Bounded[^]*Capacity = 3[^]*exit 1/);
+    expect(text).not.toContain('ASSUME');
+  });
+
+  it('finds a bug that needs larger constants, and says how to exclude them', async () => {
+    const properties = ['Small'];
+    expect(await run({ properties })).toMatch(
+      /Capacity = \d{4}[^]*ASSUME or pass --fixed Capacity[^]*exit 1/,
+    );
+    expect(await run({ properties, scope: { fixed: ['Capacity'] } })).toContain('(exit 0)');
+  });
+
+  it('reports an undefined expression', async () => {
+    expect(await run({}, bucketCfg({ next: 'Outside' }))).toMatch(
+      /Outside is not always defined[^]*exit 1/,
+    );
+  });
+});
+
+describe.skipIf(!hasJava)('not proved', () => {
+  it.each<[string, Partial<ProofRequest>, Parameters<typeof bucketCfg>[0], RegExp]>([
+    [
+      'false assumptions',
+      { scope: { any: [] } },
+      { capacity: 0 },
+      /Bucket.tla:4:.*no constants that satisfy/,
+    ],
+    ['no initial state', {}, { init: 'NoInit' }, /Bucket.tla:26:.*no initial states/],
+    ['no enabled action', {}, { next: 'Overflow' }, /no enabled actions/],
+    ['recursion', { properties: ['Recursive'] }, {}, /Bucket.tla:2\d:.*Sum/],
+    ['a low resource limit', { rlimit: 1 }, {}, /--rlimit/],
+    [
+      'a model beyond the engine’s integers',
+      { properties: ['Fits'] },
+      {},
+      /not confirmed by the engine/,
+    ],
+    ['only some obligations tried', { focus: 'Conserved' }, {}, /skipped/],
+  ])('with %s', async (_, request, cfg, reason) => {
+    const text = await run(request, bucketCfg(cfg));
+    expect(text).toMatch(reason);
+    expect(text).toContain('(exit 4)');
+  });
+
+  it('if the property holds only at the small sizes', async () => {
+    expect(await run({ properties: ['NotFive'] })).toMatch(/exit [14]/);
+  });
+
+  it('after a timeout, even if only the satisfiability checks remain', async () => {
+    const controller = new AbortController();
+    const text = await run({ skipInstance: true }, bucketCfg(), {
+      signal: controller.signal,
+      onProgress({ proved, total }) {
+        if (proved === total) controller.abort(new DOMException('', 'TimeoutError'));
+      },
+    });
+    expect(text).toMatch(/the time limit was reached[^]*exit 4/);
+  });
+
+  it.each<[Partial<ProofRequest>, string]>([
+    [{ invariants: ['Typo'] }, 'Bucket does not define "Typo"'],
+    [{ invariants: ['Refill'] }, 'Refill is not a state predicate'],
+    [{ properties: ['Sum'] }, 'Sum takes arguments'],
+    [{ scope: { fixed: ['Typo'] } }, '"Typo" is not a constant'],
+    [{ uses: { 'Typo/Conserved': [] } }, '"Typo" is not an action'],
+    [{ uses: { Conserved: ['Bounded'] } }, '"Bounded" is not a lemma'],
+  ])('with %j', async (request, message) => {
+    await expect(run(request)).rejects.toThrow(message);
+  });
+});
