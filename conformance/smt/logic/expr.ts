@@ -1,0 +1,125 @@
+// SMT expressions as a hash-consed graph. Identity implies equality; the converse is never assumed.
+
+import { Untranslatable } from '../translation.ts';
+
+/** `Bool`, `Int`, `(Array A B)` or the name of an uninterpreted sort. */
+export type Sort = string;
+
+export interface Interval {
+  readonly min: bigint;
+  readonly max: bigint;
+}
+
+/** An uninterpreted function. */
+export interface SmtSymbol {
+  readonly id: number;
+  /** For readers of a script; need not be unique. */
+  readonly name: string;
+  readonly sort: Sort;
+  /** Used only to expand quantifiers. The formulas must assert the bounds themselves. */
+  readonly bounds?: Interval | undefined;
+  /** A fact about an application, asserted wherever that application occurs. */
+  readonly axiom?: (args: readonly Expr[]) => Expr;
+}
+
+export interface Expr {
+  readonly id: number;
+  /** An SMT-LIB operator, or `literal`, `variable` or `apply`. */
+  readonly op: string;
+  readonly sort: Sort;
+  /** For a quantifier: the body, followed by the bound variables. */
+  readonly args: readonly Expr[];
+  /** A string is the TLA+ text of a string or model value. */
+  readonly literal: boolean | bigint | string | undefined;
+  readonly symbol: SmtSymbol | undefined;
+  readonly free: readonly Expr[];
+  /** The largest number of nested bound variables. */
+  readonly height: number;
+}
+
+const maxExpressions = 1_000_000;
+const maxSteps = 30_000_000;
+
+const table = new Map<string, Expr>();
+let lastId = 0;
+let steps = 0;
+
+export const nextId = (): number => ++lastId;
+
+/** Releases the table and renews the size limits. Existing expressions remain valid. */
+export function resetExpressions(): void {
+  table.clear();
+  steps = 0;
+}
+
+export const tooLarge = (): Untranslatable =>
+  new Untranslatable('the translation is too large', 'use smaller constants in the cfg');
+
+/** Counts work instead of time, so that the same spec is refused on every machine. */
+export function countStep(): void {
+  if (++steps > maxSteps || table.size > maxExpressions) throw tooLarge();
+}
+
+export const isQuantifier = (op: string): boolean => op === 'forall' || op === 'exists';
+
+function freeIn(op: string, args: readonly Expr[]): readonly Expr[] {
+  if (isQuantifier(op)) return args[0]!.free.filter((each) => !args.includes(each, 1));
+  const open = args.filter(({ free }) => free.length > 0);
+  return open.length === 1 ? open[0]!.free : [...new Set(open.flatMap(({ free }) => free))];
+}
+
+function intern(key: string, create: () => Expr): Expr {
+  countStep();
+  let expr = table.get(key);
+  if (expr === undefined) table.set(key, (expr = create()));
+  return expr;
+}
+
+function leaf(op: string, sort: Sort, literal: Expr['literal'], free: Expr[] = []): Expr {
+  return { id: nextId(), op, sort, args: [], literal, symbol: undefined, free, height: 0 };
+}
+
+/** Builds an application without simplifying it. */
+export function node(op: string, sort: Sort, args: readonly Expr[], symbol?: SmtSymbol): Expr {
+  return intern(`${symbol?.id ?? op} ${args.map(({ id }) => id).join()}`, () => {
+    const height = args.reduce((max, each) => Math.max(max, each.height), 0);
+    const free = freeIn(op, args);
+    return { id: nextId(), op, sort, args, literal: undefined, symbol, free, height };
+  });
+}
+
+export const TRUE: Expr = leaf('literal', 'Bool', true);
+export const FALSE: Expr = leaf('literal', 'Bool', false);
+
+export const truth = (value: boolean): Expr => (value ? TRUE : FALSE);
+
+export const integer = (value: bigint | number): Expr =>
+  intern(`integer ${value}`, () => leaf('literal', 'Int', BigInt(value)));
+
+/** A named element of an uninterpreted sort. Different names denote different elements. */
+export const atom = (text: string, sort: Sort): Expr =>
+  intern(`atom ${sort} ${text}`, () => leaf('literal', sort, text));
+
+export const call = (symbol: SmtSymbol, args: readonly Expr[]): Expr =>
+  node('apply', symbol.sort, args, symbol);
+
+export function freshVariable(sort: Sort, height = 0): Expr {
+  const free: Expr[] = [];
+  const variable = { ...leaf('variable', sort, undefined, free), height };
+  free.push(variable);
+  return variable;
+}
+
+/** The same variable for the same arguments, which makes formulas comparable by identity. */
+export const canonicalVariable = (name: string, sort: Sort, height = 0): Expr =>
+  intern(`variable ${name} ${sort} ${height}`, () => freshVariable(sort, height));
+
+export const integerOf = ({ literal }: Expr): bigint | undefined =>
+  typeof literal === 'bigint' ? literal : undefined;
+
+/** An arbitrary element, which stands in for the value of an undefined expression. */
+export function placeholder(sort: Sort): Expr {
+  if (sort === 'Bool') return FALSE;
+  if (sort === 'Int') return integer(0);
+  return intern(`placeholder ${sort}`, () => call({ id: nextId(), name: 'any', sort }, []));
+}

@@ -1,0 +1,90 @@
+// Substitution and quantifiers.
+
+import { atMost, minus, plus, quotient, remainder, times } from './arithmetic.ts';
+import { allOf, anyOf, conjunctsOf, eq, ite, not } from './connectives.ts';
+import {
+  canonicalVariable,
+  countStep,
+  FALSE,
+  isQuantifier,
+  node,
+  TRUE,
+  type Expr,
+} from './expr.ts';
+
+const builders: Readonly<Record<string, (a: Expr, b: Expr, c: Expr) => Expr>> = {
+  not,
+  ite,
+  '=': eq,
+  '<=': atMost,
+  '+': plus,
+  '-': minus,
+  '*': times,
+  div: quotient,
+  mod: remainder,
+};
+
+/** Applies the operator of `expr` to other operands, and simplifies the result. */
+export function withArgs(expr: Expr, args: readonly Expr[]): Expr {
+  const { op, sort, symbol } = expr;
+  if (args.every((each, i) => each === expr.args[i])) return expr;
+  if (op === 'and') return allOf(args);
+  if (op === 'or') return anyOf(args);
+  if (isQuantifier(op) && args[0]!.free.length === 0) return args[0]!;
+  return builders[op]?.(args[0]!, args[1]!, args[2]!) ?? node(op, sort, args, symbol);
+}
+
+/** Rewrites from the root down. `replace` returns undefined to descend into an expression. */
+export function rewrite(root: Expr, replace: (expr: Expr) => Expr | undefined): Expr {
+  const results = new Map<Expr, Expr>();
+  const visit = (expr: Expr): Expr => {
+    countStep();
+    const result = results.get(expr) ?? replace(expr) ?? withArgs(expr, expr.args.map(visit));
+    results.set(expr, result);
+    return result;
+  };
+  return visit(root);
+}
+
+export type Substitution = ReadonlyMap<Expr, Expr>;
+
+/** No variable that is free in a replacement may be bound in `root`. */
+export function substitute(root: Expr, replacements: Substitution): Expr {
+  return rewrite(root, (expr) => {
+    if (!expr.free.some((each) => replacements.has(each))) return expr;
+    if (!isQuantifier(expr.op)) return replacements.get(expr);
+    const [body, ...bound] = expr.args;
+    if (!bound.some((each) => replacements.has(each))) return undefined;
+    const visible = new Map([...replacements].filter(([each]) => !bound.includes(each)));
+    return withArgs(expr, [substitute(body!, visible), ...bound]);
+  });
+}
+
+/**
+ * Bound variables are renamed by nesting height. This avoids capture, and makes a lemma that an
+ * action does not affect identical before and after it.
+ */
+function quantify(op: 'forall' | 'exists', variables: readonly Expr[], body: Expr): Expr {
+  const used = variables.filter((each) => body.free.includes(each));
+  if (used.length === 0) return body;
+  const bound = used.map(({ sort }, i) => canonicalVariable('bound', sort, body.height + i + 1));
+  const renamed = substitute(body, new Map(used.map((each, i) => [each, bound[i]!])));
+  return node(op, 'Bool', [renamed, ...bound]);
+}
+
+export const forall = (variables: readonly Expr[], body: Expr): Expr =>
+  quantify('forall', variables, body);
+
+export const exists = (variables: readonly Expr[], body: Expr): Expr =>
+  quantify('exists', variables, body);
+
+/** Returns a formula that is equivalent to `formula` wherever `premise` holds. */
+export function assuming(premise: Expr, formula: Expr): Expr {
+  if (premise === TRUE) return formula;
+  const known = new Map(
+    conjunctsOf(premise).map((each) => (each.op === 'not' ? [each.args[0]!, FALSE] : [each, TRUE])),
+  );
+  const isConnective = (op: string): boolean =>
+    op === 'and' || op === 'or' || op === 'not' || isQuantifier(op);
+  return rewrite(formula, (expr) => known.get(expr) ?? (isConnective(expr.op) ? undefined : expr));
+}

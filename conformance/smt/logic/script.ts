@@ -1,0 +1,133 @@
+// Prints formulas as SMT-LIB. Names depend only on the order of first use, so equal queries have
+// equal text, and no text of the spec reaches the solver except letters and digits.
+
+import { freshVariable, isQuantifier, type Expr, type SmtSymbol, type Sort } from './expr.ts';
+import { forall, substitute } from './rewrite.ts';
+
+const plain = (name: string): string => name.replace(/[^A-Za-z0-9.]/g, '').slice(0, 40);
+
+export const integerText = (value: bigint): string => (value < 0n ? `(- ${-value})` : `${value}`);
+
+export const applicationText = (name: string, args: readonly string[]): string =>
+  args.length === 0 ? name : `(${name} ${args.join(' ')})`;
+
+/** The axioms of all applications within `roots`, and within those axioms. */
+function axiomsOf(roots: readonly Expr[]): readonly Expr[] {
+  const seen = new Set<Expr>();
+  const axioms = new Map<Expr, SmtSymbol['axiom']>();
+  const visit = (expr: Expr, within: SmtSymbol['axiom']): void => {
+    if (seen.has(expr)) return;
+    seen.add(expr);
+    for (const each of expr.args) visit(each, within);
+    const axiom = expr.symbol?.axiom;
+    if (axiom === undefined || axiom === within) return;
+    const renamed = new Map(expr.free.map((each) => [each, freshVariable(each.sort)]));
+    axioms.set(forall([...renamed.values()], axiom(substitute(expr, renamed).args)), axiom);
+  };
+  for (const root of roots) visit(root, undefined);
+  for (const [formula, axiom] of axioms) visit(formula, axiom);
+  return [...axioms.keys()];
+}
+
+export class Script {
+  readonly text: string;
+  readonly symbols = new Map<SmtSymbol, string>();
+  /** By TLA+ text. */
+  readonly atoms = new Map<string, { readonly expr: Expr; readonly name: string }>();
+  readonly #uses = new Map<Expr, number>();
+  readonly #texts = new Map<Expr, string>();
+  readonly #sorts = new Set<string>(['Bool', 'Int', 'Array']);
+  readonly #lines: string[] = [];
+  #names = 0;
+
+  /** `mentioned` expressions are not asserted, but later commands may use them. */
+  constructor(assertions: readonly Expr[], mentioned: readonly Expr[] = []) {
+    const asserted = [...assertions, ...axiomsOf([...assertions, ...mentioned])];
+    for (const each of [...asserted, ...mentioned]) {
+      if (each.free.length > 0) throw new Error('an SMT formula has a free variable');
+      this.#count(each);
+    }
+    const formulas = asserted.map((each) => this.textOf(each));
+    for (const each of mentioned) this.textOf(each);
+    const commands = [...this.#distinctAtoms(), ...formulas].map((each) => `(assert ${each})`);
+    this.text = `${[...this.#lines, ...commands].join('\n')}\n`;
+  }
+
+  textOf(expr: Expr): string {
+    const text = this.#texts.get(expr) ?? this.#shared(expr, this.#print(expr));
+    this.#texts.set(expr, text);
+    return text;
+  }
+
+  #count(expr: Expr): void {
+    const uses = this.#uses.get(expr) ?? 0;
+    this.#uses.set(expr, uses + 1);
+    if (uses === 0) for (const each of expr.args) this.#count(each);
+  }
+
+  /** A repeated subexpression becomes a macro, which keeps the text linear in the graph's size. */
+  #shared(expr: Expr, text: string): string {
+    if (this.#uses.get(expr) === 1 || text.length < 80) return text;
+    const name = this.#name('t');
+    const signature = `${this.#parameters(expr.free)} ${this.#sort(expr.sort)}`;
+    this.#lines.push(`(define-fun ${name} ${signature} ${text})`);
+    const args = expr.free.map((each) => this.textOf(each));
+    return applicationText(name, args);
+  }
+
+  #print(expr: Expr): string {
+    const { op, args, literal, symbol } = expr;
+    if (typeof literal === 'string') return this.#atom(literal, expr);
+    if (typeof literal === 'bigint') return integerText(literal);
+    if (literal !== undefined) return String(literal);
+    if (op === 'variable') return this.#name('x');
+    if (isQuantifier(op))
+      return `(${op} ${this.#parameters(args.slice(1))} ${this.textOf(args[0]!)})`;
+    const operands = args.map((each) => this.textOf(each));
+    return applicationText(symbol === undefined ? op : this.#symbol(symbol, args), operands);
+  }
+
+  #name(hint: string): string {
+    return `$${plain(hint)}_${this.#names++}`;
+  }
+
+  #parameters(variables: readonly Expr[]): string {
+    const each = variables.map((one) => `(${this.textOf(one)} ${this.#sort(one.sort)})`);
+    return `(${each.join(' ')})`;
+  }
+
+  #sort(sort: Sort): Sort {
+    for (const name of sort.match(/\w+/g) ?? []) {
+      if (!this.#sorts.has(name)) this.#lines.push(`(declare-sort ${name} 0)`);
+      this.#sorts.add(name);
+    }
+    return sort;
+  }
+
+  #declare(hint: string, args: readonly Expr[], sort: Sort): string {
+    const name = this.#name(hint);
+    const domain = args.map((each) => this.#sort(each.sort)).join(' ');
+    this.#lines.push(`(declare-fun ${name} (${domain}) ${this.#sort(sort)})`);
+    return name;
+  }
+
+  #symbol(symbol: SmtSymbol, args: readonly Expr[]): string {
+    const name = this.symbols.get(symbol) ?? this.#declare(symbol.name, args, symbol.sort);
+    this.symbols.set(symbol, name);
+    return name;
+  }
+
+  #atom(text: string, expr: Expr): string {
+    const name = this.atoms.get(text)?.name ?? this.#declare(text, [], expr.sort);
+    this.atoms.set(text, { expr, name });
+    return name;
+  }
+
+  #distinctAtoms(): readonly string[] {
+    const atoms = [...this.atoms.values()];
+    return [...this.#sorts]
+      .map((sort) => atoms.filter(({ expr }) => expr.sort === sort).map(({ name }) => name))
+      .filter((names) => names.length > 1)
+      .map((names) => applicationText('distinct', names));
+  }
+}
