@@ -1,0 +1,196 @@
+// Represents an arbitrary element of a set by unknowns. Soundness needs every element to be
+// representable (unless `maxSize` is set). Other values may be too, so callers assert membership.
+
+import { boundsOf } from '../logic/arithmetic.ts';
+import { eq, ite } from '../logic/connectives.ts';
+import { integer, TRUE, type Expr, type Interval, type Sort } from '../logic/expr.ts';
+import { Untranslatable } from '../translation.ts';
+import { firstMatch } from './conditional.ts';
+import { image, substituteValue } from './derivedSets.ts';
+import { equal, listedSet } from './equality.ts';
+import { makeSequence } from './functions.ts';
+import { elementLayouts, fromLayout, hasLayout, scalarsOf } from './layout.ts';
+import { filter, memoized, union, wholeSort } from './sets.ts';
+import type { Unknowns } from './unknowns.ts';
+import {
+  asSort,
+  constantElements,
+  constantText,
+  isListed,
+  maxListSize,
+  maxTableSize,
+  scalar,
+  table,
+  type Part,
+  type SetValue,
+  type Value,
+} from './value.ts';
+
+/** A position within a value: a unique name, and the keys of the enclosing functions. */
+export class Slot {
+  constructor(
+    readonly unknowns: Unknowns,
+    readonly name: string,
+    readonly args: readonly Expr[] = [],
+  ) {}
+
+  child(name: string | number, args: readonly Expr[] = []): Slot {
+    return new Slot(this.unknowns, `${this.name}.${name}`, [...this.args, ...args]);
+  }
+
+  unknown(sort: Sort, bounds?: Interval): Expr {
+    return this.unknowns.get(this.name, this.args, sort, bounds);
+  }
+}
+
+const maxListedElements = 128;
+
+function oneOf<T>(
+  options: readonly T[],
+  slot: Slot,
+  make: (option: T, slot: Slot) => Value,
+): Value {
+  return firstMatch(
+    options,
+    (_, i) => (i === options.length - 1 ? TRUE : slot.child(`is${i}`).unknown('Bool')),
+    (option, i) => make(option, options.length === 1 ? slot : slot.child(i)),
+  );
+}
+
+const knownParts = new WeakMap<SetValue, readonly Part[]>();
+
+/** The same parts on every call, so that a slot means the same for all keys. */
+function stableParts(set: SetValue): readonly Part[] {
+  const parts = knownParts.get(set) ?? set.parts(maxListedElements);
+  knownParts.set(set, parts);
+  return parts;
+}
+
+/** Gives each element of `domain` a slot of its own. */
+function indexed(domain: SetValue, slot: Slot, make: (slot: Slot) => Value): (key: Value) => Value {
+  const layouts = elementLayouts(domain);
+  if (layouts !== undefined)
+    return (key) =>
+      firstMatch(
+        layouts,
+        (layout) => (layouts.length === 1 ? TRUE : hasLayout(key, layout)),
+        (layout, i) => make(slot.child(i, scalarsOf(key, layout))),
+      );
+  const parts = stableParts(domain);
+  if (!isListed(parts))
+    throw new Untranslatable(
+      'a function whose keys contain sets or sequences needs a small, fixed domain',
+    );
+  return (key) =>
+    firstMatch(
+      parts,
+      ({ value }) => equal(key, value),
+      (_, i) => make(slot.child(i)),
+    );
+}
+
+function arbitraryFunction(domain: SetValue, range: SetValue, slot: Slot): Value {
+  const at = memoized(indexed(domain, slot, (each) => arbitrary(range, each)));
+  return { kind: 'function', domain, at };
+}
+
+function arbitrarySequence(elements: SetValue, slot: Slot): Value {
+  const unknown = slot.child('length').unknown('Int');
+  const { maxSize } = slot.unknowns;
+  let length = maxSize === undefined ? unknown : integer(0);
+  for (let n = 1; n <= (maxSize ?? 0); n++)
+    length = ite(eq(unknown, integer(n)), integer(n), length);
+  return makeSequence(length, (index) => arbitrary(elements, slot.child('at', [index])));
+}
+
+/** At most one element for each of `count` slots. */
+function boundedSubset(set: SetValue, slot: Slot, count: number): SetValue {
+  return union(
+    Array.from({ length: count }, (_, i) =>
+      filter(listedSet([arbitrary(set, slot.child(i))]), () =>
+        slot.child(`has${i}`).unknown('Bool'),
+      ),
+    ),
+  );
+}
+
+function arbitrarySubset(set: SetValue, slot: Slot): SetValue {
+  if (set.superset?.kind === 'union')
+    return union(set.superset.sets.map((each, i) => arbitrarySubset(each, slot.child(i))));
+  const { maxSize } = slot.unknowns;
+  if (!isListed(stableParts(set))) {
+    if (maxSize !== undefined) return boundedSubset(set, slot, maxSize);
+    if (elementLayouts(set) === undefined) return rowTable(set, slot);
+  }
+  const flag = (each: Slot): Value => scalar(each.unknown('Bool'));
+  const constants = constantElements(set, maxTableSize);
+  // Separate flags keep quantifiers over small subsets free of arrays.
+  const isMember =
+    constants === undefined
+      ? indexed(set, slot, flag)
+      : (value: Value): Value =>
+          firstMatch(
+            constants,
+            (each) => equal(value, each),
+            (each) => flag(slot.child(constantText(each)!)),
+          );
+  return filter(set, (value) => asSort(isMember(value), 'Bool'));
+}
+
+/** Elements that contain sets or sequences are the rows of a table with opaque row names. */
+function rowTable(set: SetValue, slot: Slot): SetValue {
+  // A shared sort would make the solver instantiate each table with the rows of all others.
+  const sort = `Row${slot.name.replace(/\W/g, '')}`;
+  const cell = (name: string, row: Value): Slot => slot.child(name, [asSort(row, sort)]);
+  const rows = filter(wholeSort(sort), (row) => cell('has', row).unknown('Bool'));
+  return image(rows, (row) => arbitrary(set, cell('row', row)));
+}
+
+/** Replaces the variables of a part by unknowns. */
+export const unknownsFor = ({ variables }: Part, slot: Slot): ReadonlyMap<Expr, Expr> =>
+  new Map(variables.map((each, i) => [each, slot.child(`v${i}`).unknown(each.sort)]));
+
+function integerBounds(set: SetValue): Interval | undefined {
+  const ends = set.range
+    ? [set.range.low, set.range.high]
+    : set.parts(maxListSize).map(({ value }) => asSort(value, 'Int'));
+  const bounds = ends.map(boundsOf);
+  if (!bounds.every((each) => each !== undefined)) return undefined;
+  const sorted = bounds.flatMap(({ min, max }) => [min, max]).sort((a, b) => Number(a - b));
+  return sorted.length === 0 ? undefined : { min: sorted[0]!, max: sorted.at(-1)! };
+}
+
+function arbitraryUnstructured(set: SetValue, slot: Slot): Value {
+  const parts = stableParts(set);
+  const layouts = elementLayouts(set);
+  if (layouts === undefined || (parts.length === 1 && isListed(parts)))
+    return oneOf(parts, slot, (part, each) => substituteValue(part.value, unknownsFor(part, each)));
+  return oneOf(layouts, slot, (layout, each) =>
+    layout === 'Int'
+      ? scalar(each.unknown('Int', integerBounds(set)))
+      : fromLayout(layout, each.name, (name, sort) => each.unknowns.get(name, each.args, sort)),
+  );
+}
+
+export function arbitrary(set: SetValue, slot: Slot): Value {
+  const { superset } = set;
+  switch (superset?.kind) {
+    case undefined:
+      return arbitraryUnstructured(set, slot);
+    case 'union':
+      return oneOf(superset.sets, slot, arbitrary);
+    case 'subsets':
+      return arbitrarySubset(superset.of, slot);
+    case 'sequences':
+      return arbitrarySequence(superset.of, slot);
+    case 'functions':
+      return arbitraryFunction(superset.domain, superset.range, slot);
+    case 'product':
+      return table(
+        superset.fields.map(({ key, value }) => ({
+          key,
+          value: arbitrary(value, slot.child(constantText(key)!)),
+        })),
+      );
+  }
+}

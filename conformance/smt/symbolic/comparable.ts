@@ -1,0 +1,32 @@
+// TLA+ does not say whether 1 = "a", and TLC stops there. Only a model value differs from everything.
+
+import { TRUE, truth, type Expr } from '../logic/expr.ts';
+import { isModelSort, isStringSort } from './atoms.ts';
+import { testCases } from './conditional.ts';
+import { casesOf, isFunction, type SetValue, type Uniform, type Value } from './value.ts';
+
+function kindOf(value: Uniform): string {
+  if (value.kind !== 'scalar') return isFunction(value) ? 'function' : 'set';
+  const { sort } = value.expr;
+  if (isModelSort(sort)) return 'model value';
+  return isStringSort(sort) ? 'string' : sort;
+}
+
+export const areComparable = (a: Value, b: Value): Expr =>
+  testCases(a, (x) =>
+    testCases(b, (y) => {
+      const kinds = [kindOf(x), kindOf(y)];
+      return truth(kinds[0] === kinds[1] || kinds.includes('model value'));
+    }),
+  );
+
+/** Whether the set can hold values of this kind at all. A type such as `Nat \cup {"none"}` can. */
+export function isComparableWithElements(value: Value, set: SetValue): Expr {
+  const kinds = new Set(
+    set.parts(0).flatMap((part) => casesOf(part.value).map((each) => kindOf(each.value))),
+  );
+  kinds.delete('model value');
+  if (kinds.size === 0) return TRUE;
+  kinds.add('model value');
+  return testCases(value, (each) => truth(kinds.has(kindOf(each))));
+}
