@@ -1,0 +1,290 @@
+// Splits an action into branches, as TLC does when it generates successors. `x' = e` substitutes `e`
+// for `x'`, so nothing is assumed about the type of the next state: that is left to be proved.
+
+import { and, anyOf, not } from '../logic/connectives.ts';
+import { FALSE, TRUE, type Expr } from '../logic/expr.ts';
+import { exists, substitute } from '../logic/rewrite.ts';
+import { arbitrary, Slot, unknownsFor } from '../symbolic/arbitrary.ts';
+import { substituteValue } from '../symbolic/derivedSets.ts';
+import { elementLayouts } from '../symbolic/layout.ts';
+import { listedPart } from '../symbolic/sets.ts';
+import { powerSet } from '../symbolic/typeSets.ts';
+import { FreeUnknowns } from '../symbolic/unknowns.ts';
+import {
+  constantElements,
+  isListed,
+  maxTableSize,
+  scalar,
+  type Part,
+  type SetValue,
+  type Value,
+} from '../symbolic/value.ts';
+import { Untranslatable } from '../translation.ts';
+import { boundsOf } from './binders.ts';
+import { armCondition, noCaseApplies } from './builtins.ts';
+import {
+  Evaluator,
+  limitRecursion,
+  located,
+  type Environment,
+  type Rule,
+  type StateReader,
+} from './evaluator.ts';
+import { builtinOf, operandsOf, type Closure } from './scope.ts';
+
+export interface Branch {
+  readonly guard: Expr;
+  readonly assigned: ReadonlyMap<string, Value>;
+  /** Existentially quantified. Empty except within ENABLED. */
+  readonly variables: readonly Expr[];
+}
+
+export const emptyBranch: Branch = { guard: TRUE, assigned: new Map(), variables: [] };
+
+const maxBranches = 1000;
+
+class Unassigned extends Untranslatable {}
+
+export const assignedState =
+  ({ assigned }: Branch): StateReader =>
+  (name) => {
+    const value = assigned.get(name);
+    if (value !== undefined) return value;
+    throw new Unassigned(
+      `the new value of ${name} is used before it is assigned`,
+      'as for TLC, assign it first with = or \\in',
+    );
+  };
+
+function restrict(branch: Branch, condition: Expr): readonly Branch[] {
+  const guard = and(branch.guard, condition);
+  return guard === FALSE ? [] : [{ ...branch, guard }];
+}
+
+const unchangedOf = ({ term, scope }: Closure): Closure => ({
+  term: { kind: 'builtin', name: 'UNCHANGED', args: [term], span: term.span },
+  scope,
+});
+
+/** Covers all elements of a set. */
+type Witnesses = (set: SetValue, name: string) => readonly Part[];
+
+/** An existential quantifier in a hypothesis needs only new constants. */
+export const skolemWitnesses =
+  (maxSize: number | undefined): Witnesses =>
+  (set, name) => {
+    const slot = new Slot(new FreeUnknowns(maxSize), name);
+    const parts = set.superset || elementLayouts(set) ? [] : set.parts(maxTableSize);
+    if (isListed(parts)) {
+      const value = arbitrary(set, slot);
+      return [listedPart(value, set.has(value))];
+    }
+    // The guard of a table's row is much simpler than the test that some row equals it.
+    return parts.map((part, i) => {
+      const by = unknownsFor(part, slot.child(i));
+      return listedPart(substituteValue(part.value, by), substitute(part.guard, by));
+    });
+  };
+
+export class Brancher {
+  readonly #evaluators = new WeakMap<Branch['assigned'], Evaluator>();
+
+  constructor(
+    readonly environment: Environment,
+    /** Undefined for an initial predicate, which assigns unprimed variables. */
+    readonly state: StateReader | undefined,
+    readonly witnesses: Witnesses,
+  ) {}
+
+  /** The disjunction of the result is equivalent to the conjunction of `from` and `formula`. */
+  branches(formula: Closure, from: Branch): readonly Branch[] {
+    return located(formula.term.span, () => {
+      try {
+        return restrict(
+          from,
+          this.within(from, (e) => e.boolean(formula)),
+        );
+      } catch (error) {
+        const branches = error instanceof Unassigned ? this.#assigning(formula, from) : undefined;
+        if (branches === undefined) throw error;
+        return branches;
+      }
+    });
+  }
+
+  conjunction(formulas: readonly Closure[], from: Branch): readonly Branch[] {
+    let branches: readonly Branch[] = [from];
+    for (const formula of formulas) {
+      branches = branches.flatMap((each) => this.branches(formula, each));
+      if (branches.length > maxBranches)
+        throw new Untranslatable(`an action has more than ${maxBranches} branches`);
+    }
+    return branches;
+  }
+
+  /** The body of `\E`, with witnesses for its variables. */
+  instances(formula: Closure, from: Branch): readonly { body: Closure; branch: Branch }[] {
+    return this.within(from, (e) => boundsOf(e, formula)).reduce(
+      (found, bound) =>
+        found.flatMap(({ body, branch }) =>
+          this.#pick(bound.set, bound.name, branch).map(([value, each]) => ({
+            body: bound.bind(body, value),
+            branch: each,
+          })),
+        ),
+      [{ body: operandsOf(formula)[0]!, branch: from }],
+    );
+  }
+
+  within<T>(branch: Branch, evaluate: (e: Evaluator) => T): T {
+    const { environment, state } = this;
+    const next = assignedState(branch);
+    const e =
+      this.#evaluators.get(branch.assigned) ??
+      (state ? new Evaluator(environment, state, next) : new Evaluator(environment, next));
+    this.#evaluators.set(branch.assigned, e);
+    return environment.definedness.under(branch, () => evaluate(e));
+  }
+
+  #pick(set: SetValue, name: string, from: Branch): readonly (readonly [Value, Branch])[] {
+    return this.witnesses(set, name).flatMap(({ variables, guard, value }) =>
+      restrict({ ...from, variables: [...from.variables, ...variables] }, guard).map(
+        (branch) => [value, branch] as const,
+      ),
+    );
+  }
+
+  /** Undefined if the formula cannot assign variables. */
+  #assigning(formula: Closure, from: Branch): readonly Branch[] | undefined {
+    const { term } = formula;
+    const definition = this.environment.names.unfold(formula);
+    if (definition !== undefined) {
+      const enter = (): readonly Branch[] => this.branches(definition, from);
+      return term.kind === 'call' ? limitRecursion(term.operator.name, enter) : enter();
+    }
+    const operands = operandsOf(formula);
+    const [a, b, c] = operands;
+    switch (builtinOf(formula) ?? '') {
+      case '\\land':
+        return this.conjunction(operands, from);
+      case '\\lor':
+        return operands.flatMap((each) => this.branches(each, from));
+      case '$BoundedExists':
+        return this.instances(formula, from).flatMap((each) =>
+          this.branches(each.body, each.branch),
+        );
+      case '$BoundedForall':
+        return this.#forAll(formula, from);
+      case '$IfThenElse':
+        return this.#choice(a!, b!, from, (otherwise) => this.branches(c!, otherwise));
+      case '=>':
+        return this.#choice(a!, b!, from, (otherwise) => [otherwise]);
+      case '$Case':
+        return this.#cases(operands, formula, from);
+      case 'UNCHANGED':
+        return this.#unchanged(a!, from);
+      case '$SquareAct':
+        return [a!, unchangedOf(b!)].flatMap((each) => this.branches(each, from));
+      case '$AngleAct':
+        return this.branches(a!, from).flatMap((each) =>
+          restrict(each, not(this.within(each, (e) => e.boolean(unchangedOf(b!))))),
+        );
+      default:
+        return this.#assignment(formula, from);
+    }
+  }
+
+  #forAll(formula: Closure, from: Branch): readonly Branch[] | undefined {
+    let bodies = operandsOf(formula);
+    for (const bound of this.within(from, (e) => boundsOf(e, formula))) {
+      const elements = constantElements(bound.set, maxTableSize);
+      if (elements === undefined || bodies.length > maxBranches) return undefined;
+      bodies = bodies.flatMap((body) => elements.map((each) => bound.bind(body, each)));
+    }
+    return this.conjunction(bodies, from);
+  }
+
+  #choice(
+    condition: Closure,
+    then: Closure,
+    from: Branch,
+    otherwise: (from: Branch) => readonly Branch[],
+  ): readonly Branch[] {
+    const holds = this.within(from, (e) => armCondition(e, condition));
+    return [
+      ...restrict(from, holds).flatMap((each) => this.branches(then, each)),
+      ...restrict(from, not(holds)).flatMap(otherwise),
+    ];
+  }
+
+  #cases([arm, ...others]: readonly Closure[], whole: Closure, from: Branch): readonly Branch[] {
+    if (arm === undefined) {
+      this.within(from, (e) => e.require(whole, noCaseApplies, () => FALSE));
+      return [];
+    }
+    const [condition, then] = operandsOf(arm);
+    return this.#choice(condition!, then!, from, (each) => this.#cases(others, whole, each));
+  }
+
+  #unchanged(operand: Closure, from: Branch): readonly Branch[] | undefined {
+    const resolved = this.environment.names.resolve(operand);
+    if (builtinOf(resolved) === '$Tuple')
+      return this.conjunction(operandsOf(resolved).map(unchangedOf), from);
+    const { term } = resolved;
+    if (term.kind !== 'variable' || this.state === undefined) return undefined;
+    return [assign(from, term.name, this.state(term.name))];
+  }
+
+  /** The variable that `operand` denotes in the new state. */
+  #target(operand: Closure): string | undefined {
+    const { names } = this.environment;
+    let resolved = names.resolve(operand);
+    if (this.state !== undefined) {
+      if (builtinOf(resolved) !== "'") return undefined;
+      resolved = names.resolve(operandsOf(resolved)[0]!);
+    }
+    return resolved.term.kind === 'variable' ? resolved.term.name : undefined;
+  }
+
+  #assignment(formula: Closure, from: Branch): readonly Branch[] | undefined {
+    const operator = builtinOf(formula);
+    if (operator !== '=' && operator !== '\\in' && operator !== '\\subseteq') return undefined;
+    const [left, right] = operandsOf(formula);
+    const name = this.#target(left!);
+    if (name === undefined || from.assigned.has(name)) return undefined;
+    if (operator === '=') return [this.within(from, (e) => assign(from, name, e.value(right!)))];
+    const set = this.within(from, (e) => e.set(right!));
+    return this.#pick(operator === '\\in' ? set : powerSet(set), name, from).map(
+      ([value, branch]) => assign(branch, name, value),
+    );
+  }
+}
+
+function assign(branch: Branch, name: string, value: Value): Branch {
+  return { ...branch, assigned: new Map(branch.assigned).set(name, value) };
+}
+
+/** ENABLED does not commute with a substitution, unless that only renames variables. */
+function renamesOnly({ names }: Environment, { scope }: Closure): boolean {
+  const targets = [...scope.instance.substitutions]
+    .filter(([id]) => names.isVariable(id))
+    .map(([, by]) => names.resolve(by).term)
+    .map((term) => (term.kind === 'variable' ? term.name : undefined));
+  return !targets.includes(undefined) && new Set(targets).size === targets.length;
+}
+
+export const enabled: Rule = ({ environment, state }, [action], whole) => {
+  if (!renamesOnly(environment, whole))
+    throw new Untranslatable('ENABLED within a refinement mapping is unsupported');
+  // Otherwise an unassigned variable of the enclosing action would look like one of this action.
+  const current: StateReader = (name) => {
+    try {
+      return state(name);
+    } catch (error) {
+      throw error instanceof Unassigned ? new Untranslatable(error.message, error.hint) : error;
+    }
+  };
+  const brancher = new Brancher(environment, current, (set) => set.parts(maxTableSize));
+  const branches = brancher.branches(action!, emptyBranch);
+  return scalar(anyOf(branches.map(({ variables, guard }) => exists(variables, guard))));
+};

@@ -1,0 +1,87 @@
+// Collects the conditions under which an expression has a value. As in TLC, an operand needs a
+// value only if the operands to its left do not decide the result.
+
+import type { Span } from '../../spec/syntax.ts';
+import { allOf, implies } from '../logic/connectives.ts';
+import { TRUE, type Expr } from '../logic/expr.ts';
+import { assuming, forall } from '../logic/rewrite.ts';
+
+export interface Condition {
+  readonly formula: Expr;
+  /** What is wrong if the formula is false. */
+  readonly reason: string;
+  readonly span: Span;
+}
+
+export interface Checked<T> {
+  readonly result: T;
+  readonly conditions: readonly Condition[];
+}
+
+export interface Context {
+  readonly guard: Expr;
+  readonly variables?: readonly Expr[];
+}
+
+/** One condition for each place and reason. */
+function combine(conditions: readonly Condition[]): readonly Condition[] {
+  if (conditions.length < 2) return conditions;
+  const groups = new Map<string, Condition[]>();
+  for (const each of conditions) {
+    const { module, line, column, endColumn } = each.span;
+    const key = `${module} ${line} ${column} ${endColumn} ${each.reason}`;
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)!.push(each);
+  }
+  return [...groups.values()].map((group) => ({
+    ...group[0]!,
+    formula: allOf(group.map(({ formula }) => formula)),
+  }));
+}
+
+export class Definedness {
+  #conditions: Condition[] | undefined;
+
+  get isCollecting(): boolean {
+    return this.#conditions !== undefined;
+  }
+
+  require(formula: () => Expr, reason: string, span: Span): void {
+    if (this.isCollecting) this.add([{ formula: formula(), reason, span }]);
+  }
+
+  add(conditions: readonly Condition[]): void {
+    this.#conditions?.push(...conditions.filter(({ formula }) => formula !== TRUE));
+  }
+
+  collect<T>(evaluate: () => T): Checked<T> {
+    const conditions: Condition[] = [];
+    const result = this.#into(conditions, evaluate);
+    return { result, conditions: combine(conditions) };
+  }
+
+  /** For an expression that is checked elsewhere, such as a function's body at each application. */
+  unchecked<T>(evaluate: () => T): T {
+    return this.#into(undefined, evaluate);
+  }
+
+  /** The conditions of `evaluate` must hold for all `variables` that satisfy `guard`. */
+  under<T>({ guard, variables = [] }: Context, evaluate: () => T): T {
+    if (!this.isCollecting) return evaluate();
+    const { result, conditions } = this.collect(evaluate);
+    const relative = (formula: Expr): Expr =>
+      forall(variables, implies(guard, assuming(guard, formula)));
+    this.add(conditions.map((each) => ({ ...each, formula: relative(each.formula) })));
+    return result;
+  }
+
+  #into<T>(conditions: Condition[] | undefined, evaluate: () => T): T {
+    const outer = this.#conditions;
+    this.#conditions = conditions;
+    try {
+      return evaluate();
+    } finally {
+      this.#conditions = outer;
+    }
+  }
+}

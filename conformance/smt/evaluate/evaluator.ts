@@ -1,0 +1,179 @@
+// Evaluates terms symbolically in one state or in a pair of states.
+
+import { toTla } from '../../engine/tlaValues.ts';
+import type { Span } from '../../spec/syntax.ts';
+import { integer, TRUE, type Expr } from '../logic/expr.ts';
+import { isStringSort, type Atoms } from '../symbolic/atoms.ts';
+import type { Choices } from '../symbolic/choice.ts';
+import { testCases } from '../symbolic/conditional.ts';
+import { asSequence, isSequence } from '../symbolic/functions.ts';
+import { asSet } from '../symbolic/sets.ts';
+import {
+  asSort,
+  hasSort,
+  isOfKind,
+  scalar,
+  type Sequence,
+  type SetValue,
+  type Value,
+} from '../symbolic/value.ts';
+import { Untranslatable } from '../translation.ts';
+import type { Condition, Definedness } from './definedness.ts';
+import { builtinOf, operandsOf, type Closure, type Names } from './scope.ts';
+
+/** Returns the value of a variable of the root module. */
+export type StateReader = (name: string) => Value;
+
+export type Rule = (e: Evaluator, operands: readonly Closure[], whole: Closure) => Value;
+
+/** What all evaluators of one translation share. */
+export interface Environment {
+  readonly names: Names;
+  readonly atoms: Atoms;
+  readonly choices: Choices;
+  readonly definedness: Definedness;
+  /** By the name of a built-in operator, or by `Module!Operator`. */
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly openConstant: (name: string) => Value;
+}
+
+const maxRecursionDepth = 64;
+const depths = new Map<string, number>();
+
+/** Recursion is unrolled, so it must end for reasons that are known without the solver. */
+export function limitRecursion<T>(name: string, evaluate: () => T): T {
+  const depth = depths.get(name) ?? 0;
+  if (depth === maxRecursionDepth)
+    throw new Untranslatable(
+      `the recursion of ${name} does not end within ${maxRecursionDepth} levels`,
+      'recursion is supported over fixed sets and numbers only',
+    );
+  depths.set(name, depth + 1);
+  try {
+    return evaluate();
+  } finally {
+    depths.set(name, depth);
+  }
+}
+
+/** Gives a refusal the place of the innermost expression. */
+export function located<T>(span: Span, evaluate: () => T): T {
+  try {
+    return evaluate();
+  } catch (error) {
+    if (error instanceof Untranslatable) error.span ??= span;
+    throw error;
+  }
+}
+
+const unsupportedNames: Readonly<Record<string, string>> = {
+  $UnboundedChoose: 'CHOOSE without a set',
+  $UnboundedExists: '\\E without a set',
+  $UnboundedForall: '\\A without a set',
+};
+
+export class Evaluator {
+  readonly definedness: Definedness;
+  readonly #cache = new WeakMap<Closure, { result: Value; conditions?: readonly Condition[] }>();
+  #primed: Evaluator | undefined;
+
+  constructor(
+    readonly environment: Environment,
+    readonly state: StateReader,
+    readonly nextState?: StateReader,
+  ) {
+    this.definedness = environment.definedness;
+  }
+
+  get primed(): Evaluator {
+    if (this.nextState === undefined)
+      throw new Untranslatable('a state predicate must not contain primes');
+    return (this.#primed ??= new Evaluator(this.environment, this.nextState));
+  }
+
+  value(closure: Closure): Value {
+    return located(closure.term.span, () => {
+      const { term } = closure;
+      const definition = this.environment.names.unfold(closure);
+      if (definition === undefined) return this.#primitive(closure);
+      if (term.kind !== 'call') return this.#cached(definition);
+      return limitRecursion(term.operator.name, () => this.#cached(definition));
+    });
+  }
+
+  require({ term }: Closure, reason: string, formula: () => Expr): void {
+    this.definedness.require(formula, reason, term.span);
+  }
+
+  when<T>(guard: Expr, evaluate: () => T): T {
+    return guard === TRUE ? evaluate() : this.definedness.under({ guard }, evaluate);
+  }
+
+  boolean(closure: Closure): Expr {
+    const value = this.value(closure);
+    this.require(closure, 'the value is not a Boolean', () => hasSort(value, 'Bool'));
+    return asSort(value, 'Bool');
+  }
+
+  integer(closure: Closure): Expr {
+    const value = this.value(closure);
+    this.require(closure, 'the value is not an integer', () => hasSort(value, 'Int'));
+    return asSort(value, 'Int');
+  }
+
+  set(closure: Closure): SetValue {
+    const value = this.value(closure);
+    this.require(closure, 'the value is not a set', () =>
+      isOfKind(value, ({ kind }) => kind === 'set'),
+    );
+    return asSet(value);
+  }
+
+  sequence(closure: Closure): Sequence {
+    const value = this.value(closure);
+    if (value.kind === 'scalar' && isStringSort(value.expr.sort))
+      throw new Untranslatable('sequence operators on strings are unsupported');
+    this.require(closure, 'the value is not a sequence', () =>
+      testCases(value, (each) => (each.kind === 'sequence' ? TRUE : isSequence(each))),
+    );
+    return asSequence(value);
+  }
+
+  /** The conditions of a definition are required again at each use, under the guards there. */
+  #cached(closure: Closure): Value {
+    const { definedness } = this;
+    let entry = this.#cache.get(closure);
+    if (definedness.isCollecting && entry?.conditions === undefined)
+      entry = definedness.collect(() => this.value(closure));
+    entry ??= { result: this.value(closure) };
+    this.#cache.set(closure, entry);
+    definedness.add(entry.conditions ?? []);
+    return entry.result;
+  }
+
+  #primitive(closure: Closure): Value {
+    const { term, scope } = closure;
+    const { atoms, names, openConstant } = this.environment;
+    if (term.kind === 'number') return scalar(integer(term.value));
+    if (term.kind === 'string') return atoms.string(term.value);
+    if (term.kind === 'builtin' || term.kind === 'binding')
+      return this.#applyRule(builtinOf(closure)!, closure);
+    const { id, name } =
+      term.kind === 'call' ? term.operator : 'id' in term ? term : { id: '@', name: '@' };
+    const bound = scope.names.get(id);
+    if (bound !== undefined && 'kind' in bound && term.kind !== 'operator') return bound;
+    const fixed = names.declared.values.get(id);
+    if (fixed !== undefined) return atoms.constant(toTla(fixed));
+    if (term.kind === 'constant' && term.args.length === 0) return openConstant(name);
+    if (names.declared.variables.has(id)) return this.state(name);
+    if (term.kind !== 'call') throw new Untranslatable(`${name} has no value here`);
+    return this.#applyRule(`${term.operator.module}!${name.split('!').at(-1)}`, closure);
+  }
+
+  #applyRule(name: string, closure: Closure): Value {
+    const rule = this.environment.rules.get(name);
+    if (rule === undefined)
+      throw new Untranslatable(`${unsupportedNames[name] ?? name.replace('$', '')} is unsupported`);
+    return rule(this, operandsOf(closure), closure);
+  }
+}

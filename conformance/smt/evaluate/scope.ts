@@ -1,0 +1,146 @@
+// Resolves names: parameters, LET, INSTANCE and the cfg's overrides. Arguments are passed by name,
+// because an operator may prime them.
+
+import type { Part } from '../../engine/behaviour.ts';
+import type { Declared } from '../../engine/compile/compiler.ts';
+import { isJavaOnly, isStandard } from '../../engine/compile/standard.ts';
+import type { Operator, Term } from '../../engine/term.ts';
+import { countStep } from '../logic/expr.ts';
+import type { Value } from '../symbolic/value.ts';
+
+export interface Closure {
+  readonly term: Term;
+  readonly scope: Scope;
+}
+
+export type Binding = Closure | Value;
+
+/** What the enclosing INSTANCEs substitute. */
+interface Instance {
+  readonly substitutions: ReadonlyMap<string, Closure>;
+  /** One closure for each definition without parameters, so that its value can be cached. */
+  readonly definitions: Map<Operator, Closure>;
+}
+
+export interface Scope {
+  /** By id. `@` is the value that EXCEPT replaces. */
+  readonly names: ReadonlyMap<string, Binding>;
+  readonly instance: Instance;
+}
+
+export const bind = (scope: Scope, names: Iterable<readonly [string, Binding]>): Scope => ({
+  instance: scope.instance,
+  names: new Map([...scope.names, ...names]),
+});
+
+export const operandsOf = ({ term, scope }: Closure): readonly Closure[] =>
+  'args' in term ? term.args.map((each) => ({ term: each, scope })) : [];
+
+const aliases: Readonly<Record<string, string>> = {
+  $ConjList: '\\land',
+  $DisjList: '\\lor',
+  '\\neg': '\\lnot',
+  '\\cup': '\\union',
+  '\\cap': '\\intersect',
+  $RcdSelect: '$FcnApply',
+};
+
+/** The name of the built-in operator or binder at the root of a term. */
+export const builtinOf = ({ term }: Closure): string | undefined =>
+  term.kind === 'builtin' || term.kind === 'binding'
+    ? (aliases[term.name] ?? term.name)
+    : undefined;
+
+/** The operator's definition is a placeholder for Java code. */
+const isPrimitive = (operator: Operator): boolean =>
+  isJavaOnly(operator) || isStandard(operator.name, operator.module);
+
+export const invoke = (operator: Operator, scope: Scope, args: readonly Binding[]): Closure => ({
+  term: operator.body,
+  scope: bind(
+    scope,
+    operator.params.map(({ id }, i) => [id, args[i]!]),
+  ),
+});
+
+function enterInstance(given: ReadonlyMap<string, Term>, scope: Scope): Scope {
+  const substitutions = new Map(scope.instance.substitutions);
+  for (const [id, term] of given) substitutions.set(id, { term, scope });
+  return { names: scope.names, instance: { substitutions, definitions: new Map() } };
+}
+
+function enterLet(operators: readonly Operator[], outer: Scope): Scope {
+  const names = new Map(outer.names);
+  const scope = { names, instance: outer.instance };
+  for (const operator of operators) {
+    const { params, span } = operator;
+    const term: Term = params.length === 0 ? operator.body : { kind: 'operator', operator, span };
+    names.set(operator.id, { term, scope });
+  }
+  return scope;
+}
+
+export class Names {
+  readonly root: Scope = {
+    names: new Map(),
+    instance: { substitutions: new Map(), definitions: new Map() },
+  };
+
+  constructor(
+    readonly declared: Declared,
+    /** Whether an id is that of a variable, in any module. */
+    readonly isVariable: (id: string) => boolean,
+  ) {}
+
+  closureOf({ term, instances }: Part): Closure {
+    const scope = instances.reduce((outer, { given }) => enterInstance(given, outer), this.root);
+    return { term, scope };
+  }
+
+  /** Replaces a name by its definition. Undefined if there is nothing to replace. */
+  unfold(closure: Closure): Closure | undefined {
+    countStep();
+    const { term, scope } = closure;
+    if (term.kind === 'let') return { term: term.body, scope: enterLet(term.operators, scope) };
+    if (term.kind === 'instance')
+      return { term: term.body, scope: enterInstance(term.given, scope) };
+    if (term.kind !== 'call' && !('id' in term)) return undefined;
+    const id = term.kind === 'call' ? term.operator.id : term.id;
+    const bound = scope.names.get(id) ?? scope.instance.substitutions.get(id);
+    if (bound === undefined) return this.#definition(id, closure);
+    if (!('term' in bound)) return undefined;
+    if (bound.term.kind !== 'operator') return bound;
+    return invoke(bound.term.operator, bound.scope, operandsOf(closure));
+  }
+
+  /** Unfolds names until an operator, a value or a declaration of the root module is reached. */
+  resolve(closure: Closure): Closure {
+    const unfolded = this.unfold(closure);
+    return unfolded === undefined ? closure : this.resolve(unfolded);
+  }
+
+  /** Splits a conjunction, looking into all definitions. */
+  conjuncts(closure: Closure): readonly Closure[] {
+    const resolved = this.resolve(closure);
+    if (builtinOf(resolved) !== '\\land') return [resolved];
+    return operandsOf(resolved).flatMap((each) => this.conjuncts(each));
+  }
+
+  #definition(id: string, closure: Closure): Closure | undefined {
+    const { term, scope } = closure;
+    const own = term.kind === 'call' ? term.operator : undefined;
+    const operator = this.declared.operators.get(id) ?? own;
+    if (operator === undefined || this.declared.values.has(id)) return undefined;
+    const args = operandsOf(closure);
+    if (isPrimitive(operator)) {
+      if (operator === own) return undefined;
+      const operands = args.map((each) => each.term);
+      return { term: { kind: 'call', operator, args: operands, span: term.span }, scope };
+    }
+    const { instance } = scope;
+    const body =
+      instance.definitions.get(operator) ?? invoke(operator, { names: new Map(), instance }, args);
+    if (args.length === 0) instance.definitions.set(operator, body);
+    return body;
+  }
+}
