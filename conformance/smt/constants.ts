@@ -1,0 +1,160 @@
+// Sets up evaluation for a choice of fixed and open constants.
+
+import { declaredIn } from '../engine/write.ts';
+import { TermReader } from '../engine/term.ts';
+import type { Cfg, CfgConstant } from '../spec/cfg.ts';
+import type { SpecSyntax } from '../spec/syntax.ts';
+import { binderRules } from './evaluate/binders.ts';
+import { enabled } from './evaluate/branches.ts';
+import { builtinRules } from './evaluate/builtins.ts';
+import { Definedness } from './evaluate/definedness.ts';
+import { Evaluator, type Environment, type StateReader } from './evaluate/evaluator.ts';
+import { Names, type Closure } from './evaluate/scope.ts';
+import { standardRules } from './evaluate/standardModules.ts';
+import { atomText, describeType, generalize } from './generalize.ts';
+import { allOf } from './logic/connectives.ts';
+import { TRUE, type Expr } from './logic/expr.ts';
+import { Atoms } from './symbolic/atoms.ts';
+import { Choices } from './symbolic/choice.ts';
+import { constantElements, maxListSize, type SetValue, type Value } from './symbolic/value.ts';
+import { Untranslatable, type ConstantScope, type TranslationInput } from './translation.ts';
+import { TypedValues, typeFacts } from './typeFacts.ts';
+
+const rules = new Map(
+  Object.entries({ ...builtinRules, ...binderRules, ...standardRules, ENABLED: enabled }),
+);
+
+const noState: StateReader = (name) => {
+  throw new Untranslatable(`a constant expression depends on the variable ${name}`);
+};
+
+const withoutValue = (name: string): never => {
+  throw new Untranslatable(`the cfg gives the constant ${name} no value`);
+};
+
+export function createEnvironment(
+  reader: TermReader,
+  cfg: Cfg,
+  atoms: Atoms = new Atoms(),
+  openConstant: (name: string) => Value = withoutValue,
+): Environment {
+  const { syntax } = reader;
+  const isVariable = (id: string): boolean => syntax.definition(id)?.kind === 'variable';
+  const names = new Names(declaredIn(reader, syntax, cfg).declared, isVariable);
+  const [choices, definedness] = [new Choices(), new Definedness()];
+  return { names, atoms, choices, definedness, rules, openConstant };
+}
+
+/** The values that the cfg gives to names without parameters, where they can be translated. */
+function cfgValues(reader: TermReader, cfg: Cfg): ReadonlyMap<string, Value> {
+  const e = new Evaluator(createEnvironment(reader, cfg), noState);
+  const values = new Map<string, Value>();
+  for (const { id, name, arity, span } of reader.syntax.visible) {
+    if (arity > 0 || !cfg.constants.some((each) => each.name === name)) continue;
+    const term = { kind: 'constant', id, name, args: [], span } as const;
+    try {
+      values.set(name, e.value({ term, scope: e.environment.names.root }));
+    } catch (error) {
+      if (!(error instanceof Untranslatable)) throw error;
+    }
+  }
+  return values;
+}
+
+const declaredEntries = (syntax: SpecSyntax, cfg: Cfg): readonly CfgConstant[] =>
+  cfg.constants.filter(({ name, module }) => module !== undefined || syntax.named(name));
+
+/** Leaves out operators, and single strings and model values, which only serve as names. */
+export function openableEntries(syntax: SpecSyntax, cfg: Cfg): string[] {
+  const values = cfgValues(new TermReader(syntax), cfg);
+  const names = new Set(declaredEntries(syntax, cfg).map(({ name }) => name));
+  return [...names].filter((name) => {
+    const value = values.get(name);
+    if (value === undefined) return syntax.named(name)?.kind !== 'constant';
+    return atomText(value) === undefined;
+  });
+}
+
+function atomsIn(value: Value | undefined): readonly string[] {
+  const elements = value?.kind === 'set' ? constantElements(value, maxListSize) : undefined;
+  return (elements ?? []).flatMap((each) => atomText(each) ?? []);
+}
+
+export class Constants {
+  readonly environment: Environment;
+  /** The open constants. */
+  readonly values: ReadonlyMap<string, Value>;
+  readonly assumptions: Expr;
+  readonly scopes: readonly ConstantScope[];
+  readonly notes: string[] = [];
+  readonly #samples: ReadonlyMap<string, Value>;
+  readonly #typed: TypedValues;
+  /** The types that were guessed from the cfg. */
+  readonly #guessed = new Map<string, SetValue>();
+
+  constructor(reader: TermReader, { syntax, cfg, open, maxSize }: TranslationInput) {
+    const entries = declaredEntries(syntax, cfg);
+    const declared = open.filter((name) => syntax.named(name)?.kind === 'constant');
+    for (const name of open) if (!entries.some((each) => each.name === name)) withoutValue(name);
+    this.#samples = cfgValues(reader, cfg);
+    const openSets = declared.map((name) => atomsIn(this.#samples.get(name)));
+    this.environment = createEnvironment(
+      reader,
+      { ...cfg, constants: entries.filter(({ name }) => !open.includes(name)) },
+      new Atoms(openSets, maxSize),
+      (name) => (declared.includes(name) ? this.#typed.get(name) : withoutValue(name)),
+    );
+    const { names } = this.environment;
+    const e = new Evaluator(this.environment, noState);
+    const assumed = syntax.assumptions.flatMap(({ body }) =>
+      names.conjuncts({ term: reader.term(body!), scope: names.root }),
+    );
+    this.#typed = new TypedValues(
+      typeFacts(names, assumed),
+      () => e,
+      (name) => this.#guessType(name, syntax),
+    );
+    this.values = new Map(declared.map((name) => [name, this.#typed.get(name)]));
+    this.assumptions = allOf([
+      ...[...this.#guessed].map(([name, type]) => type.has(this.#typed.get(name))),
+      ...assumed.map((each) => this.#assume(e, each)),
+    ]);
+    this.scopes = entries.map((entry) => this.#scope(entry, open.includes(entry.name)));
+    if (openSets.some((each) => each.length > 0))
+      this.notes.push(
+        'Open sets of strings or model values overlap other constants and literals only if they do in the cfg.',
+      );
+  }
+
+  #guessType(name: string, syntax: SpecSyntax): SetValue {
+    const sample = this.#samples.get(name);
+    const type = sample && generalize([sample], this.environment.atoms);
+    if (type === undefined)
+      throw new Untranslatable(
+        `the type of the constant ${name} is unknown`,
+        `add ASSUME ${name} \\in S or ASSUME ${name} \\subseteq S`,
+        syntax.named(name)?.span,
+      );
+    this.#guessed.set(name, type);
+    return type;
+  }
+
+  /** A proof without an assumption is also a proof with it. */
+  #assume(e: Evaluator, assumption: Closure): Expr {
+    try {
+      return e.boolean(assumption);
+    } catch (error) {
+      if (!(error instanceof Untranslatable)) throw error;
+      const { module, line } = assumption.term.span;
+      this.notes.push(`The assumption at ${module}.tla:${line} is not used: ${error.message}.`);
+      return TRUE;
+    }
+  }
+
+  #scope({ name, value }: CfgConstant, isOpen: boolean): ConstantScope {
+    if (!isOpen) return { name, isOpen, description: value };
+    if (!this.values.has(name)) return { name, isOpen, description: 'as defined in the spec' };
+    const type = this.#guessed.has(name) ? describeType([this.#samples.get(name)!]) : 'value';
+    return { name, isOpen, description: `any ${type} that the assumptions allow` };
+  }
+}

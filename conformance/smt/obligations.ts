@@ -1,0 +1,188 @@
+// The proof obligations of an inductive invariant.
+//
+// The induction hypothesis is that every lemma is defined and true. A type lemma is shown to be both
+// after each step, which makes the new state representable. Each other lemma is shown once to be
+// defined in all representable states that satisfy the lemmas before it.
+
+import type { Span } from '../spec/syntax.ts';
+import type { Action, Step } from './actions.ts';
+import type { Constants } from './constants.ts';
+import { assignedState } from './evaluate/branches.ts';
+import type { Checked, Condition } from './evaluate/definedness.ts';
+import { Evaluator } from './evaluate/evaluator.ts';
+import type { Closure } from './evaluate/scope.ts';
+import type { Invariant, LemmaFormula } from './lemmas.ts';
+import { allOf, and, not } from './logic/connectives.ts';
+import { FALSE, TRUE, type Expr } from './logic/expr.ts';
+import { assuming } from './logic/rewrite.ts';
+import { Script } from './logic/script.ts';
+import { findModel } from './model/findModel.ts';
+import type { Named, Obligation, Query, Satisfiability } from './translation.ts';
+
+export interface Property extends Named {
+  readonly always: readonly Closure[];
+  readonly initially: readonly Closure[];
+  readonly eachStep: readonly Closure[];
+}
+
+interface Hypothesis extends Checked<Expr> {
+  readonly lemma: LemmaFormula;
+  readonly isType: boolean;
+}
+
+interface Premises {
+  /** Undefined if there is no state before the step. */
+  readonly hypotheses?: readonly Hypothesis[] | undefined;
+  readonly step?: Step;
+}
+
+function obligation(
+  kind: Obligation['kind'],
+  action: Named | undefined,
+  goal: Named | undefined,
+  queries: readonly Query[],
+): Obligation {
+  const id = `${kind}/${action?.name ?? ''}/${goal?.name ?? ''}`;
+  const { span } = (goal ?? action)!;
+  return { id, kind, action: action?.name, goal: goal?.name, span, queries };
+}
+
+export class Obligations {
+  readonly #current: Evaluator;
+  readonly #hypotheses: readonly Hypothesis[];
+
+  constructor(
+    readonly constants: Constants,
+    readonly invariant: Invariant,
+    readonly init: Action,
+    readonly actions: readonly Action[],
+  ) {
+    const { types, others, state } = invariant;
+    this.#current = new Evaluator(constants.environment, (name) => state.get(name)!);
+    this.#hypotheses = [...types, ...others].map((lemma) => ({
+      ...this.#checked(this.#current, lemma.formula),
+      lemma,
+      isType: types.includes(lemma),
+    }));
+  }
+
+  definedness(): readonly Obligation[] {
+    const ofLemmas = this.#hypotheses.flatMap(({ lemma, isType, conditions }, i) => {
+      if (isType) return [];
+      const hypotheses = this.#hypotheses.slice(0, i);
+      return obligation('definedness', undefined, lemma, this.#defined({ hypotheses }, conditions));
+    });
+    const ofActions = [this.init, ...this.actions].map((action) => {
+      const queries = this.#defined(this.#premises(action), action.conditions);
+      return obligation('definedness', action, undefined, queries);
+    });
+    return [...ofLemmas, ...ofActions];
+  }
+
+  induction(): readonly Obligation[] {
+    return [this.init, ...this.actions].flatMap((action) => {
+      const kind = action === this.init ? 'initiation' : 'consecution';
+      const evaluators = action.steps.map((step) => this.#across(step).primed);
+      return this.#hypotheses.map(({ lemma, isType }) => {
+        const queries = action.steps.flatMap((step, i) => {
+          const [premises, after] = [{ ...this.#premises(action), step }, evaluators[i]!];
+          return isType
+            ? this.#definedAndTrue(premises, after, [lemma.formula])
+            : this.#query(premises, not(after.boolean(lemma.formula)));
+        });
+        return obligation(kind, action, lemma, queries);
+      });
+    });
+  }
+
+  implication(property: Property): readonly Obligation[] {
+    const { always, initially, eachStep } = property;
+    const ofSteps = [this.init, ...this.actions].flatMap((action) => {
+      const formulas = action === this.init ? initially : eachStep;
+      if (formulas.length === 0) return [];
+      const queries = action.steps.flatMap((step) => {
+        const e = action === this.init ? this.#across(step).primed : this.#across(step);
+        return this.#definedAndTrue({ ...this.#premises(action), step }, e, formulas);
+      });
+      return obligation('implication', action, property, queries);
+    });
+    if (always.length === 0) return ofSteps;
+    const queries = this.#definedAndTrue({ hypotheses: this.#hypotheses }, this.#current, always);
+    return [obligation('implication', undefined, property, queries), ...ofSteps];
+  }
+
+  satisfiability(assumptionsAt: Span): readonly Satisfiability[] {
+    const ofAction = (action: Action): Satisfiability => ({
+      kind: action === this.init ? 'init' : 'action',
+      name: action.name,
+      span: action.span,
+      queries: action.steps.flatMap((step) =>
+        this.#query({ ...this.#premises(action), step }, TRUE),
+      ),
+    });
+    const hypotheses = this.#hypotheses;
+    const { invariant: name, span } = hypotheses.at(-1)!.lemma;
+    return [
+      { kind: 'assumptions', name: 'ASSUME', span: assumptionsAt, queries: this.#query({}, TRUE) },
+      ofAction(this.init),
+      { kind: 'invariant', name, span, queries: this.#query({ hypotheses }, TRUE) },
+      ...this.actions.map(ofAction),
+    ];
+  }
+
+  #premises(action: Action): Premises {
+    return { hypotheses: action === this.init ? undefined : this.#hypotheses };
+  }
+
+  #across(step: Step): Evaluator {
+    return new Evaluator(this.constants.environment, this.#current.state, assignedState(step));
+  }
+
+  #checked(e: Evaluator, formula: Closure): Checked<Expr> {
+    return e.definedness.collect(() => e.boolean(formula));
+  }
+
+  #defined(premises: Premises, conditions: readonly Condition[]): readonly Query[] {
+    return conditions.flatMap(({ formula, reason, span }) =>
+      this.#query(premises, not(formula)).map((query) => ({
+        ...query,
+        undefinedAt: { reason, span },
+      })),
+    );
+  }
+
+  #definedAndTrue(premises: Premises, e: Evaluator, formulas: readonly Closure[]): Query[] {
+    return formulas.flatMap((formula) => {
+      const { result, conditions } = this.#checked(e, formula);
+      return [...this.#defined(premises, conditions), ...this.#query(premises, not(result))];
+    });
+  }
+
+  /** Returns no query if the formula plainly contradicts the premises. */
+  #query({ hypotheses, step }: Premises, formula: Expr): readonly Query[] {
+    const { assumptions, values, environment } = this.constants;
+    const premises = (lemmas?: readonly string[]): readonly Expr[] => [
+      assumptions,
+      ...(hypotheses ?? [])
+        .filter(({ lemma, isType }) => isType || (lemmas?.includes(lemma.name) ?? true))
+        .map(({ result }) => result),
+      step?.guard ?? TRUE,
+    ];
+    const known = allOf(premises());
+    const simplified = assuming(known, formula);
+    if (and(known, simplified) === FALSE) return [];
+    const subject = {
+      atoms: environment.atoms,
+      constants: values,
+      before: hypotheses && this.invariant.state,
+      after: step?.assigned,
+      args: step?.args,
+    };
+    return [
+      {
+        script: (lemmas) => new Script([...premises(lemmas), simplified]).text,
+        findModel: (send) => findModel([...premises(), simplified], subject, send),
+      },
+    ];
+  }
+}

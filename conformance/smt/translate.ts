@@ -1,0 +1,107 @@
+// Translates a spec and a candidate inductive invariant into SMT queries.
+
+import { isTemporal, readBehaviour, type Behaviour, type Part } from '../engine/behaviour.ts';
+import { isEndless, Refused } from '../engine/refused.ts';
+import { TermReader } from '../engine/term.ts';
+import type { Cfg } from '../spec/cfg.ts';
+import type { SpecSyntax } from '../spec/syntax.ts';
+import { readActions, readInit } from './actions.ts';
+import { Constants, openableEntries } from './constants.ts';
+import type { Closure, Names } from './evaluate/scope.ts';
+import { definitionNamed, readInvariant } from './lemmas.ts';
+import { resetExpressions } from './logic/expr.ts';
+import { Obligations, type Property } from './obligations.ts';
+import {
+  Untranslatable,
+  type Named,
+  type Translation,
+  type TranslationInput,
+} from './translation.ts';
+
+/** Runs with fresh size limits, and reports every refusal as `Untranslatable`. */
+function translating<T>(run: () => T): T {
+  resetExpressions();
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof Refused)
+      throw new Untranslatable(`unsupported: ${error.what}`, undefined, error.span);
+    if (isEndless(error))
+      throw new Untranslatable('a definition is recursive or nested too deeply');
+    throw error;
+  } finally {
+    resetExpressions();
+  }
+}
+
+function behaviourOf(reader: TermReader, names: Names, cfg: Cfg, properties: string[]): Behaviour {
+  const { symmetry: _symmetry, view: _view, ...rest } = cfg;
+  const claims = { invariants: [], properties, constraints: [], actionConstraints: [] };
+  return readBehaviour(reader, { ...rest, ...claims }, names.declared);
+}
+
+function readProperty(reader: TermReader, names: Names, cfg: Cfg, name: string): Property {
+  const formula = definitionNamed(reader, names, name);
+  const { span } = formula.term;
+  if (!isTemporal(formula.term))
+    return { name, span, always: [formula], initially: [], eachStep: [] };
+  const { invariants, beginnings, steps, temporal } = behaviourOf(reader, names, cfg, [name]);
+  if (temporal.length > 0)
+    throw new Untranslatable(
+      `${name} is not of the form P, []P or [][A]_v`,
+      'check liveness and fairness with `bisim check`',
+      temporal[0]!.term.span,
+    );
+  const closures = (parts: readonly Part[]): Closure[] =>
+    parts.map((each) => names.closureOf(each));
+  return {
+    name,
+    span,
+    always: closures(invariants),
+    initially: closures(beginnings),
+    eachStep: closures(steps),
+  };
+}
+
+const named = ({ name, span }: Named): Named => ({ name, span });
+
+/** Throws `Untranslatable`. */
+export function translate(input: TranslationInput): Translation {
+  return translating(() => {
+    const { syntax, cfg } = input;
+    if (input.invariants.length === 0) throw new Untranslatable('there is no invariant to prove');
+    const reader = new TermReader(syntax);
+    const constants = new Constants(reader, input);
+    const { environment } = constants;
+    const { names } = environment;
+    const behaviour = behaviourOf(reader, names, cfg, []);
+    const invariant = readInvariant(reader, environment, input.invariants);
+    const init = readInit(environment, behaviour, [...invariant.state.keys()], cfg.init);
+    const actions = readActions(environment, behaviour, invariant.state, cfg.next).map((action) =>
+      // Obligations are identified by these names.
+      action.name === init.name ? { ...action, name: `${action.name} (action)` } : action,
+    );
+    const properties = [...new Set(input.properties)].map((name) =>
+      readProperty(reader, names, cfg, name),
+    );
+    const obligations = new Obligations(constants, invariant, init, actions);
+    return {
+      constants: constants.scopes,
+      init: named(init),
+      actions: actions.map(named),
+      lemmas: [...invariant.types, ...invariant.others].map(({ formula: _, ...lemma }) => lemma),
+      properties: properties.map(named),
+      obligations: [
+        ...obligations.definedness(),
+        ...obligations.induction(),
+        ...properties.flatMap((each) => obligations.implication(each)),
+      ],
+      satisfiability: obligations.satisfiability(syntax.assumptions[0]?.span ?? init.span),
+      notes: [...constants.notes, ...invariant.notes],
+    };
+  });
+}
+
+/** The entries of the cfg that are worth generalizing. Throws `Untranslatable`. */
+export const openableConstants = (syntax: SpecSyntax, cfg: Cfg): string[] =>
+  translating(() => openableEntries(syntax, cfg));

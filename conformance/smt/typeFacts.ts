@@ -1,0 +1,85 @@
+// Gives variables and open constants their symbolic values, from conjuncts such as `x \in S`.
+
+import { located, type Evaluator } from './evaluate/evaluator.ts';
+import { builtinOf, operandsOf, type Closure, type Names } from './evaluate/scope.ts';
+import { arbitrary, Slot } from './symbolic/arbitrary.ts';
+import { powerSet } from './symbolic/typeSets.ts';
+import { FreeUnknowns } from './symbolic/unknowns.ts';
+import type { SetValue, Value } from './symbolic/value.ts';
+import { Untranslatable } from './translation.ts';
+
+export interface TypeFact {
+  /** A variable or constant. */
+  readonly name: string;
+  readonly relation: string;
+  readonly operand: Closure;
+  /** The lemma or assumption that has this conjunct. */
+  readonly source: Closure;
+}
+
+const relations = ['\\in', '\\subseteq', '='];
+
+/** Equations come last, since they are more often lemmas than types. */
+export function typeFacts(names: Names, formulas: readonly Closure[]): readonly TypeFact[] {
+  const facts = formulas.flatMap((source) =>
+    names.conjuncts(source).flatMap((conjunct): TypeFact[] => {
+      const relation = builtinOf(conjunct) ?? '';
+      if (!relations.includes(relation)) return [];
+      const [left, right] = operandsOf(conjunct);
+      const { term } = names.resolve(left!);
+      if (term.kind !== 'variable' && term.kind !== 'constant') return [];
+      return [{ name: term.name, relation, operand: right!, source }];
+    }),
+  );
+  return facts.sort((a, b) => Number(a.relation === '=') - Number(b.relation === '='));
+}
+
+/** Creates values on demand, because one type may depend on another name. */
+export class TypedValues {
+  readonly usedFacts = new Map<string, TypeFact>();
+  readonly #values = new Map<string, Value>();
+  readonly #pending = new Set<string>();
+
+  constructor(
+    readonly facts: readonly TypeFact[],
+    readonly evaluator: () => Evaluator,
+    /** Returns the type of a name without a usable fact, or throws. */
+    readonly fallback: (name: string, failure: Untranslatable | undefined) => SetValue,
+  ) {}
+
+  readonly get = (name: string): Value => {
+    const known = this.#values.get(name);
+    if (known !== undefined) return known;
+    if (this.#pending.has(name)) throw new Untranslatable(`the type of ${name} depends on itself`);
+    this.#pending.add(name);
+    try {
+      const e = this.evaluator();
+      const value = e.definedness.unchecked(() => this.#create(e, name));
+      this.#values.set(name, value);
+      return value;
+    } finally {
+      this.#pending.delete(name);
+    }
+  };
+
+  #create(e: Evaluator, name: string): Value {
+    const elementOf = (set: SetValue): Value =>
+      arbitrary(set, new Slot(new FreeUnknowns(e.environment.atoms.maxSize), name));
+    let failure: Untranslatable | undefined;
+    for (const fact of this.facts.filter((each) => each.name === name)) {
+      const { relation, operand } = fact;
+      try {
+        const value = located(operand.term.span, () => {
+          if (relation === '=') return e.value(operand);
+          return elementOf(relation === '\\in' ? e.set(operand) : powerSet(e.set(operand)));
+        });
+        this.usedFacts.set(name, fact);
+        return value;
+      } catch (error) {
+        if (!(error instanceof Untranslatable)) throw error;
+        failure ??= error;
+      }
+    }
+    return elementOf(this.fallback(name, failure));
+  }
+}
