@@ -35,13 +35,14 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
     rlimit,
     strategy,
   }));
-  if (goal === undefined || kind === 'definedness' || kind === 'initiation') return full;
+  if (kind === 'initiation') return full;
   const withGoal = (others: readonly string[]): string[] =>
     lemmas.filter((name) => name === goal || others.includes(name));
   const uses = new Map(Object.entries(round.uses ?? {}));
-  const hint = uses.get(`${action}/${goal}`) ?? uses.get(goal);
+  const hint = uses.get(`${action}/${goal}`) ?? uses.get(goal ?? action ?? '');
   if (hint !== undefined) {
-    return [...full.map((settings) => ({ ...settings, lemmas: withGoal(hint) })), ...full];
+    const hinted = withGoal(hint);
+    return [...full.map((settings) => ({ ...settings, lemmas: hinted })), ...full];
   }
   if (rlimit <= firstRlimit) return full.toSpliced(1, 0, { rlimit, lemmas: withGoal([]) });
   // Unneeded quantified hypotheses are the usual cause of divergence.
@@ -62,8 +63,11 @@ export async function decide(
   attempts: readonly Attempt[],
   answers: Answers,
 ): Promise<Answer> {
+  const scripts = new Map<Attempt['lemmas'], string>();
   for (const { lemmas, ...settings } of attempts) {
-    const answer = await answers.check(query.script(lemmas), settings);
+    const script = scripts.get(lemmas) ?? query.script(lemmas);
+    scripts.set(lemmas, script);
+    const answer = await answers.check(script, settings);
     if (answer === 'unsat' || (answer === 'sat' && lemmas === undefined)) return answer;
   }
   return 'unknown';

@@ -15,7 +15,7 @@ export interface ProofRequest {
   readonly properties: readonly string[];
   /** Opens exactly the constants in `any`, or as many as possible outside `fixed`. */
   readonly scope: { readonly any: readonly string[] } | { readonly fixed: readonly string[] };
-  /** By `Goal` or `Action/Goal`: the lemmas to try as hypotheses first. */
+  /** By `Goal`, `Action/Goal` or, for its definedness, `Action`: the lemmas to try as hypotheses first. */
   readonly uses?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The highest resource limit of one attempt. */
   readonly rlimit?: number | undefined;
@@ -68,7 +68,7 @@ export function checkHints(
   for (const [key, assumed] of Object.entries(uses)) {
     const parts = key.split('/');
     requireKnown(parts.slice(0, -1), actions, 'an action');
-    requireKnown(parts.slice(-1), goals, 'a lemma or property');
+    if (!actions.includes(key)) requireKnown(parts.slice(-1), goals, 'a lemma or property');
     requireKnown(assumed, lemmas, 'a lemma');
   }
   if (focus !== undefined) requireKnown([focus], [...invariants, ...goals], 'a lemma or property');

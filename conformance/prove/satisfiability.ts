@@ -6,6 +6,7 @@ import { decide } from './portfolio.ts';
 import type { Run } from './run.ts';
 import type { Scope } from './scope.ts';
 import type { Answer } from './solver/solver.ts';
+import { modelStrategy } from './solver/strategies.ts';
 
 async function anySatisfiable(
   run: Run,
@@ -14,7 +15,11 @@ async function anySatisfiable(
 ): Promise<Answer> {
   let result: Answer = 'unsat';
   for (const query of queries) {
-    const answer = await decide(query, [{ rlimit }, { rlimit, strategy: 1 }], run.answers);
+    const answer = await decide(
+      query,
+      [{ rlimit }, { rlimit, strategy: modelStrategy }],
+      run.answers,
+    );
     if (answer === 'sat') return answer;
     if (answer === 'unknown') result = answer;
   }

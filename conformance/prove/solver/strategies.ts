@@ -11,20 +11,25 @@ export interface Settings {
   readonly strategy?: number;
 }
 
-/** Z3's default tactic switches methods on timers, so its answers depend on the machine's load. */
 const z3Defaults: Options = {
-  'tactic.default_tactic': '|(then simplify propagate-values solve-eqs simplify smt)|',
+  // Z3's default tactic switches methods on timers, so its answers depend on the machine's load.
+  'combined_solver.ignore_solver1': true,
+  // Otherwise an outer variable's only trigger is its set membership, which causes matching loops.
+  'smt.pull_nested_quantifiers': true,
 };
 
 const strategies: Readonly<Record<SolverProgram['name'], readonly Options[]>> = {
   z3: [
     { 'smt.qi.eager_threshold': 2 },
+    { 'smt.qi.eager_threshold': 1, 'smt.arith.solver': 2 },
     { 'smt.ematching': false },
-    { 'smt.qi.eager_threshold': 1, 'smt.random_seed': 1, 'smt.arith.solver': 2 },
-    { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 2 },
+    { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 1, 'smt.pull_nested_quantifiers': false },
   ],
-  cvc5: [{ 'enum-inst': true }, { 'finite-model-find': true }, { 'nl-ext-tplanes': true }],
+  cvc5: [{ 'enum-inst': true }, { 'nl-ext-tplanes': true }, { 'finite-model-find': true }],
 };
+
+/** The strategy of either solver that is best at finding models of quantified formulas. */
+export const modelStrategy = 2;
 
 export function strategyCount({ name }: SolverProgram): number {
   return strategies[name].length;

@@ -56,7 +56,7 @@ it('spends the same resources on a query whatever ran before it', async () => {
       send(`${pigeonhole(4)}(check-sat)(get-info :rlimit)`),
     );
   const first = await cost(0);
-  expect(await cost(2)).not.toBe(first);
+  expect(await cost(1)).not.toBe(first);
   expect(await cost(0)).toBe(first);
 });
 
