@@ -9,7 +9,7 @@ import type * as Stepped from '../../conformance/replay/guided/steppedModel.ts';
 import type * as Strategy from '../../conformance/replay/guided/strategy.ts';
 import { walkLimits } from '../../conformance/replay/guided/walkLimits.ts';
 import type * as Run from '../../conformance/replay/guided/walkRun.ts';
-import { Random } from '../../conformance/replay/random.ts';
+import { Random } from '../../conformance/runtime/random.ts';
 import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
 
 const built = new URL('../../dist/conformance/replay/guided/', import.meta.url).href;

@@ -3,7 +3,7 @@
  * to a node that has some, and now and then anywhere, since what is covered once is not all there is.
  */
 import type { StateGraph } from '../graph/graph.ts';
-import type { Random } from './random.ts';
+import type { Random } from '../runtime/random.ts';
 
 const searchNodesMax = 512;
 const anywhereEvery = 8;

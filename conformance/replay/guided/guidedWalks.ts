@@ -6,7 +6,7 @@ import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { ReplayOptions } from '../pure/subject.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 import { constantsOf } from '../replayModel.ts';
 import { emptyFailure } from '../running/replayRunning.ts';
 import type { ShareAnswer, SharedFailure } from '../shares/share.ts';

@@ -3,7 +3,7 @@
  * ends when a step that some walk passed by is much more novel; the next walk resumes there.
  */
 import { mix } from '../../engine/value/hash.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../runtime/random.ts';
 import { type FeatureGroup, Features } from './features.ts';
 import { Frontier } from './frontier.ts';
 import type { SteppedModel, Successors, Visit } from './steppedModel.ts';

@@ -1,5 +1,5 @@
 /** How a walk chooses its steps. A strategy decides only where to look, never what counts as a failure. */
-import type { Random } from '../random.ts';
+import type { Random } from '../../runtime/random.ts';
 import type { Successors, Visit } from './steppedModel.ts';
 
 export interface Strategy {

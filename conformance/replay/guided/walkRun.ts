@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Failure } from '../failure.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../runtime/random.ts';
 import type { SteppedModel, StepSource, Successors, Visit } from './steppedModel.ts';
 import type { Strategy } from './strategy.ts';
 import type { GrowingGraph } from './growingGraph.ts';

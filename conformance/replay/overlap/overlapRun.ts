@@ -5,7 +5,7 @@
 import { pathTree } from '../../graph/tour.ts';
 import { real } from '../../runtime/realTimers.ts';
 import type { Failure } from '../failure.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 import { NoAnswer, RunEnded } from '../running/answerLimit.ts';
 import { asOrigin, describeStrays } from '../running/origins.ts';
 import { rejectionOf } from '../running/rejected.ts';

@@ -3,7 +3,7 @@
  * and each round takes one pair of every class, so a rare kind of race is tried as early as a common one.
  */
 import { pathTree } from '../../graph/tour.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 import { edgesOf } from '../running/possible.ts';
 import type { World } from '../running/world.ts';
 import { isContested, modelOrders } from './orders.ts';

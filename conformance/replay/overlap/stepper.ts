@@ -1,7 +1,7 @@
 /** Sequential steps before and after a group of overlapping calls. */
 import type { TlaValue } from '../../value/value.ts';
 import { callText } from '../coverage.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../runtime/random.ts';
 import type { Call } from '../running/calls.ts';
 import { edgesOf } from '../running/possible.ts';
 import { changedByRefusing, Rejected } from '../running/rejected.ts';

@@ -9,7 +9,7 @@ import type { ActionCoverage } from '../coverage.ts';
 import { Expansion } from './expansion.ts';
 import type { Failure } from '../failure.ts';
 import { Guide } from '../guide.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 import { type ReplayOptions, Subject } from './subject.ts';
 import type { PathEdge } from '../whereabouts.ts';
 

@@ -2,7 +2,7 @@
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 import type { SubjectRuntime } from '../../runtime/subjectRuntime.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 
 export type { SubjectRuntime };
 

@@ -7,7 +7,7 @@ import { performance } from 'node:perf_hooks';
 import type { StateGraph } from '../../graph/graph.ts';
 import { callText } from '../coverage.ts';
 import { Guide } from '../guide.ts';
-import { Random } from '../random.ts';
+import { Random } from '../../runtime/random.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { announceStep, type PlannedStep } from './announcer.ts';
 import { RunEnded } from './answerLimit.ts';

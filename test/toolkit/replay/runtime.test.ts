@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import timerPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../conformance/replay/random.ts';
+import { Random } from '../../../conformance/runtime/random.ts';
 import type { NetworkFaults, Runtime } from '../../../conformance/runtime/runtime.ts';
 import { SubjectRuntime } from '../../../conformance/runtime/subjectRuntime.ts';
 
