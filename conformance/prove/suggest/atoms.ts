@@ -1,0 +1,170 @@
+// Collects the predicates that lemmas are built from: those that the spec mentions, and those that
+// the variables' types suggest.
+
+import type { Term } from '../../engine/term.ts';
+import { SetValue } from '../../engine/value/value.ts';
+import { attempt } from '../counterexample/evaluator.ts';
+import { isAnd, isNot, isOr } from '../counterexample/formulaParts.ts';
+import { headOf, operandsOf } from './printTerm.ts';
+import { product, type Shape, type Shapes, type Variable } from './shapes.ts';
+import { atRoot, integer, op, quantified, reference, type Scoped, type Terms } from './terms.ts';
+
+export interface Atom {
+  readonly term: Term;
+  readonly params: readonly Variable[];
+  readonly text: string;
+  /** An existential closure of another atom, for when the plain ones do not suffice. */
+  readonly isDerived: boolean;
+}
+
+const textMax = 120;
+const paramsMax = 4;
+const visitsMax = 20_000;
+const casesMax = 16;
+
+const isConnective = (name: string): boolean =>
+  isAnd(name) || isOr(name) || isNot(name) || ['=>', '\\equiv', '$IfThenElse'].includes(name);
+
+function isInteger(shape: Shape): boolean {
+  if (shape.kind === 'sort') return shape.sort.values.every((each) => typeof each === 'number');
+  if (shape.kind === 'union') return shape.parts.every(isInteger);
+  if (shape.kind !== 'listed') return shape.kind === 'integer';
+  return shape.items.every((each) => each.kind === 'number' || headOf(each) === '-.');
+}
+
+class Collector {
+  readonly atoms = new Map<string, Atom>();
+  readonly #terms: Terms;
+  readonly #integers: Term[] = [];
+  #visits = 0;
+
+  constructor(private readonly shapes: Shapes) {
+    this.#terms = shapes.terms;
+  }
+
+  #add(found: Term | undefined, isDerived = false): void {
+    if (found === undefined) return;
+    const term = ['/=', '\\notin'].includes(headOf(found)) ? this.#terms.negated(found) : found;
+    const params = this.shapes.variablesIn(term);
+    const text = attempt(() => this.#terms.print(term, params));
+    if (text === undefined || text.length > textMax || params.length > paramsMax) return;
+    const key = [text, ...params.map(({ sort }) => this.#terms.print(sort.set))].join();
+    if (!this.atoms.has(key)) this.atoms.set(key, { term, params, text, isDerived });
+  }
+
+  /** Below an assignment or comparison, only the conditions of IF and CASE are formulas. */
+  visit(scoped: Scoped, isFormula: boolean): void {
+    if (++this.#visits > visitsMax) return;
+    const { term } = scoped;
+    const name = headOf(term);
+    if (isFormula && !isConnective(name)) this.#add(this.#terms.resolve(scoped));
+    const body = this.#terms.unfold(scoped);
+    if (body !== undefined) return this.visit(body, isFormula);
+    if (term.kind === 'binding') return this.#visitBody(scoped, term);
+    const isBranching = name === '$IfThenElse' || name === '$Case';
+    const args = name === '$Case' ? operandsOf(term).flatMap(operandsOf) : operandsOf(term);
+    for (const [i, each] of args.entries()) {
+      const isCondition = name === '$Case' ? i % 2 === 0 : i === 0;
+      this.visit({ ...scoped, term: each }, isBranching ? isCondition || isFormula : isConnective(name));
+    }
+  }
+
+  #visitBody(scoped: Scoped, { name, binders, args }: Extract<Term, { kind: 'binding' }>): void {
+    const choices = binders.flatMap(({ params, domain, isTuple }) => {
+      const set = domain && !isTuple ? this.#terms.resolve({ ...scoped, term: domain }) : undefined;
+      return params.map(({ id }) => {
+        const patterns = set === undefined ? [] : this.shapes.patterns(this.shapes.of(set));
+        for (const pattern of patterns) this.#add(op('\\in', pattern, set!));
+        return (patterns.length === 0 ? [undefined] : patterns).map((each) => [id, each] as const);
+      });
+    });
+    const isFormula = name.startsWith('$Bounded') || name === '$SubsetOf';
+    for (const bound of product(choices, casesMax))
+      this.visit({ ...scoped, term: args[0]!, names: new Map([...scoped.names, ...bound]) }, isFormula);
+  }
+
+  /** `place` is a variable or a part of one. */
+  describe(place: Term, shape: Shape): void {
+    const { shapes } = this;
+    if (shape.kind === 'function')
+      for (const key of shapes.patterns(shape.domain))
+        this.describe(op('$FcnApply', place, key), shape.range);
+    else if (shape.kind === 'record')
+      shape.parts.forEach((part, i) => this.describe(op('$RcdSelect', place, shape.keys[i]!), part));
+    else if (shape.kind === 'tuple')
+      shape.parts.forEach((part, i) => this.describe(op('$FcnApply', place, integer(i + 1)), part));
+    else if (shape.kind === 'set') {
+      this.#add(op('=', place, op('$SetEnumerate')));
+      for (const each of shapes.patterns(shape.element)) this.#add(op('\\in', each, place));
+    } else if (shape.kind === 'sequence') this.#describeSequence(place, shape.element);
+    else {
+      if (isInteger(shape)) this.#integers.push(place);
+      for (const each of shapes.patterns(shape))
+        this.#add(['TRUE', 'FALSE'].includes(headOf(each)) ? place : op('=', place, each));
+    }
+  }
+
+  #describeSequence(place: Term, element: Shape): void {
+    const length = this.#terms.standard('Len', place);
+    if (length !== undefined) this.#integers.push(length);
+    const [i, j] = [this.#terms.fresh('i'), this.#terms.fresh('j')];
+    const at = (index: Term): Term => op('$FcnApply', place, index);
+    const indices = op('DOMAIN', place);
+    const [first, second] = [reference(i), reference(j)];
+    const isUnique = op('=>', op('=', at(first), at(second)), op('=', first, second));
+    this.#add(quantified('$BoundedForall', [[[i, j], indices]], isUnique));
+    for (const each of this.shapes.patterns(element)) {
+      this.#add(quantified('$BoundedExists', [[[i], indices]], op('=', at(first), each)));
+      this.#add(op('\\land', op('/=', place, op('$Tuple')), op('=', at(integer(1)), each)));
+    }
+  }
+
+  /** Relates the quantified variables to each other, and all integers to each other. */
+  relate(): void {
+    const { shapes } = this;
+    for (const sort of shapes.sorts.values()) {
+      const any = reference(shapes.variable(sort));
+      this.#add(op('=', any, this.#renamed(any)));
+      if (isInteger({ kind: 'sort', sort })) this.#integers.push(any);
+      for (const other of shapes.sorts.values())
+        if (other.values.every((each) => each instanceof SetValue))
+          this.#add(op('\\in', any, reference(shapes.variable(other))));
+    }
+    const { syntax, declared } = this.#terms.evaluator;
+    const constants = syntax.visible
+      .filter(({ kind, id }) => kind === 'constant' && typeof declared.values.get(id) === 'number')
+      .map(({ id, name, span }): Term => ({ kind: 'constant', id, name, args: [], span }));
+    for (const [i, left] of this.#integers.entries())
+      for (const other of [integer(0), integer(1), ...constants, ...this.#integers.slice(i)]) {
+        const right = this.#renamed(other);
+        this.#add(op('=', left, right));
+        for (const name of ['<', '>']) this.#add(this.#terms.standard(name, left, right));
+      }
+  }
+
+  #renamed(term: Term): Term {
+    const fresh = this.shapes
+      .variablesIn(term)
+      .map(({ id, sort }) => [id, reference(this.shapes.variable(sort))] as const);
+    return this.#terms.resolve({ ...atRoot(term), names: new Map(fresh) }) ?? term;
+  }
+
+  addExistentials(): void {
+    const closures = [...this.atoms.values()].flatMap(({ term, params }) =>
+      params.map((param) => quantified('$BoundedExists', [[[param], param.sort.set]], term)),
+    );
+    for (const closure of closures) this.#add(this.#terms.resolve(atRoot(closure)), true);
+  }
+}
+
+/** Simplest first. Some may be constant, equivalent or not always defined. */
+export function collectAtoms(shapes: Shapes, formulas: readonly Term[]): readonly Atom[] {
+  const collector = new Collector(shapes);
+  for (const { variable, shape } of shapes.types.values()) collector.describe(variable, shape);
+  for (const formula of formulas) collector.visit(atRoot(formula), false);
+  collector.relate();
+  collector.addExistentials();
+  return [...collector.atoms.values()].sort(
+    (a, b) => Number(a.isDerived) - Number(b.isDerived) || a.text.length - b.text.length,
+  );
+}

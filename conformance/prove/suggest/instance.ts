@@ -1,0 +1,162 @@
+// The spec under one choice of constants: its reachable states, and random states near them.
+
+import { StateTable } from '../../engine/stateTable.ts';
+import type { Term } from '../../engine/term.ts';
+import { budgetOf, spend, within } from '../../engine/value/budget.ts';
+import { fromPairs } from '../../engine/value/functions.ts';
+import { equal, Fcn, setOf, SetValue, tuple, type Value } from '../../engine/value/value.ts';
+import { attempt, type Evaluator, type Row } from '../counterexample/evaluator.ts';
+import { reachableStates, type Reachable } from '../counterexample/reachable.ts';
+import type { Atom } from './atoms.ts';
+import { product, smallSet, type Shape, type Shapes, type Sort } from './shapes.ts';
+import { Random } from '../../runtime/random.ts';
+
+export interface Sample {
+  readonly instance: Instance;
+  readonly state: Row;
+}
+
+const successorsMax = 500;
+const walkLength = 50;
+
+export class Instance {
+  readonly reachable: Reachable;
+  readonly #random = new Random(1);
+  readonly #compiled = new WeakMap<Term, ReturnType<Evaluator['compile']>>();
+  readonly #sorts = new Map<Sort, readonly Value[]>();
+  readonly #step: ReturnType<Evaluator['search']>;
+
+  constructor(
+    readonly evaluator: Evaluator,
+    private readonly shapes: Shapes,
+    statesMax: number,
+  ) {
+    this.#step = evaluator.search(evaluator.next, 'step');
+    this.reachable = within(budgetOf({ timeoutMs: 10_000, memoryMb: 512 }), () => {
+      const nearest = reachableStates(evaluator, statesMax, () => false);
+      return nearest.isComplete ? nearest : { states: this.#deeper(nearest.states), isComplete: false };
+    });
+  }
+
+  /** A truncated breadth-first search misses the later phases of a protocol; random walks do not. */
+  #deeper(nearest: readonly Row[]): readonly Row[] {
+    const states = nearest.slice(0, Math.ceil(nearest.length / 4));
+    const seen = new StateTable(this.evaluator.variables.length);
+    for (const state of states) seen.add(state);
+    attempt(() => {
+      let state: Row | undefined;
+      for (let i = 0; i < nearest.length / 2; i++) {
+        spend(1_000);
+        const from = state === undefined || i % walkLength === 0 ? this.pick(nearest)! : state;
+        const changes = this.successors(from).filter((next) => next.some((each, k) => !equal(each, from[k]!)));
+        state = this.pick(changes);
+        if (state !== undefined && seen.add(state) >= 0) states.push(state);
+      }
+    });
+    return states;
+  }
+
+  #compile(term: Term, params: Atom['params'] = []): ReturnType<Evaluator['compile']> {
+    let compiled = this.#compiled.get(term);
+    if (compiled === undefined) {
+      compiled = this.evaluator.compile(term, params.map(({ id }) => id));
+      this.#compiled.set(term, compiled);
+    }
+    return compiled;
+  }
+
+  /** Undefined if the engine cannot evaluate the term. */
+  value(term: Term, state: Row, next?: Row): Value | undefined {
+    return attempt(() => this.#compile(term)(state, next));
+  }
+
+  elements(sort: Sort): readonly Value[] {
+    if (!this.#sorts.has(sort)) this.#sorts.set(sort, smallSet(this.evaluator, sort.set) ?? []);
+    return this.#sorts.get(sort)!;
+  }
+
+  /** The atom's value for each choice of arguments, with the last one varying fastest. */
+  table({ term, params }: Atom, state: Row): readonly (Value | undefined)[] {
+    return product(params.map(({ sort }) => this.elements(sort))).map((args) =>
+      attempt(() => this.#compile(term, params)(state, undefined, args)),
+    );
+  }
+
+  /** As many as the engine finds before any error. */
+  successors(state: Row): readonly Row[] {
+    const found: Row[] = [];
+    attempt(() => this.#step(state, (next) => found.push(next) >= successorsMax));
+    return found;
+  }
+
+  below(count: number): number {
+    return this.#random.below(Math.max(1, Math.floor(count)));
+  }
+
+  pick<T>(items: readonly T[]): T | undefined {
+    return items[this.below(items.length)];
+  }
+
+  /** Changes one small part of one variable. */
+  mutated(state: Row): Row {
+    const i = this.below(state.length);
+    const shape = this.shapes.types.get(this.evaluator.variables[i]!)?.shape;
+    const donor = this.pick(this.reachable.states)?.[i];
+    const value = attempt(() => this.#mutated(state[i]!, donor, shape ?? { kind: 'unknown' }));
+    return value === undefined ? state : state.with(i, value);
+  }
+
+  /** `donor` is the same part of a reachable state. */
+  #mutated(value: Value, donor: Value | undefined, shape: Shape): Value | undefined {
+    if (this.below(8) === 0) return donor;
+    if (typeof value === 'number' && this.below(2) === 0) return (value + this.pick([-1, 1])!) | 0;
+    if (value instanceof SetValue && shape.kind === 'set') {
+      const from = this.pick([value, donor, undefined]);
+      const item = from instanceof SetValue ? this.pick(from.items) : this.#any(shape.element);
+      if (item === undefined) return undefined;
+      const others = value.items.filter((each) => !equal(each, item));
+      return setOf(others.length < value.items.length ? others : [...others, item]);
+    }
+    if (value instanceof Fcn && shape.kind === 'function' && value.values.length > 0) {
+      const i = this.below(value.values.length);
+      const given = donor instanceof Fcn ? donor.values[i] : undefined;
+      const part = this.#mutated(value.values[i]!, given, shape.range);
+      return part === undefined ? undefined : new Fcn(value.domain, value.values.with(i, part));
+    }
+    return this.#any(shape) ?? donor;
+  }
+
+  #any(shape: Shape): Value | undefined {
+    switch (shape.kind) {
+      case 'sort':
+        return this.pick(this.elements(shape.sort));
+      case 'listed':
+        return shape.items.length === 0 ? undefined : this.#constant(this.pick(shape.items)!);
+      case 'integer':
+        return this.below(4);
+      case 'union':
+        return this.#any(this.pick(shape.parts)!);
+      case 'set':
+      case 'sequence': {
+        const items = Array.from({ length: this.below(4) }, () => this.#any(shape.element));
+        return (shape.kind === 'set' ? setOf : tuple)(items.filter((each) => each !== undefined));
+      }
+      case 'tuple':
+      case 'record': {
+        const parts = shape.parts.map((each) => this.#any(each));
+        if (!parts.every((each) => each !== undefined)) return undefined;
+        if (shape.kind !== 'record') return tuple(parts);
+        return fromPairs(parts.map((each, i) => [this.#constant(shape.keys[i]!)!, each]));
+      }
+      case 'function':
+      case 'unknown':
+        return undefined;
+    }
+  }
+
+  /** A type may mention another variable, so this needs a state. */
+  #constant(term: Term): Value | undefined {
+    const state = this.pick(this.reachable.states);
+    return state && this.value(term, state);
+  }
+}

@@ -1,0 +1,170 @@
+// Searches for an inductive strengthening, in increasingly expressive grammars.
+
+import { isTemporal } from '../../engine/behaviour.ts';
+import type { Term } from '../../engine/term.ts';
+import { parseValue } from '../../engine/tlaValues.ts';
+import type { OrderRules } from '../../engine/value/tlcOrder.ts';
+import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
+import type { TranslationInput } from '../../smt/translation.ts';
+import type { CfgConstant } from '../../spec/cfg.ts';
+import { conjunction, Evaluator, termOf } from '../counterexample/evaluator.ts';
+import { collectAtoms, type Atom } from './atoms.ts';
+import { Instance, type Sample } from './instance.ts';
+import { Learner, randomProbes, satisfies, usefulAtoms, type Candidate, type Grammar } from './learner.ts';
+import { Shapes } from './shapes.ts';
+import { Strengthening, type Goals, type Step } from './strengthening.ts';
+import { atRoot, op, Terms } from './terms.ts';
+
+export type SearchInput = Pick<TranslationInput, 'syntax' | 'cfg' | 'invariants' | 'properties'>;
+
+/** Ends the search. */
+export class NoSuggestion extends Error {
+  constructor(
+    readonly result: 'violated' | 'incomplete',
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+const grammars: readonly Grammar[] = [
+  { literals: 3, variables: 3, hasExistentials: false },
+  { literals: 4, variables: 3, hasExistentials: true },
+  { literals: 5, variables: 4, hasExistentials: true },
+];
+
+const statesMax = 20_000;
+/** For constants that the solver chose. */
+const otherStatesMax = 3_000;
+
+export class LemmaSearch {
+  /** The user's formulas that are conjuncts of the result. */
+  readonly conjuncts: readonly string[];
+  readonly instance: Instance;
+  readonly shapes: Shapes;
+  readonly #goals: Goals;
+  readonly #instances = new Map<string, Instance>();
+  readonly #steps: Step[] = [];
+  #atoms: readonly Atom[] = [];
+  #probes: readonly Sample[] = [];
+  #level = 0;
+  #current: Strengthening | undefined;
+
+  constructor(
+    private readonly input: SearchInput,
+    private readonly rules: OrderRules,
+  ) {
+    const { syntax, cfg, invariants, properties } = input;
+    const evaluator = new Evaluator(syntax, cfg, rules);
+    const named = (name: string): Term => evaluator.named(name);
+    this.shapes = new Shapes(new Terms(evaluator));
+    for (const name of invariants) this.shapes.readTypes(atRoot(named(name)));
+    const lacksTypes = this.shapes.types.size < evaluator.variables.length;
+    const types = lacksTypes && syntax.named('TypeOK') ? ['TypeOK'] : [];
+    for (const name of types) this.shapes.readTypes(atRoot(named(name)));
+    const temporal = properties.filter((name) => isTemporal(named(name)));
+    const predicates = properties.filter((name) => !temporal.includes(name));
+    this.conjuncts = [...new Set([...types, ...invariants, ...predicates])];
+    const implied = evaluator.behaviour(temporal);
+    this.#goals = {
+      invariant: conjunction(this.conjuncts.map(named)),
+      step: conjunction([...implied.invariants, ...implied.steps].map(termOf)),
+    };
+    this.instance = new Instance(evaluator, this.shapes, statesMax);
+  }
+
+  *prepare(): Generator<void, void> {
+    const { instance, shapes } = this;
+    if (instance.reachable.states.length === 0)
+      throw new NoSuggestion('incomplete', 'the engine cannot enumerate any initial state');
+    this.#requireSafe(instance, "the cfg's constants");
+    const { init, next } = instance.evaluator;
+    const atoms = collectAtoms(shapes, [this.#goals.invariant, this.#goals.step, next, init]);
+    const types = [...shapes.types.values()].map(({ variable, set }) => op('\\in', variable, set));
+    this.#probes = randomProbes(instance, conjunction(types));
+this.#atoms = yield* usefulAtoms(atoms, this.#probes);
+  }
+
+  #requireSafe(instance: Instance, constants: string): void {
+    for (const name of this.conjuncts) {
+      const term = instance.evaluator.named(name);
+      if (instance.reachable.states.some((state) => instance.value(term, state) === false))
+        throw new NoSuggestion('violated', `${name} is false in a reachable state, with ${constants}`);
+    }
+  }
+
+  #instanceOf({ constants, overrides }: ProofCounterexample): [Instance, description: string] {
+    const { syntax, cfg } = this.input;
+    const entries = cfg.constants.flatMap((entry): CfgConstant[] => {
+      const value = Object.hasOwn(constants, entry.name) ? constants[entry.name] : undefined;
+      if (value === undefined) return Object.hasOwn(overrides, entry.name) ? [entry] : [];
+      return [value === entry.value ? entry : { ...entry, kind: '=', value }];
+    });
+    if (cfg.constants.every((entry) => entries.includes(entry))) return [this.instance, "the cfg's constants"];
+    const key = entries.map(({ name, kind, value }) => `${name} ${kind} ${value}`).join(', ');
+    if (!this.#instances.has(key)) {
+      const evaluator = new Evaluator(syntax, { ...cfg, constants: entries }, this.rules);
+      const instance = new Instance(evaluator, this.shapes, otherStatesMax);
+      this.#requireSafe(instance, key);
+      this.#instances.set(key, instance);
+    }
+    return [this.#instances.get(key)!, key];
+  }
+
+  /** Takes a confirmed counterexample to the user's invariant or to the last conjecture. */
+  *learn(found: ProofCounterexample): Generator<void, void> {
+    yield;
+    const [instance, constants] = this.#instanceOf(found);
+    const samples = found.steps.map(({ state }) => ({
+      instance,
+      state: instance.evaluator.variables.map((name) => parseValue(state[name]!)),
+    }));
+    const last = samples.at(-1);
+    const lemmas = this.#current?.lemmas ?? [];
+    const broken = lemmas.filter(({ term }) => last && !satisfies(last, term));
+    if (found.reachability === 'reachable') {
+      if (broken.length === 0)
+        throw new NoSuggestion('violated', `${found.title} in a real behaviour, with ${constants}`);
+      this.#current?.addInstance(instance);
+      this.#current?.allow(samples);
+    } else if (samples.length === 1 && broken.length > 0) {
+      for (const lemma of broken)
+        if (instance.value(lemma.term, last!.state) === undefined) this.#current?.reject(lemma);
+    } else {
+      const isLemmaAtFault = broken.length > 0 && satisfies(last!, this.#goals.invariant);
+      const step = { before: samples[0]!, after: isLemmaAtFault ? last : undefined };
+      this.#steps.push(step);
+      this.#current?.addStep(step);
+    }
+  }
+
+  #start(grammar: Grammar): Strengthening {
+    const search = new Strengthening(new Learner(this.shapes, this.#atoms, grammar, this.#probes), this.#goals);
+    for (const each of [this.instance, ...this.#instances.values()]) search.addInstance(each);
+    for (const step of this.#steps) search.addStep(step);
+    return search;
+  }
+
+  /** Lemmas against the counterexamples so far, for when no complete invariant is found. */
+  *firstLemmas(): Generator<void, readonly Candidate[]> {
+    const { learner } = this.#start(grammars[0]!);
+    const samples = this.#steps.map(({ before }) => before);
+    const lemmas: Candidate[] = [];
+    for (const sample of samples) {
+      if (!lemmas.every(({ term }) => satisfies(sample, term))) continue;
+      const lemma = yield* learner.exclude(sample, samples);
+      if (lemma !== undefined) lemmas.push(lemma);
+    }
+    return lemmas;
+  }
+
+  /** Lemmas with which the invariant has no known counterexample. */
+  *conjecture(): Generator<void, readonly Candidate[]> {
+    for (; this.#level < grammars.length; this.#level++) {
+      this.#current ??= this.#start(grammars[this.#level]!);
+      if (yield* this.#current.complete()) return this.#current.lemmas;
+      this.#current = undefined;
+    }
+    throw new NoSuggestion('incomplete', 'short clauses over the predicates of the spec do not suffice');
+  }
+}

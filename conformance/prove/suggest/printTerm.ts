@@ -1,0 +1,147 @@
+// Prints the terms that lemmas are made of as TLA+, on one line.
+
+import { Refused } from '../../engine/refused.ts';
+import type { Parameter, Term } from '../../engine/term.ts';
+import { formatString } from '../../value/format.ts';
+
+const spellings: ReadonlyMap<string, string> = new Map([
+  ['$ConjList', '/\\'],
+  ['\\land', '/\\'],
+  ['$DisjList', '\\/'],
+  ['\\lor', '\\/'],
+  ['\\equiv', '<=>'],
+  ['/=', '#'],
+  ['\\leq', '<='],
+  ['\\geq', '>='],
+  ['\\union', '\\cup'],
+  ['\\intersect', '\\cap'],
+  ['$CartesianProd', '\\X'],
+]);
+
+const prefixes: ReadonlyMap<string, string> = new Map([
+  ['\\lnot', '~'],
+  ['\\neg', '~'],
+  ['-.', '-'],
+  ['DOMAIN', 'DOMAIN '],
+  ['SUBSET', 'SUBSET '],
+  ['UNION', 'UNION '],
+]);
+
+/** Coarser than TLA+'s precedence: an operand of the same level gets parentheses. */
+const level = { open: 0, implication: 1, junction: 2, relation: 3, operation: 4, closed: 5 };
+const infixLevels: readonly (readonly [number, readonly string[]])[] = [
+  [level.implication, ['=>', '<=>']],
+  [level.junction, ['/\\', '\\/']],
+  [level.relation, ['=', '#', '<', '>', '<=', '>=', '\\in', '\\notin', '\\subseteq']],
+  [level.operation, ['+', '-', '*', '%', '..', '\\div', '\\cup', '\\cap', '\\', '\\X', '\\o']],
+];
+
+type Printed = readonly [text: string, level: number];
+
+export const operandsOf = (term: Term): readonly Term[] => ('args' in term ? term.args : []);
+
+export function headOf(term: Term): string {
+  if (term.kind === 'call') return term.operator.name;
+  return 'name' in term ? term.name : '';
+}
+
+const fieldName = (term: Term | undefined): string => (term?.kind === 'string' ? term.value : '');
+
+class Printer {
+  constructor(
+    private readonly taken: ReadonlySet<string>,
+    private readonly names: ReadonlyMap<string, string> = new Map(),
+  ) {}
+
+  /** TLA+ does not allow shadowing. */
+  binding(params: readonly Parameter[]): Printer {
+    const names = new Map(this.names);
+    for (const { id, name } of params) {
+      let free = name;
+      for (let i = 2; this.taken.has(free) || [...names.values()].includes(free); i++)
+        free = `${name}${i}`;
+      names.set(id, free);
+    }
+    return new Printer(this.taken, names);
+  }
+
+  text(term: Term, above = -1): string {
+    const [text, own] = this.#print(term);
+    return own > above ? text : `(${text})`;
+  }
+
+  #print(term: Term): Printed {
+    if (term.kind === 'number') return [String(term.value), level.closed];
+    if (term.kind === 'string') return [formatString(term.value), level.closed];
+    if (term.kind === 'parameter') return [this.names.get(term.id) ?? term.id, level.closed];
+    if (term.kind === 'binding') return this.#quantified(term);
+    const [name, args] = [headOf(term), operandsOf(term)];
+    const prefix = prefixes.get(name);
+    if (prefix !== undefined) {
+      const own = prefix === '~' ? level.relation : level.operation;
+      return [prefix + this.text(args[0]!, level.operation), own];
+    }
+    const infix = spellings.get(name) ?? name;
+    const [own] = infixLevels.find(([, all]) => all.includes(infix)) ?? [];
+    if (own === undefined) return [this.#closed(name, args), level.closed];
+    if (args.length === 1) return this.#print(args[0]!);
+    return [args.map((each) => this.text(each, own)).join(` ${infix} `), own];
+  }
+
+  #closed(name: string, args: readonly Term[]): string {
+    const list = (): string => args.map((each) => this.text(each, level.open)).join(', ');
+    const at = (i: number, above = -1): string => this.text(args[i]!, above);
+    const fields = (sign: string): string =>
+      args
+        .map(operandsOf)
+        .map(([key, value]) => `${fieldName(key)} ${sign} ${this.text(value!, level.open)}`)
+        .join(', ');
+    switch (name) {
+      case '$SetEnumerate':
+        return `{${list()}}`;
+      case '$Tuple':
+        return `<<${list()}>>`;
+      case '$FcnApply':
+        return `${at(0, level.operation)}[${at(1)}]`;
+      case '$RcdSelect':
+        return `${at(0, level.operation)}.${fieldName(args[1])}`;
+      case '$RcdConstructor':
+        return `[${fields('|->')}]`;
+      case '$SetOfRcds':
+        return `[${fields(':')}]`;
+      case '$SetOfFcns':
+        return `[${at(0)} -> ${at(1)}]`;
+      case '$IfThenElse':
+        return `(IF ${at(0)} THEN ${at(1)} ELSE ${at(2)})`;
+      default:
+        if (!/^\w+$/.test(name) || name === 'UNCHANGED' || name === 'ENABLED')
+          throw new Refused(`${name} in a lemma`);
+        return args.length === 0 ? name : `${name}(${list()})`;
+    }
+  }
+
+  #quantified({ name, binders, args }: Extract<Term, { kind: 'binding' }>): Printed {
+    const inner = this.binding(binders.flatMap(({ params }) => params));
+    const bounds = binders
+      .map(({ params, isTuple, domain }) => {
+        if (domain === undefined) throw new Refused('an unbounded quantifier in a lemma');
+        const names = params.map(({ id }) => inner.names.get(id)).join(', ');
+        return `${isTuple ? `<<${names}>>` : names} \\in ${inner.text(domain, level.relation)}`;
+      })
+      .join(', ');
+    const body = inner.text(args[0]!);
+    if (name === '$BoundedForall') return [`\\A ${bounds} : ${body}`, level.open];
+    if (name === '$BoundedExists') return [`\\E ${bounds} : ${body}`, level.open];
+    if (name === '$SubsetOf') return [`{${bounds} : ${body}}`, level.closed];
+    if (name === '$SetOfAll')
+      return [`{${inner.text(args[0]!, level.relation)} : ${bounds}}`, level.closed];
+    throw new Refused(`${name} in a lemma`);
+  }
+}
+
+/** Bound and `free` variables avoid the `taken` names. Throws `Refused` for other constructs. */
+export const printTerm = (
+  term: Term,
+  taken: ReadonlySet<string>,
+  free: readonly Parameter[] = [],
+): string => new Printer(taken).binding(free).text(term);

@@ -1,0 +1,155 @@
+// The structure of the sets that the invariant gives as the variables' types.
+
+import type { Parameter, Term } from '../../engine/term.ts';
+import { elements } from '../../engine/value/sets.ts';
+import type { Value } from '../../engine/value/value.ts';
+import { attempt, type Evaluator } from '../counterexample/evaluator.ts';
+import { isAnd } from '../counterexample/formulaParts.ts';
+import { headOf, operandsOf } from './printTerm.ts';
+import { atRoot, op, reference, subterms, type Scoped, type Terms } from './terms.ts';
+
+/** A small constant set that lemmas may quantify over. */
+export interface Sort {
+  readonly set: Term;
+  readonly variableName: string;
+  /** Under the cfg. */
+  readonly values: readonly Value[];
+}
+
+export interface Variable extends Parameter {
+  readonly sort: Sort;
+}
+
+export type Shape =
+  | { readonly kind: 'sort'; readonly sort: Sort }
+  | { readonly kind: 'listed'; readonly items: readonly Term[] }
+  | { readonly kind: 'integer' | 'unknown' }
+  | { readonly kind: 'set' | 'sequence'; readonly element: Shape }
+  | { readonly kind: 'function'; readonly domain: Shape; readonly range: Shape }
+  | { readonly kind: 'union' | 'tuple'; readonly parts: readonly Shape[] }
+  | { readonly kind: 'record'; readonly keys: readonly Term[]; readonly parts: readonly Shape[] };
+
+const sortSizeMax = 16;
+const patternsMax = 64;
+
+export function product<T>(lists: readonly (readonly T[])[], max = Infinity): T[][] {
+  return lists.reduce<T[][]>(
+    (rows, list) => rows.flatMap((row) => list.map((each) => [...row, each])).slice(0, max),
+    [[]],
+  );
+}
+
+/** Undefined if the set is too large to quantify over. */
+export function smallSet(evaluator: Evaluator, set: Term): readonly Value[] | undefined {
+  const values = attempt(() => elements(evaluator.compile(set)([])));
+  return values !== undefined && values.length <= sortSizeMax ? values : undefined;
+}
+
+export class Shapes {
+  readonly sorts = new Map<string, Sort>();
+  /** By the name of a state variable. */
+  readonly types = new Map<string, { readonly variable: Term; readonly set: Term; readonly shape: Shape }>();
+  readonly #variables = new Map<string, Variable>();
+
+  constructor(readonly terms: Terms) {}
+
+  readTypes(scoped: Scoped): void {
+    const body = this.terms.unfold(scoped);
+    if (body !== undefined) return this.readTypes(body);
+    const name = headOf(scoped.term);
+    const parts = operandsOf(scoped.term).map((term) => ({ ...scoped, term }));
+    if (isAnd(name)) return parts.forEach((part) => this.readTypes(part));
+    if (name !== '\\in' && name !== '\\subseteq') return;
+    const [variable, set] = parts.map((part) => this.terms.resolve(part));
+    if (variable?.kind !== 'variable' || set === undefined || this.types.has(variable.name)) return;
+    const type = name === '\\in' ? set : op('SUBSET', set);
+    this.types.set(variable.name, { variable, set: type, shape: this.of(type) });
+  }
+
+  /** The shape of the elements of a resolved set, or of a superset. */
+  of(set: Term): Shape {
+    let inner = atRoot(set);
+    for (let body; (body = this.terms.unfold(inner)) !== undefined; ) inner = body;
+    const term = this.terms.resolve(inner) ?? set;
+    const args = operandsOf(term);
+    const parts = (): Shape[] => args.map((each) => this.of(each));
+    switch (headOf(term)) {
+      case 'BOOLEAN':
+        return { kind: 'listed', items: [op('TRUE'), op('FALSE')] };
+      case '$SetEnumerate':
+        return { kind: 'listed', items: args };
+      case 'Nat':
+      case 'Int':
+        return { kind: 'integer' };
+      case 'SUBSET':
+        return { kind: 'set', element: parts()[0]! };
+      case 'Seq':
+        return { kind: 'sequence', element: parts()[0]! };
+      case '$SetOfFcns':
+        return { kind: 'function', domain: this.of(args[0]!), range: this.of(args[1]!) };
+      case '$CartesianProd':
+        return { kind: 'tuple', parts: parts() };
+      case '\\union':
+      case '\\cup':
+        return { kind: 'union', parts: parts() };
+      case '$SetOfRcds': {
+        const pairs = args.map(operandsOf);
+        const keys = pairs.map(([key]) => key!);
+        return { kind: 'record', keys, parts: pairs.map(([, range]) => this.of(range!)) };
+      }
+      default:
+        return this.#sort(set, term) ?? this.#superset(term);
+    }
+  }
+
+  #superset(term: Term): Shape {
+    const name = headOf(term);
+    if (name === '..') return { kind: 'integer' };
+    if (name === '\\') return this.of(operandsOf(term)[0]!);
+    if (term.kind === 'binding' && name === '$SubsetOf') return this.of(term.binders[0]!.domain!);
+    const shape = term.kind === 'variable' ? this.types.get(name)?.shape : undefined;
+    return shape?.kind === 'set' ? shape.element : { kind: 'unknown' };
+  }
+
+  #sort(set: Term, unfolded: Term): Shape | undefined {
+    const { evaluator } = this.terms;
+    const readsState = (term: Term): boolean =>
+      term.kind === 'variable' ||
+      (term.kind === 'call' && evaluator.syntax.definition(term.operator.id)?.level !== 0);
+    const text = attempt(() => this.terms.print(set));
+    if (text === undefined || subterms(set).some(readsState)) return undefined;
+    const key = attempt(() => this.terms.print(unfolded)) ?? text;
+    if (!this.sorts.has(key)) {
+      const values = smallSet(evaluator, set);
+      if (values === undefined) return undefined;
+      const variableName = /^[a-z]/i.exec(text)?.[0].toLowerCase() ?? 'i';
+      this.sorts.set(key, { set, variableName, values });
+    }
+    return { kind: 'sort', sort: this.sorts.get(key)! };
+  }
+
+  variable(sort: Sort): Variable {
+    const variable = { ...this.terms.fresh(sort.variableName), sort };
+    this.#variables.set(variable.id, variable);
+    return variable;
+  }
+
+  variablesIn(term: Term): readonly Variable[] {
+    const used = subterms(term).map((each) => 'id' in each && this.#variables.get(each.id));
+    return [...new Set(used.filter((each) => typeof each === 'object'))];
+  }
+
+  /** Terms over new variables that denote the values of a shape, such as `[type |-> "yes", from |-> m]`. */
+  patterns(shape: Shape): readonly Term[] {
+    if (shape.kind === 'sort') return [reference(this.variable(shape.sort))];
+    if (shape.kind === 'listed') return shape.items;
+    if (!('parts' in shape)) return [];
+    const parts = shape.parts.map((each) => this.patterns(each));
+    if (shape.kind === 'union') return parts.flat();
+    return product(parts, patternsMax).map((row) =>
+      shape.kind === 'record'
+        ? op('$RcdConstructor', ...row.map((each, i) => op('$Pair', shape.keys[i]!, each)))
+        : op('$Tuple', ...row),
+    );
+  }
+}

@@ -1,0 +1,21 @@
+/** The result of `bisim prove --suggest`. It never affects the verdict. */
+import { z } from 'zod';
+
+export const suggestionSchema = z.object({
+  /**
+   * `proved`: the solver proved the strengthened invariant. `unproved`: it has no known
+   * counterexample, but no proof either. `incomplete`: the lemmas, if any, only exclude reported
+   * counterexamples. `violated`: a reachable state is at fault, so no lemma can help.
+   */
+  result: z.enum(['proved', 'unproved', 'incomplete', 'violated']),
+  /** The scope of the proof, or why there is none. */
+  detail: z.string(),
+  /** TLA+ definitions for the end of the root module. The last is the strengthened invariant. */
+  definitions: z.array(z.object({ name: z.string(), body: z.string() })),
+  /** The number of reachable states, under the cfg's constants, in which the lemmas hold. */
+  states: z.number().int().nonnegative(),
+  /** Whether there may be further reachable states. */
+  truncated: z.boolean(),
+});
+
+export type Suggestion = z.output<typeof suggestionSchema>;

@@ -1,0 +1,22 @@
+import { grouped } from './columns.ts';
+import type { Suggestion } from './schemas/suggestion.ts';
+
+export const definitionsText = (definitions: Suggestion['definitions']): string =>
+  definitions.map(({ name, body }) => `${name} == ${body}`).join('\n');
+
+export function suggestionText({ result, detail, definitions, states, truncated }: Suggestion): string {
+  const invariant = definitions.at(-1)?.name;
+  if (invariant === undefined) return `No lemmas to suggest: ${detail}.`;
+  const evidence = truncated
+    ? `${grouped(states)} sampled reachable states (the search was truncated)`
+    : `all ${grouped(states)} reachable states of the cfg's model`;
+  const status =
+    result === 'incomplete'
+      ? `${invariant} excludes counterexamples above, but is not complete: ${detail}.`
+      : `${invariant} is ${result === 'proved' ? detail : `not proved: ${detail}`}.`;
+  return [
+    `Suggested lemmas, true in ${evidence}:`,
+    definitionsText(definitions),
+    `${status}\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
+  ].join('\n\n');
+}
