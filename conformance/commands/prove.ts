@@ -67,6 +67,11 @@ export const proveCommand = buildCommand<Flags, [string], CommandContext>({
         brief: 'Keep all constants at their values in the cfg',
         default: false,
       },
+      suggest: {
+        kind: 'boolean',
+        brief: 'If the proof fails, search for lemmas that complete it and print them',
+        default: false,
+      },
       uses: {
         kind: 'parsed',
         parse: parseUses,

@@ -9,6 +9,7 @@ import type {
   SourceLocation,
 } from './schemas/proveReport.ts';
 import { shownCounterexample } from './shownCounterexample.ts';
+import { suggestionText } from './suggestionText.ts';
 
 const maxCounterexamples = 3;
 
@@ -139,6 +140,15 @@ export function nextSteps(proof: ProofReport): string[] {
   return chosen === '' ? [] : [restrict];
 }
 
+function suggestionHint({ obligations }: ProofReport): string {
+  const found = obligations.flatMap(({ counterexample }) =>
+    counterexample?.confirmed ? [counterexample.reachability] : [],
+  );
+  return found.length === 0 || found.includes('reachable')
+    ? ''
+    : 'next: Pass --suggest to search for the missing lemmas.';
+}
+
 function closing(report: ProveReport): string {
   const { result, invariants, properties, cached, exitCode } = report;
   const ending = `in ${seconds(report.seconds)} s${cached ? ', cached' : ''} (exit ${exitCode})`;
@@ -177,6 +187,7 @@ export function proofText(report: ProveReport): string {
     proofWarnings(report)
       .map((text) => `WARNING: ${text}`)
       .join('\n'),
+    report.suggestion ? suggestionText(report.suggestion) : suggestionHint(report),
     closing(report),
   ];
   return `${paragraphs.filter(Boolean).join('\n\n')}\n`;

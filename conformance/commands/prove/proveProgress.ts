@@ -6,6 +6,7 @@ const clearLine = '\r\u001b[2K';
 
 export interface ProveProgress {
   readonly update: (progress: ProofProgress) => void;
+  readonly show: (activity: string) => void;
   end(): void;
 }
 
@@ -20,6 +21,9 @@ export function proveProgress({ progress: sink, environment }: VerbContext): Pro
   return {
     update({ isInstance, proved, total, activity }) {
       line = `[${proved}/${total}] ${isInstance ? 'cfg' : 'open'} constants: ${activity}`;
+    },
+    show(activity) {
+      line = activity;
     },
     end() {
       clearInterval(timer);

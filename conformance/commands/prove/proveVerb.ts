@@ -8,6 +8,7 @@ import type { ProofRequest } from '../../prove/request.ts';
 import { defaultProperties } from '../../prove/request.ts';
 import { findSolver } from '../../prove/solver/findSolver.ts';
 import { Solver } from '../../prove/solver/solver.ts';
+import { suggest } from '../../prove/suggest/suggest.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { proveOutcome } from '../../report/proveOutcome.ts';
 import { Cache } from '../../sources/cache.ts';
@@ -25,6 +26,7 @@ export interface ProveFlags extends JarHashFlag {
   readonly any?: readonly string[];
   readonly fixed?: readonly string[];
   readonly finite: boolean;
+  readonly suggest: boolean;
   readonly uses?: readonly (readonly [goal: string, lemmas: string[]])[];
   readonly solver?: string;
   readonly rlimit?: number;
@@ -93,15 +95,20 @@ export async function proveVerb(
       const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
       const uses = Object.fromEntries(flags.uses ?? []);
       const request = { ...input, invariants, properties, scope, uses, rlimit: flags.rlimit };
-      const proof = await prove(request, {
+      const tools = {
         solver,
         signal,
         cache: flags.cache ? resultCache(context) : undefined,
         workers: workersOf(flags),
         onProgress: progress.update,
-      });
+        onSearch: progress.show,
+      };
+      const proof = await prove(request, tools);
       if (flags.dump !== undefined && proof.scope !== undefined) {
         dumpQueries(resolve(cwd, flags.dump), proof.scope.translation);
+      }
+      if (flags.suggest && proof.verdict !== 'proved') {
+        proof.report.suggestion = await suggest(request, proof, tools);
       }
       const files = { spec: relative(cwd, module), cfg: relative(cwd, cfg) };
       return proveOutcome(files, proof.report);

@@ -11,7 +11,7 @@ import type {
   ProofCounterexample,
 } from '../../report/schemas/proofCounterexample.ts';
 import type { Model, Obligation, Query, State, TranslationInput } from '../../smt/translation.ts';
-import { formatCfg, type Cfg } from '../../spec/cfg.ts';
+import { formatCfg, type Cfg, type CfgConstant } from '../../spec/cfg.ts';
 import type { SpecSource } from '../../spec/sany.ts';
 import { readSources, type TextAt } from '../../spec/sourceText.ts';
 import { placeOf, type Span } from '../../spec/syntax.ts';
@@ -44,6 +44,11 @@ const limited = <T>(timeoutMs: number, work: () => T): T =>
 function valueText(value: TlaValue): string {
   const table = new ValueTable();
   return table.format(table.intern(value));
+}
+
+export function constantText({ kind, value }: CfgConstant): string {
+  const table = new ValueTable();
+  return kind === '=' ? table.format(table.parse(value)) : value;
 }
 
 const stateText = (state: State): Record<string, string> =>
@@ -166,7 +171,7 @@ export async function confirmCounterexample(o: CounterexampleInput): Promise<Pro
   const fixed = cfg.constants.filter(({ name }) => !open.includes(name));
   const entries = (kind: '=' | '<-'): Record<string, string> =>
     Object.fromEntries(
-      fixed.flatMap((each) => (each.kind === kind ? [[each.name, each.value]] : [])),
+      fixed.flatMap((each) => (each.kind === kind ? [[each.name, constantText(each)]] : [])),
     );
   const instance = {
     constants: { ...entries('='), ...stateText(o.model.constants ?? {}) },

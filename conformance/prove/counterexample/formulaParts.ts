@@ -40,7 +40,11 @@ export function selectPart(
   const select = (term: Term, callers: readonly string[]): Term | undefined => {
     if (spanKey(term.span) === spanKey(target.span)) return term;
     if (term.kind === 'call') {
-      if (term.operator.name === target.name) return term;
+      if (
+        term.operator.name === target.name ||
+        spanKey(term.operator.span) === spanKey(target.span)
+      )
+        return term;
       const operator = evaluator.definition(term.operator);
       if (operator === undefined || callers.includes(operator.id)) return undefined;
       const body = select(operator.body, [...callers, operator.id]);

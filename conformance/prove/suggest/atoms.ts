@@ -65,7 +65,10 @@ class Collector {
     const args = name === '$Case' ? operandsOf(term).flatMap(operandsOf) : operandsOf(term);
     for (const [i, each] of args.entries()) {
       const isCondition = name === '$Case' ? i % 2 === 0 : i === 0;
-      this.visit({ ...scoped, term: each }, isBranching ? isCondition || isFormula : isConnective(name));
+      this.visit(
+        { ...scoped, term: each },
+        isBranching ? isCondition || isFormula : isConnective(name),
+      );
     }
   }
 
@@ -80,7 +83,10 @@ class Collector {
     });
     const isFormula = name.startsWith('$Bounded') || name === '$SubsetOf';
     for (const bound of product(choices, casesMax))
-      this.visit({ ...scoped, term: args[0]!, names: new Map([...scoped.names, ...bound]) }, isFormula);
+      this.visit(
+        { ...scoped, term: args[0]!, names: new Map([...scoped.names, ...bound]) },
+        isFormula,
+      );
   }
 
   /** `place` is a variable or a part of one. */
@@ -90,7 +96,9 @@ class Collector {
       for (const key of shapes.patterns(shape.domain))
         this.describe(op('$FcnApply', place, key), shape.range);
     else if (shape.kind === 'record')
-      shape.parts.forEach((part, i) => this.describe(op('$RcdSelect', place, shape.keys[i]!), part));
+      shape.parts.forEach((part, i) =>
+        this.describe(op('$RcdSelect', place, shape.keys[i]!), part),
+      );
     else if (shape.kind === 'tuple')
       shape.parts.forEach((part, i) => this.describe(op('$FcnApply', place, integer(i + 1)), part));
     else if (shape.kind === 'set') {

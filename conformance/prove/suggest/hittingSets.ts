@@ -35,7 +35,12 @@ function nearestFirst(target: Bits, rows: readonly Bits[]): readonly Bits[] {
  * Sets of at most `size` positions such that every row differs from `target` in one of them.
  * Includes all minimal sets, unless it stops at about `max` results.
  */
-export function hittingSets(target: Bits, rows: readonly Bits[], size: number, max: number): number[][] {
+export function hittingSets(
+  target: Bits,
+  rows: readonly Bits[],
+  size: number,
+  max: number,
+): number[][] {
   const found: number[][] = [];
   const extend = (chosen: number[], left: readonly Bits[], allowed: Bits): void => {
     spend(left.length);

@@ -34,7 +34,9 @@ export class Instance {
     this.#step = evaluator.search(evaluator.next, 'step');
     this.reachable = within(budgetOf({ timeoutMs: 10_000, memoryMb: 512 }), () => {
       const nearest = reachableStates(evaluator, statesMax, () => false);
-      return nearest.isComplete ? nearest : { states: this.#deeper(nearest.states), isComplete: false };
+      return nearest.isComplete
+        ? nearest
+        : { states: this.#deeper(nearest.states), isComplete: false };
     });
   }
 
@@ -48,7 +50,9 @@ export class Instance {
       for (let i = 0; i < nearest.length / 2; i++) {
         spend(1_000);
         const from = state === undefined || i % walkLength === 0 ? this.pick(nearest)! : state;
-        const changes = this.successors(from).filter((next) => next.some((each, k) => !equal(each, from[k]!)));
+        const changes = this.successors(from).filter((next) =>
+          next.some((each, k) => !equal(each, from[k]!)),
+        );
         state = this.pick(changes);
         if (state !== undefined && seen.add(state) >= 0) states.push(state);
       }
@@ -59,7 +63,10 @@ export class Instance {
   #compile(term: Term, params: Atom['params'] = []): ReturnType<Evaluator['compile']> {
     let compiled = this.#compiled.get(term);
     if (compiled === undefined) {
-      compiled = this.evaluator.compile(term, params.map(({ id }) => id));
+      compiled = this.evaluator.compile(
+        term,
+        params.map(({ id }) => id),
+      );
       this.#compiled.set(term, compiled);
     }
     return compiled;

@@ -27,7 +27,9 @@ export const satisfies = ({ instance, state }: Sample, term: Term): boolean =>
 
 function multisets(sorts: readonly Sort[], size: number): Sort[][] {
   if (size === 0) return [[]];
-  return sorts.flatMap((sort, i) => multisets(sorts.slice(i), size - 1).map((rest) => [sort, ...rest]));
+  return sorts.flatMap((sort, i) =>
+    multisets(sorts.slice(i), size - 1).map((rest) => [sort, ...rest]),
+  );
 }
 
 /** Well-typed states at various distances from the reachable ones. */
@@ -43,7 +45,10 @@ export function randomProbes(instance: Instance, types: Term): readonly Sample[]
 }
 
 /** Drops the atoms that are undefined, constant or equivalent to an earlier one on the probes. */
-export function* usefulAtoms(atoms: readonly Atom[], probes: readonly Sample[]): Generator<void, Atom[]> {
+export function* usefulAtoms(
+  atoms: readonly Atom[],
+  probes: readonly Sample[],
+): Generator<void, Atom[]> {
   const sorts = [...new Set(atoms.flatMap(({ params }) => params.map(({ sort }) => sort)))];
   const useful = new Map<string, Atom>();
   for (const atom of atoms) {
@@ -77,7 +82,12 @@ export class Learner {
     const atoms = allAtoms.filter(({ isDerived }) => grammar.hasExistentials || !isDerived);
     for (let size = 0; size <= grammar.variables; size++)
       for (const sorts of multisets([...shapes.sorts.values()], size))
-        this.#prefixes.push(new Prefix(sorts.map((sort) => shapes.variable(sort)), atoms));
+        this.#prefixes.push(
+          new Prefix(
+            sorts.map((sort) => shapes.variable(sort)),
+            atoms,
+          ),
+        );
   }
 
   allow(samples: readonly Sample[]): void {
@@ -101,7 +111,10 @@ export class Learner {
           yield;
         }
         const known = this.#examples.length;
-        const found = yield* this.#firstValid(ranked(clauses, others, this.probes.slice(0, rankingProbes)), sample);
+        const found = yield* this.#firstValid(
+          ranked(clauses, others, this.probes.slice(0, rankingProbes)),
+          sample,
+        );
         if (found !== undefined) return found;
         if (this.#examples.length === known) break;
         prefixes = [...new Set(clauses.map(({ prefix }) => prefix))];
@@ -130,7 +143,11 @@ export class Learner {
 }
 
 /** A logically stronger clause excludes more probes. */
-function ranked(clauses: readonly Clause[], samples: readonly Sample[], probes: readonly Sample[]): readonly Clause[] {
+function ranked(
+  clauses: readonly Clause[],
+  samples: readonly Sample[],
+  probes: readonly Sample[],
+): readonly Clause[] {
   return clauses
     .map((clause) => ({
       clause,

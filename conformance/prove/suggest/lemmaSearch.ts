@@ -2,15 +2,24 @@
 
 import { isTemporal } from '../../engine/behaviour.ts';
 import type { Term } from '../../engine/term.ts';
-import { parseValue } from '../../engine/tlaValues.ts';
+import { parseValue, textOf } from '../../engine/tlaValues.ts';
 import type { OrderRules } from '../../engine/value/tlcOrder.ts';
+import { Atom as AtomValue, model, setOf, SetValue, string } from '../../engine/value/value.ts';
 import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
 import type { TranslationInput } from '../../smt/translation.ts';
-import type { CfgConstant } from '../../spec/cfg.ts';
-import { conjunction, Evaluator, termOf } from '../counterexample/evaluator.ts';
+import { isOwnModelValue, type CfgConstant } from '../../spec/cfg.ts';
+import { constantText } from '../counterexample/counterexample.ts';
+import { attempt, conjunction, Evaluator, termOf } from '../counterexample/evaluator.ts';
 import { collectAtoms, type Atom } from './atoms.ts';
 import { Instance, type Sample } from './instance.ts';
-import { Learner, randomProbes, satisfies, usefulAtoms, type Candidate, type Grammar } from './learner.ts';
+import {
+  Learner,
+  randomProbes,
+  satisfies,
+  usefulAtoms,
+  type Candidate,
+  type Grammar,
+} from './learner.ts';
 import { Shapes } from './shapes.ts';
 import { Strengthening, type Goals, type Step } from './strengthening.ts';
 import { atRoot, op, Terms } from './terms.ts';
@@ -37,6 +46,13 @@ const statesMax = 20_000;
 /** For constants that the solver chose. */
 const otherStatesMax = 3_000;
 
+function enlarged(entry: CfgConstant): CfgConstant {
+  const set = entry.kind === '=' ? parseValue(entry.value) : undefined;
+  if (!(set instanceof SetValue) || !(set.items[0] instanceof AtomValue)) return entry;
+  const element = (set.items[0].isModel ? model : string)(`extra${entry.name}`);
+  return { ...entry, value: textOf(setOf([...set.items, element])) };
+}
+
 export class LemmaSearch {
   /** The user's formulas that are conjuncts of the result. */
   readonly conjuncts: readonly string[];
@@ -59,12 +75,9 @@ export class LemmaSearch {
     const named = (name: string): Term => evaluator.named(name);
     this.shapes = new Shapes(new Terms(evaluator));
     for (const name of invariants) this.shapes.readTypes(atRoot(named(name)));
-    const lacksTypes = this.shapes.types.size < evaluator.variables.length;
-    const types = lacksTypes && syntax.named('TypeOK') ? ['TypeOK'] : [];
-    for (const name of types) this.shapes.readTypes(atRoot(named(name)));
     const temporal = properties.filter((name) => isTemporal(named(name)));
     const predicates = properties.filter((name) => !temporal.includes(name));
-    this.conjuncts = [...new Set([...types, ...invariants, ...predicates])];
+    this.conjuncts = [...new Set([...invariants, ...predicates])];
     const implied = evaluator.behaviour(temporal);
     this.#goals = {
       invariant: conjunction(this.conjuncts.map(named)),
@@ -78,30 +91,41 @@ export class LemmaSearch {
     if (instance.reachable.states.length === 0)
       throw new NoSuggestion('incomplete', 'the engine cannot enumerate any initial state');
     this.#requireSafe(instance, "the cfg's constants");
-    const { init, next } = instance.evaluator;
-    const atoms = collectAtoms(shapes, [this.#goals.invariant, this.#goals.step, next, init]);
+    const { next } = instance.evaluator;
+    const atoms = collectAtoms(shapes, [this.#goals.invariant, this.#goals.step, next]);
     const types = [...shapes.types.values()].map(({ variable, set }) => op('\\in', variable, set));
     this.#probes = randomProbes(instance, conjunction(types));
-this.#atoms = yield* usefulAtoms(atoms, this.#probes);
+    this.#atoms = yield* usefulAtoms(atoms, this.#probes);
   }
 
   #requireSafe(instance: Instance, constants: string): void {
     for (const name of this.conjuncts) {
       const term = instance.evaluator.named(name);
       if (instance.reachable.states.some((state) => instance.value(term, state) === false))
-        throw new NoSuggestion('violated', `${name} is false in a reachable state, with ${constants}`);
+        throw new NoSuggestion(
+          'violated',
+          `${name} is false in a reachable state, with ${constants}`,
+        );
     }
   }
 
   #instanceOf({ constants, overrides }: ProofCounterexample): [Instance, description: string] {
-    const { syntax, cfg } = this.input;
-    const entries = cfg.constants.flatMap((entry): CfgConstant[] => {
+    const entries = this.input.cfg.constants.flatMap((entry): CfgConstant[] => {
       const value = Object.hasOwn(constants, entry.name) ? constants[entry.name] : undefined;
       if (value === undefined) return Object.hasOwn(overrides, entry.name) ? [entry] : [];
-      return [value === entry.value ? entry : { ...entry, kind: '=', value }];
+      return [value === constantText(entry) ? entry : { ...entry, kind: '=', value }];
     });
-    if (cfg.constants.every((entry) => entries.includes(entry))) return [this.instance, "the cfg's constants"];
-    const key = entries.map(({ name, kind, value }) => `${name} ${kind} ${value}`).join(', ');
+    return this.#instanceWith(entries);
+  }
+
+  #instanceWith(entries: readonly CfgConstant[]): [Instance, description: string] {
+    const { syntax, cfg } = this.input;
+    if (cfg.constants.every((entry) => entries.includes(entry)))
+      return [this.instance, "the cfg's constants"];
+    const key = entries
+      .filter((entry) => !isOwnModelValue(entry))
+      .map((entry) => `${entry.name} ${entry.kind} ${constantText(entry)}`)
+      .join(', ');
     if (!this.#instances.has(key)) {
       const evaluator = new Evaluator(syntax, { ...cfg, constants: entries }, this.rules);
       const instance = new Instance(evaluator, this.shapes, otherStatesMax);
@@ -109,6 +133,24 @@ this.#atoms = yield* usefulAtoms(atoms, this.#probes);
       this.#instances.set(key, instance);
     }
     return [this.#instances.get(key)!, key];
+  }
+
+  /** Adds an element to each open set, which exposes lemmas that only suit the cfg's sizes. */
+  *enlarge(open: readonly string[]): Generator<void, void> {
+    yield;
+    const { syntax, cfg } = this.input;
+    const constants = cfg.constants.map((entry) =>
+      open.includes(entry.name) ? enlarged(entry) : entry,
+    );
+    const evaluator = new Evaluator(syntax, { ...cfg, constants }, this.rules);
+    const isAllowed = syntax.assumptions.every(
+      ({ body }) => body && attempt(() => evaluator.compile(evaluator.reader.term(body))([])),
+    );
+    if (isAllowed) this.#current?.addInstance(this.#instanceWith(constants)[0]);
+  }
+
+  reject(lemma: Candidate): void {
+    this.#current?.reject(lemma);
   }
 
   /** Takes a confirmed counterexample to the user's invariant or to the last conjecture. */
@@ -130,7 +172,7 @@ this.#atoms = yield* usefulAtoms(atoms, this.#probes);
     } else if (samples.length === 1 && broken.length > 0) {
       for (const lemma of broken)
         if (instance.value(lemma.term, last!.state) === undefined) this.#current?.reject(lemma);
-    } else {
+    } else if (satisfies(samples[0]!, this.#goals.invariant)) {
       const isLemmaAtFault = broken.length > 0 && satisfies(last!, this.#goals.invariant);
       const step = { before: samples[0]!, after: isLemmaAtFault ? last : undefined };
       this.#steps.push(step);
@@ -139,7 +181,10 @@ this.#atoms = yield* usefulAtoms(atoms, this.#probes);
   }
 
   #start(grammar: Grammar): Strengthening {
-    const search = new Strengthening(new Learner(this.shapes, this.#atoms, grammar, this.#probes), this.#goals);
+    const search = new Strengthening(
+      new Learner(this.shapes, this.#atoms, grammar, this.#probes),
+      this.#goals,
+    );
     for (const each of [this.instance, ...this.#instances.values()]) search.addInstance(each);
     for (const step of this.#steps) search.addStep(step);
     return search;
@@ -147,12 +192,12 @@ this.#atoms = yield* usefulAtoms(atoms, this.#probes);
 
   /** Lemmas against the counterexamples so far, for when no complete invariant is found. */
   *firstLemmas(): Generator<void, readonly Candidate[]> {
-    const { learner } = this.#start(grammars[0]!);
-    const samples = this.#steps.map(({ before }) => before);
+    const search = this.#start(grammars[0]!);
+    const samples = (yield* search.counterexamples([], 10)).map(({ before }) => before);
     const lemmas: Candidate[] = [];
     for (const sample of samples) {
       if (!lemmas.every(({ term }) => satisfies(sample, term))) continue;
-      const lemma = yield* learner.exclude(sample, samples);
+      const lemma = yield* search.learner.exclude(sample, samples);
       if (lemma !== undefined) lemmas.push(lemma);
     }
     return lemmas;
@@ -165,6 +210,9 @@ this.#atoms = yield* usefulAtoms(atoms, this.#probes);
       if (yield* this.#current.complete()) return this.#current.lemmas;
       this.#current = undefined;
     }
-    throw new NoSuggestion('incomplete', 'short clauses over the predicates of the spec do not suffice');
+    throw new NoSuggestion(
+      'incomplete',
+      'short clauses over the predicates of the spec do not suffice',
+    );
   }
 }

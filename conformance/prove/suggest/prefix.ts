@@ -82,12 +82,17 @@ export class Prefix {
   /** Clauses that exclude `sample` but none of the `examples`, a list that may only grow. */
   separating(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
     for (; this.#examplesRead < examples.length; this.#examplesRead++)
-      for (const row of this.rows(examples[this.#examplesRead]!)) this.#allowed.set(row.join(), row);
+      for (const row of this.rows(examples[this.#examplesRead]!))
+        this.#allowed.set(row.join(), row);
     const allowed = [...this.#allowed.values()];
     return this.rows(sample)
       .filter((row) => allowed.length > 0 && !this.#allowed.has(row.join()))
       .flatMap((row) =>
-        hittingSets(row, allowed, size, clausesPerRow).map((columns) => ({ prefix: this, row, columns })),
+        hittingSets(row, allowed, size, clausesPerRow).map((columns) => ({
+          prefix: this,
+          row,
+          columns,
+        })),
       );
   }
 
@@ -102,13 +107,19 @@ export class Prefix {
     const order = (i: number): string => this.#columns[i]!.args.join();
     for (const i of columns.toSorted((a, b) => order(a).localeCompare(order(b)) || a - b)) {
       const { atom, args } = this.#columns[i]!;
-      const names = new Map(atom.params.map(({ id }, k) => [id, reference(this.variables[args[k]!]!)]));
-      (hasBit(row, i) ? premises : conclusions).push(terms.resolve({ ...atRoot(atom.term), names })!);
+      const names = new Map(
+        atom.params.map(({ id }, k) => [id, reference(this.variables[args[k]!]!)]),
+      );
+      (hasBit(row, i) ? premises : conclusions).push(
+        terms.resolve({ ...atRoot(atom.term), names })!,
+      );
     }
     if (conclusions.length === 0) conclusions.push(terms.negated(premises.pop()!));
     const any = op('$DisjList', ...conclusions);
     const body = premises.length === 0 ? any : op('=>', op('$ConjList', ...premises), any);
-    const used = this.variables.filter((_, k) => columns.some((i) => this.#columns[i]!.args.includes(k)));
+    const used = this.variables.filter((_, k) =>
+      columns.some((i) => this.#columns[i]!.args.includes(k)),
+    );
     const bounds = [...new Set(used.map(({ sort }) => sort))].map(
       (sort) => [used.filter((each) => each.sort === sort), sort.set] as const,
     );

@@ -48,7 +48,10 @@ export function smallSet(evaluator: Evaluator, set: Term): readonly Value[] | un
 export class Shapes {
   readonly sorts = new Map<string, Sort>();
   /** By the name of a state variable. */
-  readonly types = new Map<string, { readonly variable: Term; readonly set: Term; readonly shape: Shape }>();
+  readonly types = new Map<
+    string,
+    { readonly variable: Term; readonly set: Term; readonly shape: Shape }
+  >();
   readonly #variables = new Map<string, Variable>();
 
   constructor(readonly terms: Terms) {}
@@ -69,7 +72,7 @@ export class Shapes {
   /** The shape of the elements of a resolved set, or of a superset. */
   of(set: Term): Shape {
     let inner = atRoot(set);
-    for (let body; (body = this.terms.unfold(inner)) !== undefined; ) inner = body;
+    for (let body; (body = this.terms.unfold(inner)) !== undefined;) inner = body;
     const term = this.terms.resolve(inner) ?? set;
     const args = operandsOf(term);
     const parts = (): Shape[] => args.map((each) => this.of(each));

@@ -66,10 +66,10 @@ export class Strengthening {
   /** Returns false if the learner's clauses cannot make the invariant inductive. */
   *complete(): Generator<void, boolean> {
     for (;;) {
-      let open = yield* this.#counterexamples(this.lemmas, batchSize);
+      let open = yield* this.counterexamples(this.lemmas, batchSize);
       if (open.length === 0) {
         yield* this.#prune();
-        open = yield* this.#counterexamples(this.lemmas, batchSize, thoroughWalks);
+        open = yield* this.counterexamples(this.lemmas, batchSize, thoroughWalks);
       }
       if (open.length === 0) return true;
       while (open.length > 0) {
@@ -103,7 +103,7 @@ export class Strengthening {
     for (const lemma of this.lemmas.toSorted((a, b) => b.text.length - a.text.length)) {
       let rest = this.lemmas.filter((each) => each !== lemma);
       while (rest.length < this.lemmas.length) {
-        const [step] = yield* this.#counterexamples(rest, 1);
+        const [step] = yield* this.counterexamples(rest, 1);
         if (step === undefined) this.lemmas = rest;
         const after = step?.after;
         if (after === undefined) break;
@@ -112,7 +112,11 @@ export class Strengthening {
     }
   }
 
-  *#counterexamples(lemmas: readonly Candidate[], wanted: number, walks = quickWalks): Generator<void, Step[]> {
+  *counterexamples(
+    lemmas: readonly Candidate[],
+    wanted: number,
+    walks = quickWalks,
+  ): Generator<void, Step[]> {
     const found = this.#steps.filter((step) => refutes(step, lemmas));
     yield;
     if (found.length > 0) return found;
@@ -120,7 +124,8 @@ export class Strengthening {
     for (let i = 0; i < walks && found.length < wanted; i++) {
       if (found.length > 0 && i >= quickWalks) break;
       const start = this.#start();
-      const step = start && this.#walk(start, walkLengths[i % walkLengths.length]!, lemmas, visited);
+      const step =
+        start && this.#walk(start, walkLengths[i % walkLengths.length]!, lemmas, visited);
       if (step !== undefined) found.push(step);
       yield;
     }
@@ -139,19 +144,28 @@ export class Strengthening {
     return state && { instance, state };
   }
 
-  #walk(start: Sample, length: number, lemmas: readonly Candidate[], visited: StateTable): Step | undefined {
+  #walk(
+    start: Sample,
+    length: number,
+    lemmas: readonly Candidate[],
+    visited: StateTable,
+  ): Step | undefined {
     const { invariant, step } = this.goals;
     const { instance } = start;
     let current = start.state;
     for (let i = 0; i < length; i++) {
       let state: Row = current;
-      for (let changes = instance.below(3); changes >= 0; changes--) state = instance.mutated(state);
+      for (let changes = instance.below(3); changes >= 0; changes--)
+        state = instance.mutated(state);
       const before = { instance, state };
       if (!allHold(lemmas, before) || !satisfies(before, invariant)) continue;
       const isVisited = instance === this.#instances[0] && visited.add(state) < 0;
       const successors = isVisited ? [] : instance.successors(state);
       for (const next of successors) {
-        if (instance.value(invariant, next) === false || instance.value(step, state, next) === false)
+        if (
+          instance.value(invariant, next) === false ||
+          instance.value(step, state, next) === false
+        )
           return { before, after: undefined };
         const after = { instance, state: next };
         if (!allHold(lemmas, after)) return { before, after };

@@ -21,7 +21,12 @@ export interface Scoped {
 
 const depthMax = 16;
 
-export const atRoot = (term: Term): Scoped => ({ term, names: new Map(), isInstance: false, depth: 0 });
+export const atRoot = (term: Term): Scoped => ({
+  term,
+  names: new Map(),
+  isInstance: false,
+  depth: 0,
+});
 export const op = (name: string, ...args: readonly Term[]): Term => builtin(name, args, noSpan);
 export const integer = (value: number): Term => ({ kind: 'number', value, span: noSpan });
 export const reference = (param: Parameter): Term => parameter(param, noSpan);
@@ -32,7 +37,9 @@ export function quantified(
   body: Term,
 ): Term {
   const binders = bounds.map(([params, domain]) => ({ params, domain, isTuple: false }));
-  return bounds.length === 0 ? body : { kind: 'binding', name, binders, args: [body], span: noSpan };
+  return bounds.length === 0
+    ? body
+    : { kind: 'binding', name, binders, args: [body], span: noSpan };
 }
 
 export function subterms(term: Term): readonly Term[] {
@@ -73,7 +80,8 @@ export class Terms {
   /** Undefined unless the root module imports this standard operator. */
   standard(name: string, ...args: readonly Term[]): Term | undefined {
     const operator = this.evaluator.reader.named(name);
-    if (operator === undefined || this.evaluator.definition(operator) !== undefined) return undefined;
+    if (operator === undefined || this.evaluator.definition(operator) !== undefined)
+      return undefined;
     return { kind: 'call', operator, args, span: noSpan };
   }
 
@@ -115,7 +123,8 @@ export class Terms {
     const { term, names } = scoped;
     if (term.kind === 'number' || term.kind === 'string') return term;
     if (term.kind === 'binding') return this.#renamed(scoped, term);
-    const args = (): Term[] => operandsOf(term).map((each) => this.#resolve({ ...scoped, term: each }));
+    const args = (): Term[] =>
+      operandsOf(term).map((each) => this.#resolve({ ...scoped, term: each }));
     if (term.kind === 'builtin' || ('id' in term && !names.has(term.id)))
       return { ...term, args: args() };
     if (term.kind === 'call' && this.#isNameable(scoped, term)) return { ...term, args: args() };
@@ -129,7 +138,13 @@ export class Terms {
     const { name, id } = operator;
     if (this.evaluator.definition(operator) === undefined && this.standard(name)) return true;
     const visible = this.evaluator.syntax.named(name);
-    return !isInstance && visible?.id === id && !visible.isLocal && visible.level < 2 && /^\w+$/.test(name);
+    return (
+      !isInstance &&
+      visible?.id === id &&
+      !visible.isLocal &&
+      visible.level < 2 &&
+      /^\w+$/.test(name)
+    );
   }
 
   #renamed(scoped: Scoped, term: Extract<Term, { kind: 'binding' }>): Term {

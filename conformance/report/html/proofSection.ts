@@ -2,6 +2,7 @@
 import { constantText, obligationCounts, obligationTitle } from '../proofText.ts';
 import type { ShownProof } from '../reportPage.ts';
 import type { ObligationReport } from '../schemas/proveReport.ts';
+import { suggestionText } from '../suggestionText.ts';
 import type { Markup } from './markup.ts';
 import { markup, none, shortened } from './markup.ts';
 import type { Section } from './section.ts';
@@ -59,8 +60,11 @@ function proofArticle(proof: ShownProof): Markup {
     ...proof.unused.map((entry) => ['Not used', entry] as const),
     ...proof.notes.map((note) => ['Note', note] as const),
   ].map(([label, text]) => markup`<div><dt>${label}</dt><dd>${shortened(text, 400)}</dd></div>`);
+  const suggestion = proof.suggestion
+    ? markup`<pre class="scroll">${suggestionText(proof.suggestion)}</pre>`
+    : none;
   return markup`<article><h3>${proof.name} ${badge(proof.result)} <span class="muted">${obligationCounts(proof)}</span></h3>
-<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? none : grid(proof)}</article>\n`;
+<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? none : grid(proof)}${suggestion}</article>\n`;
 }
 
 export function proofSection(proofs: readonly ShownProof[]): Section {

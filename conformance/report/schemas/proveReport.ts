@@ -1,5 +1,6 @@
 /** The output of `bisim prove --json`. */
 import { z } from 'zod';
+import { suggestionSchema } from './suggestion.ts';
 import type { ProofCounterexample } from './proofCounterexample.ts';
 
 const count = z.number().int().nonnegative();
@@ -84,6 +85,7 @@ export const proofSchema = z.object({
   /** Entries of the cfg that were neither assumed nor proved. */
   unused: z.array(z.string()),
   notes: z.array(z.string()),
+  suggestion: suggestionSchema.optional(),
   solver: z.object({
     name: z.string(),
     version: z.string(),

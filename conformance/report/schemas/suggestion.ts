@@ -3,11 +3,13 @@ import { z } from 'zod';
 
 export const suggestionSchema = z.object({
   /**
-   * `proved`: the solver proved the strengthened invariant. `unproved`: it has no known
-   * counterexample, but no proof either. `incomplete`: the lemmas, if any, only exclude reported
-   * counterexamples. `violated`: a reachable state is at fault, so no lemma can help.
+   * - `proved`: the solver proved the strengthened invariant.
+   * - `finite`: it did so only for the cfg's constants.
+   * - `unproved`: there is neither a proof nor a known counterexample.
+   * - `incomplete`: the lemmas, if any, exclude only some counterexamples.
+   * - `violated`: a reachable state is at fault, so no lemma can help.
    */
-  result: z.enum(['proved', 'unproved', 'incomplete', 'violated']),
+  result: z.enum(['proved', 'finite', 'unproved', 'incomplete', 'violated']),
   /** The scope of the proof, or why there is none. */
   detail: z.string(),
   /** TLA+ definitions for the end of the root module. The last is the strengthened invariant. */

@@ -1,0 +1,192 @@
+// `--suggest`: alternates between conjecturing lemmas with the engine and checking them with the
+// solver. The solver checks the very text that is printed, in a copy of the spec.
+
+import { readFile } from 'node:fs/promises';
+import { orderRules } from '../../engine/readProgram.ts';
+import { LimitReached } from '../../engine/refused.ts';
+import { inTurns } from '../../engine/turns.ts';
+import { failedObligations, obligationTitle, proofSummary } from '../../report/proofText.ts';
+import type { ProofReport } from '../../report/schemas/proveReport.ts';
+import type { Suggestion } from '../../report/schemas/suggestion.ts';
+import { definitionsText } from '../../report/suggestionText.ts';
+import { formatCfg } from '../../spec/cfg.ts';
+import { contentKey } from '../../spec/contentKey.ts';
+import { loadSyntax } from '../../spec/loadSpec.ts';
+import { SpecError } from '../../spec/specError.ts';
+import { isEngineError } from '../counterexample/evaluator.ts';
+import { prove, type Proof } from '../prove.ts';
+import type { ProofRequest } from '../request.ts';
+import type { ProofTools } from '../run.ts';
+import type { Candidate } from './learner.ts';
+import { LemmaSearch, NoSuggestion } from './lemmaSearch.ts';
+import { withDefinitions } from './withDefinitions.ts';
+
+export interface SuggestTools extends ProofTools {
+  readonly onSearch?: (activity: string) => void;
+}
+
+type Finding = Pick<Suggestion, 'result' | 'detail' | 'definitions'>;
+
+const roundsMax = 12;
+/** Such a round exhausts the solver's limits, so it is slow. */
+const undecidedRoundsMax = 3;
+/** For the engine's part of all rounds. The solver has its own limits. */
+const searchMs = 120_000;
+
+function definitionsOf(search: LemmaSearch, lemmas: readonly Candidate[]): Finding['definitions'] {
+  const taken = new Set(search.shapes.terms.taken);
+  const numbered = (stem: string, from: number): string => {
+    let number = from;
+    while (taken.has(`${stem}${number}`)) number++;
+    taken.add(`${stem}${number}`);
+    return `${stem}${number}`;
+  };
+  const named = lemmas.map(({ text }) => ({ name: numbered('Lemma', 1), body: text }));
+  const name = taken.has('IndInv') ? numbered('IndInv', 2) : 'IndInv';
+  return [
+    ...named,
+    { name, body: [...search.conjuncts, ...named.map((each) => each.name)].join(' /\\ ') },
+  ];
+}
+
+async function proveWith(
+  request: ProofRequest,
+  definitions: Finding['definitions'],
+  tools: ProofTools,
+): Promise<Proof> {
+  const text = withDefinitions(
+    await readFile(request.source.module, 'utf8'),
+    definitionsText(definitions),
+  );
+  const source = { ...request.source, modules: [{ name: request.syntax.root, text }] };
+  const syntax = await loadSyntax(source, await contentKey(source));
+  const invariants = [definitions.at(-1)!.name];
+  return prove({ ...request, source, syntax, invariants, uses: undefined }, tools);
+}
+
+function obstacleOf(report: ProofReport): string {
+  const [failed] = failedObligations(report);
+  if (failed?.counterexample?.confirmed === true) return failed.counterexample.title;
+  const open = failed && `it is undecided whether ${obligationTitle(failed)}`;
+  return report.problems[0]?.message ?? open ?? 'the solver could not decide';
+}
+
+function endedBy(error: unknown, signal: AbortSignal): Omit<Finding, 'definitions'> {
+  if (signal.aborted) {
+    if ((signal.reason as Error).name !== 'TimeoutError') throw signal.reason;
+    return { result: 'incomplete', detail: 'the time limit was reached' };
+  }
+  if (error instanceof NoSuggestion) return { result: error.result, detail: error.message };
+  if (error instanceof LimitReached)
+    return { result: 'incomplete', detail: 'the search reached its limit of time or memory' };
+  if (!(error instanceof SpecError) && !isEngineError(error)) throw error;
+  return { result: 'incomplete', detail: error.message };
+}
+
+class Rounds {
+  /** What to report if no later round succeeds. */
+  best: Finding | undefined;
+  #timeoutMs = searchMs;
+
+  constructor(
+    private readonly request: ProofRequest,
+    private readonly search: LemmaSearch,
+    private readonly tools: SuggestTools & { readonly signal: AbortSignal },
+  ) {}
+
+  async #run<T>(work: Generator<void, T>): Promise<T> {
+    const { signal, onSearch } = this.tools;
+    onSearch?.('searching for lemmas');
+    const start = performance.now();
+    const result = await inTurns(work, { timeoutMs: this.#timeoutMs, memoryMb: 2_048, signal });
+    this.#timeoutMs -= performance.now() - start;
+    return result;
+  }
+
+  async #learn({ refutations }: Proof): Promise<void> {
+    for (const { counterexample } of refutations)
+      await this.#run(this.search.learn(counterexample));
+  }
+
+  /** Throws if it finds no proof. */
+  async complete(failed: Proof): Promise<Finding> {
+    const { search } = this;
+    await this.#run(search.prepare());
+    await this.#learn(failed);
+    const first = await this.#run(search.firstLemmas());
+    if (first.length > 0)
+      this.best = { result: 'incomplete', detail: '', definitions: definitionsOf(search, first) };
+    for (let round = 0, undecided = 0; round < roundsMax; round++) {
+      const lemmas = await this.#run(search.conjecture());
+      const definitions = definitionsOf(search, lemmas);
+      const proof = await proveWith(this.request, definitions, this.tools);
+      const { verdict, report } = proof;
+      if (verdict === 'proved')
+        return { result: 'proved', detail: proofSummary(report), definitions };
+      const detail = obstacleOf(report);
+      if (lemmas.length > 0 && report.instance === 'proved')
+        this.best = { result: 'finite', detail, definitions };
+      else if (lemmas.length > 0 && verdict === 'undecided' && this.best?.result !== 'finite')
+        this.best = { result: 'unproved', detail, definitions };
+      if (verdict === 'refuted') await this.#learn(proof);
+      else if (
+        ++undecided === undecidedRoundsMax ||
+        !(await this.#revise(proof, lemmas, definitions))
+      )
+        throw new NoSuggestion('incomplete', detail);
+    }
+    throw new NoSuggestion('incomplete', `none of ${roundsMax} conjectures was proved`);
+  }
+
+  /** Without a counterexample, tries a larger model and then other lemmas. False if nothing changes. */
+  async #revise(
+    { report, scope }: Proof,
+    lemmas: readonly Candidate[],
+    definitions: Finding['definitions'],
+  ): Promise<boolean> {
+    await this.#run(this.search.enlarge(scope?.open ?? []));
+    const revised = await this.#run(this.search.conjecture());
+    if (revised.some((lemma) => !lemmas.includes(lemma))) return true;
+    const goals = failedObligations(report).map(({ goal }) => goal);
+    const hard = lemmas.filter((_, i) => goals.includes(definitions[i]!.name));
+    for (const lemma of hard) this.search.reject(lemma);
+    return hard.length > 0;
+  }
+}
+
+function withFallback(end: Omit<Finding, 'definitions'>, best: Finding | undefined): Finding {
+  const isViolated = end.result === 'violated';
+  if (best === undefined || (isViolated && best.result !== 'finite'))
+    return { ...end, definitions: [] };
+  return isViolated || best.result === 'incomplete' ? { ...best, detail: end.detail } : best;
+}
+
+/** Suggests how to complete a proof that failed. */
+export async function suggest(
+  request: ProofRequest,
+  failed: Proof,
+  tools: SuggestTools,
+): Promise<Suggestion> {
+  const { signal = new AbortController().signal } = tools;
+  const { scope, report, refutations } = failed;
+  let evidence = { states: 0, truncated: true };
+  let rounds: Rounds | undefined;
+  try {
+    signal.throwIfAborted();
+    if (scope === undefined || (report.problems.length > 0 && refutations.length === 0))
+      throw new NoSuggestion('incomplete', 'resolve the reported problem first');
+    const rules = await orderRules({ ...request.source, cfgText: formatCfg(request.cfg) });
+    // The translation may have added a type invariant.
+    const invariants = [
+      ...scope.translation.lemmas.map(({ invariant }) => invariant),
+      ...request.invariants,
+    ];
+    const search = new LemmaSearch({ ...request, invariants: [...new Set(invariants)] }, rules);
+    const { states, isComplete } = search.instance.reachable;
+    evidence = { states: states.length, truncated: !isComplete };
+    rounds = new Rounds(request, search, { ...tools, signal });
+    return { ...(await rounds.complete(failed)), ...evidence };
+  } catch (error) {
+    return { ...withFallback(endedBy(error, signal), rounds?.best), ...evidence };
+  }
+}

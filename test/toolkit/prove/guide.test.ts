@@ -1,0 +1,41 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { refuseOldBuild } from '../toyProject.ts';
+
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
+const page = readFileSync(join(repository, 'docs/bisim/proofs.md'), 'utf8');
+const { folder } = writtenSpecs();
+
+const blocks = (language: string): string[] =>
+  [...page.matchAll(/^```(\w+)\n([^]*?)^```/gm)].filter((m) => m[1] === language).map((m) => m[2]!);
+
+it.skipIf(!hasJava)(
+  'the proof guide leads from a counterexample to a proof',
+  () => {
+    refuseOldBuild();
+    const npx =
+      'npx() { local code=0; "$NODE" "$CLI" "${@:2}" || code=$?; echo "status $code"; return $code; }';
+    const env = {
+      ...process.env,
+      NODE: process.execPath,
+      CLI: join(repository, 'dist/conformance/cli.js'),
+    };
+    const script = [npx, ...blocks('sh')].join('\n');
+    const { stdout, stderr } = spawnSync('bash', ['-euc', script], {
+      cwd: folder,
+      env,
+      encoding: 'utf8',
+    });
+    expect(stdout.match(/(?<=^status )\d+/gm), stdout + stderr).toEqual(['1', '1', '0']);
+    // The solver is free to choose other values.
+    for (const line of blocks('text').join('').split('\n'))
+      expect(stdout).toContain(line.split(/ = |\[[ab]\]/)[0]);
+    expect(page).toContain(readFileSync(join(folder, 'Commit.tla'), 'utf8'));
+  },
+  180_000,
+);

@@ -1,0 +1,144 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { orderRules } from '../../../conformance/engine/readProgram.ts';
+import { inTurns } from '../../../conformance/engine/turns.ts';
+import { prove } from '../../../conformance/prove/prove.ts';
+import type { ProofRequest } from '../../../conformance/prove/request.ts';
+import { openSolver, type Solver } from '../../../conformance/prove/solver/solver.ts';
+import { hasBit, hittingSets } from '../../../conformance/prove/suggest/hittingSets.ts';
+import { LemmaSearch } from '../../../conformance/prove/suggest/lemmaSearch.ts';
+import { suggest } from '../../../conformance/prove/suggest/suggest.ts';
+import { atRoot } from '../../../conformance/prove/suggest/terms.ts';
+import { withDefinitions } from '../../../conformance/prove/suggest/withDefinitions.ts';
+import { suggestionText } from '../../../conformance/report/suggestionText.ts';
+import { Random } from '../../../conformance/runtime/random.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+import { contentKey } from '../../../conformance/spec/contentKey.ts';
+import { loadSyntax } from '../../../conformance/spec/loadSpec.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn } = writtenSpecs();
+
+const formulas = String.raw`x - (y - 1) >= (x * 2) % 3
+(x = 1 \/ y # 2) /\ ~(x < -y) => (\E i, j \in 1 .. x : i = j)
+{(i \in {1}) : i \in {j \in 1 .. 2 : j > x}} \subseteq BOOLEAN
+[a |-> <<x, "\"">>].a[1] = (IF x = 0 THEN 1 ELSE 2)
+\A <<i, j>> \in {1} \X (DOMAIN <<y>>) : {i} \in SUBSET ({j} \ {x})`.split('\n');
+
+const spec = String.raw`
+EXTENDS Integers
+CONSTANT Max
+VARIABLES x, y
+TypeOK == x \in Nat /\ y \in Nat
+Init == x = 0 /\ y = 0
+Lemma1 == x # 3
+Follow == (x < Max /\ x' = x + 1 /\ y' = y) \/ (y # x /\ y' = y + 1 /\ x' = x)
+Bounded == y <= Max
+Behind == [][y' > y => y < x]_y
+Double == x' = x + 1 /\ y' = y + 2
+Related == x = 1000 => y = 2000
+${formulas.map((text, i) => `F${i} == ${text}`).join('\n')}`;
+
+describe.skipIf(!hasJava)('suggest', () => {
+  let solver: Solver;
+  let base: ProofRequest;
+
+  beforeAll(async () => {
+    const source = { module: await specIn('Counters', spec) };
+    const syntax = await loadSyntax(source, await contentKey(source));
+    const cfg = parseCfg('INIT Init NEXT Follow CONSTANT Max = 5');
+    base = {
+      source,
+      syntax,
+      cfg,
+      invariants: ['TypeOK'],
+      properties: ['Bounded'],
+      scope: { any: [] },
+    };
+    solver = await openSolver();
+  });
+  afterAll(() => solver.close());
+
+  async function suggestion(changes: Partial<ProofRequest>, signal = new AbortController().signal) {
+    const request = { ...base, ...changes };
+    return suggest(request, await prove(request, { solver }), { solver, signal });
+  }
+
+  const searchFor = async (property: string): Promise<LemmaSearch> =>
+    new LemmaSearch(
+      { ...base, properties: [property] },
+      await orderRules({ ...base.source, cfgText: '' }),
+    );
+
+  it('completes a proof with only the needed lemmas, under unused names', async () => {
+    const found = await suggestion({});
+    expect(found).toMatchObject({ result: 'proved', states: 21, truncated: false });
+    expect(found.definitions.map(({ body }) => body).sort()).toEqual([
+      String.raw`TypeOK /\ Bounded /\ Lemma2 /\ Lemma3`,
+      'x <= Max',
+      'x >= y',
+    ]);
+  });
+
+  it('does not claim a proof for constants that violate the property', async () => {
+    const found = await suggestion({ scope: { any: ['Max'] } });
+    expect(found.result).toBe('finite');
+    expect(found.detail).toContain('Bounded is false in a reachable state, with Max = -');
+  });
+
+  it('suggests nothing for a false property', async () => {
+    expect(await suggestion({ properties: ['Lemma1'] })).toMatchObject({
+      result: 'violated',
+      definitions: [],
+    });
+  });
+
+  it('reports a truncated search and an incomplete result', async () => {
+    const cfg = { ...base.cfg, next: 'Double' };
+    const found = await suggestion({ cfg, properties: ['Related'] });
+    expect(found).toMatchObject({ result: 'incomplete', truncated: true });
+    expect(suggestionText(found)).toContain('do not suffice');
+  });
+
+  it('ends quietly at the time limit, and throws when interrupted', async () => {
+    const late = AbortSignal.abort(new DOMException('', 'TimeoutError'));
+    expect(await suggestion({}, late)).toMatchObject({ result: 'incomplete', definitions: [] });
+    await expect(suggestion({}, AbortSignal.abort(new Error('Ctrl-C')))).rejects.toThrow('Ctrl-C');
+  });
+
+  it('finds the lemma that an action property needs', async () => {
+    const search = await searchFor('Behind');
+    const limits = { timeoutMs: 60_000, memoryMb: 512, signal: new AbortController().signal };
+    await inTurns(search.prepare(), limits);
+    expect(await inTurns(search.conjecture(), limits)).toMatchObject([{ text: 'x >= y' }]);
+  });
+
+  it('prints formulas as they were parsed', async () => {
+    const { terms } = (await searchFor('Bounded')).shapes;
+    const bodies = formulas.map((_, i) => terms.evaluator.reader.named(`F${i}`)!.body);
+    expect(bodies.map((body) => terms.print(terms.resolve(atRoot(body))!))).toEqual(formulas);
+  });
+});
+
+it('inserts definitions at the end of the outermost module', () => {
+  const head =
+    '==== (*\n---- MODULE A ----\n(* (* *)\n====\n*) S == "====" \\* ====\n---- MODULE B ----\n====\n';
+  const tail = '======\nnotes\n====\n';
+  expect(withDefinitions(head + tail, 'L == TRUE')).toBe(`${head}\nL == TRUE\n${tail}`);
+});
+
+it('finds the same hitting sets as brute force', () => {
+  const random = new Random(1);
+  const positions = Array.from({ length: 64 }, (_, i) => i);
+  const pairs = positions.flatMap((i) => positions.slice(0, i).map((j) => [i, j]));
+  const bits = (): Int32Array => Int32Array.of(random.below(2 ** 32), random.below(2 ** 32));
+  for (let count = 3; count < 30; count++) {
+    const [target, rows] = [bits(), Array.from({ length: count }, bits)];
+    const hits = (set: number[]): boolean =>
+      rows.every((row) => set.some((i) => hasBit(row, i) !== hasBit(target, i)));
+    const found = hittingSets(target, rows, 2, Infinity);
+    const isCovered = (pair: number[]): boolean =>
+      found.some((set) => set.every((i) => pair.includes(i)));
+    expect(pairs.filter(isCovered)).toEqual(pairs.filter(hits));
+  }
+});
