@@ -1,7 +1,7 @@
 // Represents an arbitrary element of a set by unknowns. Soundness needs every element to be
 // representable (unless `maxSize` is set). Other values may be too, so callers assert membership.
 
-import { boundsOf } from '../logic/arithmetic.ts';
+import { atMost, boundsOf } from '../logic/arithmetic.ts';
 import { eq, ite } from '../logic/connectives.ts';
 import { integer, TRUE, type Expr, type Interval, type Sort } from '../logic/expr.ts';
 import { Untranslatable } from '../translation.ts';
@@ -11,7 +11,7 @@ import { equal, listedSet } from './equality.ts';
 import { makeSequence } from './functions.ts';
 import { elementLayouts, fromLayout, hasLayout, scalarsOf } from './layout.ts';
 import { filter, memoized, union, wholeSort } from './sets.ts';
-import type { Unknowns } from './unknowns.ts';
+import { BoundUnknowns, type Unknowns } from './unknowns.ts';
 import {
   asSort,
   constantElements,
@@ -98,6 +98,9 @@ function arbitrarySequence(elements: SetValue, slot: Slot): Value {
   const unknown = slot.child('length').unknown('Int');
   const { maxSize } = slot.unknowns;
   let length = maxSize === undefined ? unknown : integer(0);
+  // A negative length passes for <<>> in `Seq(S) \cup {<<>>}`, so a quantifier must not offer one.
+  if (slot.unknowns instanceof BoundUnknowns)
+    length = ite(atMost(integer(0), length), length, integer(0));
   for (let n = 1; n <= (maxSize ?? 0); n++)
     length = ite(eq(unknown, integer(n)), integer(n), length);
   return makeSequence(length, (index) => arbitrary(elements, slot.child('at', [index])));

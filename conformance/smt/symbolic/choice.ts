@@ -9,6 +9,7 @@ import {
   integer,
   nextId,
   TRUE,
+  truth,
   type Expr,
   type SmtSymbol,
   type Sort,
@@ -17,8 +18,8 @@ import { rewrite, substitute } from '../logic/rewrite.ts';
 import { Untranslatable } from '../translation.ts';
 import { firstMatch } from './conditional.ts';
 import { substituteValue } from './derivedSets.ts';
-import { elementLayouts, fromLayout, layoutText } from './layout.ts';
-import { emptySet, filter, isNonEmpty } from './sets.ts';
+import { elementLayouts, fromLayout, layoutText, scalarsOf, type Layout } from './layout.ts';
+import { emptySet, filter, some } from './sets.ts';
 import {
   constantText,
   isListed,
@@ -33,6 +34,11 @@ import {
 interface Candidate extends Part {
   /** Determines `value` as a function of `variables`. */
   readonly key: string;
+  /**
+   * The set is not empty. This must imply that `guard` has a solution even where the set is
+   * undefined, because the axiom of a choice is asserted whether or not the choice is evaluated.
+   */
+  readonly isPossible: Expr;
 }
 
 function byIndex(parts: readonly Part[]): Candidate | undefined {
@@ -42,6 +48,7 @@ function byIndex(parts: readonly Part[]): Candidate | undefined {
   const isAt = (_: Part, i: number): Expr => eq(index, integer(i));
   return {
     key: `one of ${texts.join()}`,
+    isPossible: anyOf(parts.map(({ guard }) => guard)),
     variables: [index],
     guard: anyOf(parts.map((part, i) => and(isAt(part, i), part.guard))),
     value: firstMatch(parts, isAt, ({ value }) => value),
@@ -62,7 +69,18 @@ function byLayout(set: SetValue): Candidate {
     (_, i) => (i === layouts.length - 1 ? TRUE : variable('Bool')),
     (layout) => fromLayout(layout, '', (_, sort) => variable(sort)),
   );
-  return { key: layouts.map(layoutText).join(), variables, guard: set.has(value), value };
+  const guard = set.has(value);
+  const isSolution = (element: Value, chosen: Layout): Expr => {
+    const actual = layouts.flatMap((layout, i) => [
+      ...(i === layouts.length - 1 ? [] : [truth(layout === chosen)]),
+      ...scalarsOf(element, layout),
+    ]);
+    return substitute(guard, new Map(variables.map((each, i) => [each, actual[i]!])));
+  };
+  const isPossible = some(set, (element) =>
+    anyOf(layouts.map((each) => isSolution(element, each))),
+  );
+  return { key: layouts.map(layoutText).join(), isPossible, variables, guard, value };
 }
 
 /** Replaces the largest subexpressions that do not depend on `variables` by numbered parameters. */
@@ -95,8 +113,12 @@ export class Choices {
     const isUnique = parts.length === 1 && isListed(parts);
     const value = isUnique
       ? parts[0]!.value
-      : this.#skolemize(byIndex(parts) ?? byLayout(candidates), isNonEmpty(candidates));
+      : this.#skolemize(byIndex(parts) ?? byLayout(candidates));
     if (value === undefinedValue) return value;
+    // Caches and merged sets exchange equal values, and one that is not a Skolem term may also
+    // occur where it is not in the domain.
+    const isPlain = isUnique || constantText(value) !== undefined;
+    if (isPlain && domain.parts(maxTableSize).length > 1) return value;
     // A copy, because the same value may be used where the choice is not defined.
     const chosen = { ...value };
     this.#chosenFrom.set(chosen, domain);
@@ -114,7 +136,7 @@ export class Choices {
     return maxSize <= 0 ? emptySet : { ...rest, maxSize };
   }
 
-  #skolemize({ key, variables, guard, value }: Candidate, isPossible: Expr): Value {
+  #skolemize({ key, variables, guard, value, isPossible }: Candidate): Value {
     const results = variables.map(({ sort }, i) => canonicalVariable(`result ${i}`, sort));
     const { template, parameters } = abstract(
       implies(isPossible, guard),

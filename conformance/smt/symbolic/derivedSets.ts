@@ -2,7 +2,7 @@
 
 import { plus } from '../logic/arithmetic.ts';
 import { and, anyOf, ite, not } from '../logic/connectives.ts';
-import { integer, type Expr } from '../logic/expr.ts';
+import { freshVariable, integer, type Expr } from '../logic/expr.ts';
 import { substitute, type Substitution } from '../logic/rewrite.ts';
 import { Untranslatable } from '../translation.ts';
 import { firstMatch } from './conditional.ts';
@@ -49,42 +49,56 @@ export function cardinality(set: SetValue): Expr {
   }, integer(0));
 }
 
-function substituteSet(set: SetValue, by: Substitution): SetValue {
+function replaceInSet(set: SetValue, by: Substitution, inward: Substitution): SetValue {
   if (set.range) return range(substitute(set.range.low, by), substitute(set.range.high, by));
   return makeSet({
-    has: (value) => substitute(set.has(value), by),
+    has: (value) => substitute(set.has(replaceIn(value, inward, inward)), by),
     parts: (limit) =>
       set.parts(limit).map(({ variables, guard, value }) => ({
         variables,
         guard: substitute(guard, by),
-        value: substituteValue(value, by),
+        value: replaceIn(value, by, inward),
       })),
   });
 }
 
-/** The replaced variables must not occur in anything that the result is later applied to. */
-export function substituteValue(value: Value, by: Substitution): Value {
+/** `inward` is applied to the arguments of sets and functions, and `by` to their results. */
+function replaceIn(value: Value, by: Substitution, inward: Substitution): Value {
   if (by.size === 0) return value;
   switch (value.kind) {
     case 'scalar':
       return scalar(substitute(value.expr, by));
     case 'set':
-      return substituteSet(value, by);
+      return replaceInSet(value, by, inward);
     case 'table':
-      return mapTable(value, (each) => substituteValue(each.value, by));
+      return mapTable(value, (each) => replaceIn(each.value, by, inward));
     case 'sequence': {
-      const at = (index: Expr): Value => substituteValue(value.at(index), by);
+      const at = (index: Expr): Value => replaceIn(value.at(substitute(index, inward)), by, inward);
       return { kind: 'sequence', length: substitute(value.length, by), at };
     }
     case 'function': {
-      const at = memoized((key) => substituteValue(value.at(key), by));
-      return { kind: 'function', domain: substituteSet(value.domain, by), at };
+      const at = memoized((key) => replaceIn(value.at(replaceIn(key, inward, inward)), by, inward));
+      return { kind: 'function', domain: replaceInSet(value.domain, by, inward), at };
     }
     case 'variant':
       return firstMatch(
         value.cases,
         ({ guard }) => substitute(guard, by),
-        (each) => substituteValue(each.value, by),
+        (each) => replaceIn(each.value, by, inward),
       );
   }
+}
+
+/**
+ * Sets and functions are evaluated on demand, possibly on arguments that contain the same variables.
+ * Swapping those with fresh ones keeps the substitution from capturing them.
+ */
+export function substituteValue(value: Value, by: Substitution): Value {
+  const [swap, outward] = [new Map<Expr, Expr>(), new Map<Expr, Expr>()];
+  for (const [variable, replacement] of by) {
+    const fresh = freshVariable(variable.sort);
+    swap.set(variable, fresh).set(fresh, variable);
+    outward.set(fresh, replacement);
+  }
+  return replaceIn(replaceIn(value, swap, swap), outward, new Map());
 }

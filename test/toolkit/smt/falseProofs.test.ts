@@ -1,0 +1,208 @@
+// Small specs that a careless translation would prove.
+import { readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { Untranslatable } from '../../../conformance/smt/translation.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+import {
+  engineVerdict,
+  orRefusal,
+  parse,
+  proofResult,
+  solverForTests,
+  translationOf,
+  type Parsed,
+} from './harness.ts';
+
+const tla = String.raw;
+const outside = 'applied outside its domain';
+
+/** Each has a value for x = 1 and none for x = 0. */
+const partial = [
+  [tla`[i \in 1..2 |-> 0][x]`, outside],
+  [tla`[i \in 1..100 |-> 0][x]`, outside],
+  [tla`SubSeq(<<0>>, 1, x)[1]`, outside],
+  [tla`(IF x = 1 THEN [a |-> 0] ELSE [b |-> 0]).a`, outside],
+  [tla`LET f[i \in 0..1] == IF i = 1 - x THEN 0 ELSE f[i - 1] IN f[0]`, outside],
+  [tla`Head(SubSeq(<<0>>, 1, x))`, 'the sequence is empty'],
+  [tla`Tail(SubSeq(<<0>>, 1, x))`, 'the sequence is empty'],
+  [tla`SubSeq(<<0>>, x, 1)`, 'SubSeq reaches outside'],
+  [tla`SubSeq(<<0>>, 1, 2 - x)`, 'SubSeq reaches outside'],
+  [tla`CHOOSE i \in 0..2 : i < x`, 'no element satisfies'],
+  [tla`CASE x = 1 -> 0`, 'no arm'],
+  [tla`ENABLED (CASE x = 1 -> x' = 0)`, 'no arm'],
+  [tla`0 \div x`, 'divisor'],
+  [tla`0 % x`, 'divisor'],
+  [tla`{i \div x : i \in 1..2}`, 'divisor'],
+  [tla`[<<1>> EXCEPT ![1] = @ \div x]`, 'divisor'],
+  [tla`LET q == 1 \div x IN (IF x = 1 THEN q ELSE 0) + q`, 'divisor'],
+  [tla`0 ^ x`, '0^0'],
+  [tla`2 ^ (x - 1)`, 'exponent is negative'],
+  [tla`Assert(x = 1, "")`, 'assertion fails'],
+  [tla`Mistyped(0) + 1`, 'not an integer'],
+  [tla`~Mistyped(TRUE)`, 'not a Boolean'],
+  [tla`Cardinality(Mistyped({}))`, 'not a set'],
+  [tla`UNION {Mistyped({})}`, 'not a set'],
+  [tla`DOMAIN Mistyped(<<>>)`, 'not a function'],
+  [tla`[Mistyped(<<1>>) EXCEPT ![1] = 0]`, 'not a function'],
+  [tla`Mistyped(<<1>>) @@ <<2>>`, 'not a function'],
+  [tla`Len([i \in x..1 |-> 0])`, 'not a sequence'],
+  [tla`Mistyped(0) = 0`, 'different types'],
+  [tla`Mistyped(0) \in 0..1`, 'different types'],
+  [tla`{a : <<a, b>> \in {SubSeq(<<0, 0>>, 1, x + 1)}}`, 'not a tuple'],
+] as const;
+
+interface Spec {
+  readonly type?: string;
+  readonly init?: string;
+  readonly next?: string;
+  readonly goal?: string;
+}
+
+/** The engine finds a violation in each. */
+const violated: Readonly<Record<string, Spec>> = {
+  'the next state leaves the type': { next: "x' = x + 1" },
+  'the next state has another shape': {
+    type: tla`x \in [a : {0}]`,
+    init: 'x = [a |-> 0]',
+    next: "x' = [a |-> 0, b |-> 0]",
+  },
+  'a CHOOSE from an empty set is never evaluated': {
+    next: tla`x' = IF x = 0 THEN 2 ELSE CHOOSE i \in 0..1 : i < x`,
+  },
+  'a CHOOSE among undefined values is never evaluated': {
+    next: tla`x' = IF x < 5 THEN x + 1 ELSE CHOOSE i \in {x, <<1>>[2]} : i < 1`,
+  },
+  'an element equals a choice that is never evaluated': {
+    next: tla`LET A == {1, 2}
+                  B == A \ {CHOOSE i \in A : TRUE}
+                  C == IF 1 \notin B THEN {1} ELSE {CHOOSE i \in B : i = 1}
+              IN x' = 2 * Cardinality(B \ C)`,
+  },
+  'two elements of one set of nested sets differ': {
+    next: tla`\E a, b \in {{{0, i}} : i \in 0..200} \cup SUBSET {} : x' = IF a = {{0}} /\ b # {} /\ ~(a \subseteq b) THEN 2 ELSE x`,
+  },
+  'each instance of \\A has its own witness': {
+    next: tla`\A i \in 0..1 : \E j \in 0..1 : x' = 2 /\ i = j`,
+  },
+  'an operator primes its argument': {
+    next: tla`x' = 2 /\ LET Grows(e) == e' > e IN Grows(x + 1)`,
+  },
+  'two instances have different substitutions': { next: "x' = Of(3)!Value - Of(1)!Value" },
+  'nested quantifiers share a definition': {
+    goal: tla`LET Top(i) == \A j \in 0..200 : j <= i IN \A k \in 0..200 : Top(k)`,
+  },
+};
+
+/** False for reasons that the engine cannot find in the cfg's instance. */
+const unprovable = [
+  tla`S # {}`,
+  tla`N >= 0`,
+  tla`\A a, b, c \in S : a = b \/ b = c \/ a = c`,
+  tla`\A a, b \in STRING : a = b`,
+  tla`(CHOOSE i \in 1..2 : TRUE) = 1`,
+  tla`\A s \in Seq({0}) : Len(s) < 50`,
+  tla`\E f \in [1..40 -> Seq({0}) \cup {<<>>}] : Len(f[1]) < 0`,
+];
+
+/** The expression, a part of the message, and the text at the reported place. */
+const refused = [
+  [tla`CHOOSE i : i = x`, 'CHOOSE without a set', 'CHOOSE'],
+  [tla`\E i : i = x`, tla`\E without a set`, tla`\E`],
+  [tla`\A i : i = x`, tla`\A without a set`, tla`\A`],
+  [tla`1 + Cardinality(S)`, 'Cardinality needs', 'Cardinality'],
+  [tla`IsFiniteSet(S)`, 'IsFiniteSet needs', 'IsFiniteSet'],
+  [tla`2 ^ N`, '^ needs an exponent', '2 ^'],
+  [tla`Len("ab")`, 'operators on strings', 'Len'],
+  [tla`ToString(x)`, 'ToString is unsupported', 'ToString'],
+  [tla`RandomElement({0, 1})`, 'RandomElement is unsupported', 'RandomElement'],
+  [tla`TLCGet(1)`, 'TLCGet is unsupported', 'TLCGet'],
+  [tla`CHOOSE T \in SUBSET S : TRUE`, 'CHOOSE among varying values', 'CHOOSE'],
+  [tla`SelectSeq([i \in 1..N |-> i], LAMBDA e : e > x)`, 'SelectSeq needs', 'SelectSeq'],
+  [tla`Down(N)`, 'the recursion of Down', 'Down(n - 1)'],
+  [tla`LET f[i \in 0..1] == 1 + f[i] IN f[0]`, 'the recursion of f', 'f[i]'],
+  [tla`Of(x + 1)!CanMove`, 'ENABLED within a refinement mapping', 'ENABLED'],
+  [tla`x' + 1`, 'x is used before it is assigned', "x' + 1"],
+] as const;
+
+const definitions: string[] = [];
+
+/** Adds the spec to the module and returns its cfg. */
+function declare({
+  type = tla`x \in 0..1`,
+  init = 'x = 0',
+  next = 'UNCHANGED x',
+  goal = 'x = x',
+}: Spec): string {
+  const n = definitions.length;
+  definitions.push(`Init${n} == ${init}\nNext${n} == ${next}\nInv${n} == (${type}) /\\ (${goal})`);
+  return `INIT Init${n} NEXT Next${n} INVARIANT Inv${n} CONSTANTS N = 1 S = {s1, s2}`;
+}
+
+/** A step that evaluates the expression, but does not depend on its value. */
+const using = (expression: string): string => `x' = Len(<<(${expression})>>)`;
+
+const { folder, specIn } = writtenSpecs();
+const check = await solverForTests();
+const open = ['N', 'S'];
+
+describe.skipIf(!hasJava)('the translation', () => {
+  let spec: Parsed;
+  beforeAll(async () => {
+    await specIn('Inner', "VARIABLE v\nValue == v\nCanMove == ENABLED (v' = 0)");
+    const header = tla`EXTENDS Integers, Sequences, FiniteSets, TLC
+CONSTANTS N, S
+VARIABLE x
+Mistyped(e) == IF x = 1 THEN e ELSE "text"
+RECURSIVE Down(_)
+Down(n) == IF n = 0 THEN 0 ELSE Down(n - 1)
+Of(e) == INSTANCE Inner WITH v <- e`;
+    spec = await parse(await specIn('Cases', [header, ...definitions].join('\n')));
+  });
+  const result = (cfg: string): Promise<string> =>
+    proofResult(translationOf(spec, cfg, open), check);
+
+  for (const [expression, reason] of partial) {
+    const unguarded = declare({ next: using(expression) });
+    const guarded = declare({ next: tla`x > 0 /\ ${using(expression)}` });
+    it(`needs a guard for ${expression}`, async () => {
+      expect(await engineVerdict(spec, unguarded)).toBe('error');
+      expect(await result(unguarded)).toContain(reason);
+      expect(await result(guarded)).toBe('proved');
+    });
+  }
+
+  for (const place of ['type', 'init', 'goal']) {
+    const cfg = declare({ [place]: tla`x \in 0..1 /\ <<0>>[x] = 0` });
+    it(`requires the ${place} to be defined`, async () => {
+      expect(await result(cfg)).toContain(outside);
+    });
+  }
+
+  for (const [title, each] of Object.entries(violated)) {
+    const cfg = declare(each);
+    it(`finds the violation when ${title}`, async () => {
+      expect(await engineVerdict(spec, cfg)).toBe('violated');
+      expect(await result(cfg)).toMatch(/^(initiation|consecution) fails/);
+    });
+  }
+
+  for (const goal of unprovable) {
+    const cfg = declare({ goal });
+    it(`does not prove ${goal}`, async () => {
+      expect(await result(cfg)).not.toBe('proved');
+    });
+  }
+
+  for (const [expression, message, text] of refused) {
+    const cfg = declare({ next: using(expression) });
+    it(`refuses ${expression} by name and place`, () => {
+      const refusal = orRefusal(() => translationOf(spec, cfg, open));
+      if (!(refusal instanceof Untranslatable)) return expect.unreachable('it was translated');
+      expect(refusal.message).toContain(message);
+      const { module, line, column } = refusal.span!;
+      const lines = readFileSync(`${folder}/${module}.tla`, 'utf8').split('\n');
+      expect(lines[line - 1]!.slice(column - 1, column - 1 + text.length)).toBe(text);
+    });
+  }
+});

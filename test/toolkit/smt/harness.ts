@@ -1,0 +1,103 @@
+// Runs the engine and the solver on one parsed module, which holds many cases to save starts of SANY.
+import { afterAll } from 'vitest';
+import { explore } from '../../../conformance/engine/explore.ts';
+import type { Program } from '../../../conformance/engine/program.ts';
+import { readProgram } from '../../../conformance/engine/readProgram.ts';
+import { NoValue } from '../../../conformance/engine/refused.ts';
+import { openSolver, type Answer } from '../../../conformance/prove/solver/solver.ts';
+import { translate } from '../../../conformance/smt/translate.ts';
+import { Untranslatable, type Translation } from '../../../conformance/smt/translation.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+import { readExport } from '../../../conformance/spec/loadSpec.ts';
+import { exportXml } from '../../../conformance/spec/sany.ts';
+import type { SpecSyntax } from '../../../conformance/spec/syntax.ts';
+
+export const isLong = process.env['BISIM_LONG'] === '1';
+
+export function seeds(inLongTier: number): number[] {
+  const first = Number(process.env['BISIM_SEED'] ?? 1);
+  return Array.from({ length: isLong ? inLongTier : 1 }, (_, i) => first + i);
+}
+
+export type Check = (script: string) => Promise<Answer>;
+
+/** The solver is closed after the file's tests. */
+export async function solverForTests(rlimit = 200_000): Promise<Check> {
+  const solver = await openSolver();
+  afterAll(solver.close);
+  return (script) => solver.check(script, { rlimit });
+}
+
+export interface Parsed {
+  readonly module: string;
+  readonly syntax: SpecSyntax;
+}
+
+export async function parse(module: string): Promise<Parsed> {
+  return { module, syntax: readExport(await exportXml({ module })) };
+}
+
+/** The order of strings affects only CHOOSE, and a proof must hold for any. */
+export async function programOf({ module, syntax }: Parsed, cfgText: string): Promise<Program> {
+  return (await readProgram({ module, cfgText, stringOrder: [] }, syntax)).program;
+}
+
+export function unlessUndefined<T>(evaluate: () => T): T | undefined {
+  try {
+    return evaluate();
+  } catch (error) {
+    if (error instanceof NoValue) return undefined;
+    throw error;
+  }
+}
+
+export function orRefusal<T>(run: () => T): T | Untranslatable {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof Untranslatable) return error;
+    throw error;
+  }
+}
+
+export async function engineVerdict(spec: Parsed, cfgText: string): Promise<string> {
+  const program = await programOf(spec, cfgText);
+  return unlessUndefined(() => explore(program, { checkDeadlock: false }).verdict) ?? 'error';
+}
+
+/** Takes the invariants and properties from the cfg. */
+export function translationOf(
+  spec: Parsed,
+  cfgText: string,
+  open: readonly string[] = [],
+): Translation {
+  const cfg = parseCfg(cfgText);
+  const { invariants, properties } = cfg;
+  return translate({ syntax: spec.syntax, cfg, invariants, properties, open });
+}
+
+/**
+ * `proved`, or what is wrong with the first obligation that fails. Unlike `prove`, this has neither
+ * the engine nor the checks for vacuity to catch a wrong translation.
+ */
+export async function proofResult({ obligations }: Translation, check: Check): Promise<string> {
+  for (const { kind, queries } of obligations)
+    for (const query of queries) {
+      const answer = await check(query.script());
+      if (answer === 'unknown') return answer;
+      if (answer === 'sat') return query.undefinedAt?.reason ?? `${kind} fails`;
+    }
+  return 'proved';
+}
+
+export class Tally {
+  readonly counts: Record<string, number> = {};
+
+  add(outcome: string): void {
+    this.counts[outcome] = this.of(outcome) + 1;
+  }
+
+  of(outcome: string): number {
+    return this.counts[outcome] ?? 0;
+  }
+}
