@@ -14,8 +14,6 @@ export interface Settings {
 const z3Defaults: Options = {
   // Z3's default tactic switches methods on timers, so its answers depend on the machine's load.
   'combined_solver.ignore_solver1': true,
-  // Otherwise an outer variable's only trigger is its set membership, which causes matching loops.
-  'smt.pull_nested_quantifiers': true,
 };
 
 const strategies: Readonly<Record<SolverProgram['name'], readonly Options[]>> = {
@@ -23,7 +21,7 @@ const strategies: Readonly<Record<SolverProgram['name'], readonly Options[]>> = 
     { 'smt.qi.eager_threshold': 2 },
     { 'smt.qi.eager_threshold': 1, 'smt.arith.solver': 2 },
     { 'smt.ematching': false },
-    { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 1, 'smt.pull_nested_quantifiers': false },
+    { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 1 },
   ],
   cvc5: [{ 'enum-inst': true }, { 'nl-ext-tplanes': true }, { 'finite-model-find': true }],
 };
@@ -43,5 +41,6 @@ export function preamble({ name }: SolverProgram, { rlimit, strategy = 0 }: Sett
     ...strategies[name][strategy],
   };
   const lines = Object.entries(options).map(([key, value]) => `(set-option :${key} ${value})\n`);
-  return lines.join('') + (name === 'cvc5' ? '(set-logic ALL)\n' : '');
+  // Z3's library creates its solver before the first command, and some options apply only to a new one.
+  return lines.join('') + (name === 'cvc5' ? '(set-logic ALL)\n' : '(reset-assertions)\n');
 }

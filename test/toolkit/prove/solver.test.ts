@@ -60,6 +60,14 @@ it('spends the same resources on a query whatever ran before it', async () => {
   expect(await cost(0)).toBe(first);
 });
 
+it('applies the options that Z3 reads only when it creates a solver', async () => {
+  const matchingLoop = `(declare-fun p (Int) Bool)(declare-fun f (Int) Int)(declare-fun g (Int) Int)
+    (assert (forall ((x Int)) (! (=> (p x) (and (p (f x)) (p (g x)))) :pattern ((p x)))))(assert (p 0))`;
+  const script = matchingLoop + pigeonhole(3);
+  expect(await wasm.check(script, settings)).toBe('unsat');
+  expect(await wasm.check(script, { ...settings, strategy: 3 })).toBe('unknown');
+});
+
 it('stops a running query when the signal is aborted', async () => {
   const controller = new AbortController();
   const solver = new Solver(wasm.program, controller.signal);
