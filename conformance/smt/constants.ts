@@ -12,17 +12,26 @@ import { Evaluator, type Environment, type StateReader } from './evaluate/evalua
 import { Names, type Closure } from './evaluate/scope.ts';
 import { standardRules } from './evaluate/standardModules.ts';
 import { atomText, describeType, generalize } from './generalize.ts';
+import { definitionNamed } from './lemmas.ts';
 import { allOf } from './logic/connectives.ts';
 import { TRUE, type Expr } from './logic/expr.ts';
 import { Atoms } from './symbolic/atoms.ts';
 import { Choices } from './symbolic/choice.ts';
-import { constantElements, maxListSize, type SetValue, type Value } from './symbolic/value.ts';
+import {
+  constantElements,
+  isListed,
+  maxListSize,
+  type SetValue,
+  type Value,
+} from './symbolic/value.ts';
 import { Untranslatable, type ConstantScope, type TranslationInput } from './translation.ts';
 import { TypedValues, typeFacts } from './typeFacts.ts';
 
 const rules = new Map(
   Object.entries({ ...builtinRules, ...binderRules, ...standardRules, ENABLED: enabled }),
 );
+
+const standardSets = ['Nat', 'Int', 'Seq'];
 
 const noState: StateReader = (name) => {
   throw new Untranslatable(`a constant expression depends on the variable ${name}`);
@@ -39,6 +48,11 @@ export function createEnvironment(
   openConstant: (name: string) => Value = withoutValue,
 ): Environment {
   const { syntax } = reader;
+  for (const { name, kind, value } of declaredEntries(syntax, cfg))
+    if (kind === '<-' && reader.named(value) === undefined)
+      throw new Untranslatable(
+        `the cfg replaces ${name} by ${value}, which the spec does not define`,
+      );
   const isVariable = (id: string): boolean => syntax.definition(id)?.kind === 'variable';
   const names = new Names(declaredIn(reader, syntax, cfg).declared, isVariable);
   const [choices, definedness] = [new Choices(), new Definedness()];
@@ -64,14 +78,31 @@ function cfgValues(reader: TermReader, cfg: Cfg): ReadonlyMap<string, Value> {
 const declaredEntries = (syntax: SpecSyntax, cfg: Cfg): readonly CfgConstant[] =>
   cfg.constants.filter(({ name, module }) => module !== undefined || syntax.named(name));
 
-/** Leaves out operators, and single strings and model values, which only serve as names. */
+function isUnboundedSet(reader: TermReader, cfg: Cfg, name: string): boolean {
+  if (standardSets.includes(name)) return true;
+  const constants = cfg.constants.filter((each) => ![name, ...standardSets].includes(each.name));
+  const e = new Evaluator(createEnvironment(reader, { ...cfg, constants }), noState);
+  try {
+    const value = e.value(definitionNamed(reader, e.environment.names, name));
+    return value.kind === 'set' && !isListed(value.parts(maxListSize));
+  } catch (error) {
+    if (error instanceof Untranslatable) return false;
+    throw error;
+  }
+}
+
+/**
+ * Leaves out single strings and model values, which only serve as names. Of the overridden
+ * definitions it returns only those that bound a set for TLC, since any other changes the design.
+ */
 export function openableEntries(syntax: SpecSyntax, cfg: Cfg): string[] {
-  const values = cfgValues(new TermReader(syntax), cfg);
+  const reader = new TermReader(syntax);
+  const values = cfgValues(reader, cfg);
   const names = new Set(declaredEntries(syntax, cfg).map(({ name }) => name));
   return [...names].filter((name) => {
+    if (syntax.named(name)?.kind !== 'constant') return isUnboundedSet(reader, cfg, name);
     const value = values.get(name);
-    if (value === undefined) return syntax.named(name)?.kind !== 'constant';
-    return atomText(value) === undefined;
+    return value !== undefined && atomText(value) === undefined;
   });
 }
 
@@ -119,7 +150,9 @@ export class Constants {
       ...[...this.#guessed].map(([name, type]) => type.has(this.#typed.get(name))),
       ...assumed.map((each) => this.#assume(e, each)),
     ]);
-    this.scopes = entries.map((entry) => this.#scope(entry, open.includes(entry.name)));
+    const scopes = entries.map((entry) => this.#scope(entry, open.includes(entry.name)));
+    // A cfg may repeat an override for several modules.
+    this.scopes = [...new Map(scopes.map((each) => [JSON.stringify(each), each])).values()];
     if (openSets.some((each) => each.length > 0))
       this.notes.push(
         'Open sets of strings or model values overlap other constants and literals only if they do in the cfg.',

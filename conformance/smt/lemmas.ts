@@ -80,19 +80,16 @@ export function readInvariant(
   const { syntax } = reader;
   const variables = [...names.declared.variables.keys()].map((id) => syntax.definition(id)!.name);
   const formulaOf = (name: string): Closure => definitionNamed(reader, names, name);
-  const typesAll = (formulas: readonly Closure[]): boolean => {
-    const typed = typeFacts(names, formulas).map(({ name }) => name);
-    return variables.every((name) => typed.includes(name));
+  const countUntyped = (...others: string[]): number => {
+    const typed = typeFacts(names, [...invariants, ...others].map(formulaOf));
+    return variables.filter((variable) => !typed.some(({ name }) => name === variable)).length;
   };
-  const given = invariants.map(formulaOf);
-  const added = typesAll(given)
-    ? []
-    : syntax.visible
-        .filter(({ kind, arity }) => kind === 'operator' && arity === 0)
-        .map(({ name }) => name)
-        .filter((name) => typeInvariantName.test(name) && typesAll([...given, formulaOf(name)]))
-        .sort((a, b) => a.length - b.length)
-        .slice(0, 1);
+  const added = syntax.visible
+    .filter(({ kind, arity }) => kind === 'operator' && arity === 0)
+    .map(({ name }) => name)
+    .filter((name) => typeInvariantName.test(name) && countUntyped(name) < countUntyped())
+    .sort((a, b) => countUntyped(a) - countUntyped(b) || a.length - b.length)
+    .slice(0, 1);
   const lemmas = distinct(
     names,
     [...added, ...invariants].flatMap((name) => split(names, formulaOf(name), name)),

@@ -102,6 +102,12 @@ export function translate(input: TranslationInput): Translation {
   });
 }
 
-/** The entries of the cfg that are worth generalizing. Throws `Untranslatable`. */
-export const openableConstants = (syntax: SpecSyntax, cfg: Cfg): string[] =>
-  translating(() => openableEntries(syntax, cfg));
+/** The entries of the cfg that are worth generalizing; none if `translate` refuses the cfg itself. */
+export function openableConstants(syntax: SpecSyntax, cfg: Cfg): string[] {
+  try {
+    return translating(() => openableEntries(syntax, cfg));
+  } catch (error) {
+    if (error instanceof Untranslatable) return [];
+    throw error;
+  }
+}

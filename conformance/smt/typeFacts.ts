@@ -3,35 +3,61 @@
 import { located, type Evaluator } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure, type Names } from './evaluate/scope.ts';
 import { arbitrary, Slot } from './symbolic/arbitrary.ts';
+import { listedSet } from './symbolic/equality.ts';
+import { union } from './symbolic/sets.ts';
 import { powerSet } from './symbolic/typeSets.ts';
 import { FreeUnknowns } from './symbolic/unknowns.ts';
 import type { SetValue, Value } from './symbolic/value.ts';
 import { Untranslatable } from './translation.ts';
 
-export interface TypeFact {
+interface Constraint {
   /** A variable or constant. */
   readonly name: string;
   readonly relation: string;
   readonly operand: Closure;
+}
+
+export interface TypeFact {
+  readonly name: string;
+  /** At least one of them holds. */
+  readonly alternatives: readonly Constraint[];
   /** The lemma or assumption that has this conjunct. */
   readonly source: Closure;
 }
 
 const relations = ['\\in', '\\subseteq', '='];
 
+/** One entry for each disjunct; undefined where it does not constrain a name directly. */
+function constraintsIn(names: Names, formula: Closure): readonly (Constraint | undefined)[] {
+  const resolved = names.resolve(formula);
+  const [relation, operands] = [builtinOf(resolved) ?? '', operandsOf(resolved)];
+  if (relation === '\\lor') return operands.flatMap((each) => constraintsIn(names, each));
+  if (!relations.includes(relation)) return [undefined];
+  const { term } = names.resolve(operands[0]!);
+  if (term.kind !== 'variable' && term.kind !== 'constant') return [undefined];
+  return [{ name: term.name, relation, operand: operands[1]! }];
+}
+
 /** Equations come last, since they are more often lemmas than types. */
 export function typeFacts(names: Names, formulas: readonly Closure[]): readonly TypeFact[] {
   const facts = formulas.flatMap((source) =>
     names.conjuncts(source).flatMap((conjunct): TypeFact[] => {
-      const relation = builtinOf(conjunct) ?? '';
-      if (!relations.includes(relation)) return [];
-      const [left, right] = operandsOf(conjunct);
-      const { term } = names.resolve(left!);
-      if (term.kind !== 'variable' && term.kind !== 'constant') return [];
-      return [{ name: term.name, relation, operand: right!, source }];
+      const alternatives = constraintsIn(names, conjunct);
+      if (!alternatives.every((each) => each !== undefined)) return [];
+      const { name } = alternatives[0]!;
+      return alternatives.every((each) => each.name === name)
+        ? [{ name, alternatives, source }]
+        : [];
     }),
   );
-  return facts.sort((a, b) => Number(a.relation === '=') - Number(b.relation === '='));
+  const rank = ({ alternatives }: TypeFact): number =>
+    Number(alternatives.every(({ relation }) => relation === '='));
+  return facts.sort((a, b) => rank(a) - rank(b));
+}
+
+function allowedBy(e: Evaluator, { relation, operand }: Constraint): SetValue {
+  if (relation === '=') return listedSet([e.value(operand)]);
+  return relation === '\\in' ? e.set(operand) : powerSet(e.set(operand));
 }
 
 /** Creates values on demand, because one type may depend on another name. */
@@ -67,12 +93,11 @@ export class TypedValues {
       arbitrary(set, new Slot(new FreeUnknowns(e.environment.atoms.maxSize), name));
     let failure: Untranslatable | undefined;
     for (const fact of this.facts.filter((each) => each.name === name)) {
-      const { relation, operand } = fact;
+      const { alternatives } = fact;
       try {
-        const value = located(operand.term.span, () => {
-          if (relation === '=') return e.value(operand);
-          return elementOf(relation === '\\in' ? e.set(operand) : powerSet(e.set(operand)));
-        });
+        const value = located(alternatives[0]!.operand.term.span, () =>
+          elementOf(union(alternatives.map((each) => allowedBy(e, each)))),
+        );
         this.usedFacts.set(name, fact);
         return value;
       } catch (error) {

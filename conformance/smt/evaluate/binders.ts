@@ -135,7 +135,11 @@ const recursiveFunction: Rule = (e, [body], whole) => {
   const evaluate = (key: Value): Value =>
     limitRecursion(self.name, () => e.value(withName(bound.bind(body!, key), self, f)));
   const valueAt = memoized((key) => e.definedness.unchecked(() => evaluate(key)));
-  const at = (key: Value): Value => firstMatch(keys, (each) => equal(key, each), valueAt);
+  // A key such as `S \ {CHOOSE x \in S : TRUE}` is known to shrink, but not to differ from `S`.
+  const at = (key: Value): Value =>
+    key.kind === 'set' && key.maxSize !== undefined
+      ? valueAt(key)
+      : firstMatch(keys, (each) => equal(key, each), valueAt);
   const f: Value = { kind: 'function', domain: bound.set, at };
   keys.forEach(evaluate);
   return makeFunction(bound.set, at);
