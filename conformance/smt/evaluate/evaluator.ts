@@ -5,11 +5,13 @@ import type { Span } from '../../spec/syntax.ts';
 import { integer, TRUE, type Expr } from '../logic/expr.ts';
 import { isStringSort, type Atoms } from '../symbolic/atoms.ts';
 import type { Choices } from '../symbolic/choice.ts';
-import { testCases } from '../symbolic/conditional.ts';
+import { firstMatch, testCases } from '../symbolic/conditional.ts';
+import { equal } from '../symbolic/equality.ts';
 import { asSequence, isSequence } from '../symbolic/functions.ts';
 import { asSet } from '../symbolic/sets.ts';
 import {
   asSort,
+  constantElements,
   hasSort,
   isOfKind,
   scalar,
@@ -19,6 +21,7 @@ import {
 } from '../symbolic/value.ts';
 import { Untranslatable } from '../translation.ts';
 import type { Condition, Definedness } from './definedness.ts';
+import { areSameSum, freeChoiceIn, maxFoldSize } from './folds.ts';
 import { builtinOf, operandsOf, type Closure, type Names } from './scope.ts';
 
 /** Returns the value of a variable of the root module. */
@@ -96,7 +99,7 @@ export class Evaluator {
       const { term } = closure;
       const definition = this.environment.names.unfold(closure);
       if (definition === undefined) return this.#primitive(closure);
-      if (term.kind !== 'call') return this.#cached(definition);
+      if (term.kind !== 'call') return this.#fold(closure, definition) ?? this.#cached(definition);
       return limitRecursion(term.operator.name, () => this.#cached(definition));
     });
   }
@@ -149,6 +152,29 @@ export class Evaluator {
     this.#cache.set(closure, entry);
     definedness.add(entry.conditions ?? []);
     return entry.result;
+  }
+
+  /** Evaluates a LET once for each element that it may choose from a fixed set: see folds.ts. */
+  #fold(whole: Closure, { scope }: Closure): Value | undefined {
+    const choice = freeChoiceIn(whole.term);
+    if (choice === undefined) return undefined;
+    const { definedness } = this;
+    const set = definedness.collect(() => this.set({ term: choice.set, scope }));
+    const elements = constantElements(set.result, maxFoldSize) ?? [];
+    if (elements.length < 2 || set.conditions.length > 0) return undefined;
+    const results = elements.map((result) => {
+      const body = this.environment.names.unfold(whole)!;
+      // Through the cache, so that the name is evaluated again under a prime.
+      this.#cache.set(body.scope.names.get(choice.id) as Closure, { result, conditions: [] });
+      return this.value(body);
+    });
+    if (areSameSum(results)) return results[0];
+    const chosen = this.value(scope.names.get(choice.id) as Closure);
+    return firstMatch(
+      elements,
+      (each) => equal(chosen, each),
+      (_, i) => results[i]!,
+    );
   }
 
   #primitive(closure: Closure): Value {

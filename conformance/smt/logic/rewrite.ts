@@ -69,7 +69,14 @@ function quantify(op: 'forall' | 'exists', variables: readonly Expr[], body: Exp
   if (used.length === 0) return body;
   const bound = used.map(({ sort }, i) => canonicalVariable('bound', sort, body.height + i + 1));
   const renamed = substitute(body, new Map(used.map((each, i) => [each, bound[i]!])));
-  return node(op, 'Bool', [renamed, ...bound]);
+  // Merged with a directly nested quantifier, the variables get more selective triggers.
+  const [junction, join] = op === 'forall' ? ['or', anyOf] : ['and', allOf];
+  const operands = renamed.op === junction ? renamed.args : [renamed];
+  const nested = operands.findLast((each) => each.op === op);
+  if (nested === undefined) return node(op, 'Bool', [renamed, ...bound]);
+  const [inner, ...innerBound] = nested.args;
+  const merged = join(operands.map((each) => (each === nested ? inner! : each)));
+  return node(op, 'Bool', [merged, ...bound, ...innerBound]);
 }
 
 export const forall = (variables: readonly Expr[], body: Expr): Expr =>
