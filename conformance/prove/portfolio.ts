@@ -13,6 +13,8 @@ const firstRlimit = 200_000;
 export interface Attempt extends Settings {
   /** The lemmas to assume, if not all. */
   readonly lemmas?: readonly string[];
+  /** See `Query.script`. */
+  readonly isSelective?: boolean;
 }
 
 /** One limit for each round. Raising the highest leaves the earlier rounds cached. */
@@ -35,6 +37,7 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
     rlimit,
     strategy,
   }));
+  full.unshift({ rlimit, strategy: 0, isSelective: true });
   if (kind === 'initiation') return full;
   const withGoal = (others: readonly string[]): string[] =>
     lemmas.filter((name) => name === goal || others.includes(name));
@@ -63,10 +66,13 @@ export async function decide(
   attempts: readonly Attempt[],
   answers: Answers,
 ): Promise<Answer> {
-  const scripts = new Map<Attempt['lemmas'], string>();
-  for (const { lemmas, ...settings } of attempts) {
-    const script = scripts.get(lemmas) ?? query.script(lemmas);
-    scripts.set(lemmas, script);
+  const tried = new Set<string>();
+  for (const { lemmas, isSelective, ...settings } of attempts) {
+    const script = query.script(lemmas, isSelective);
+    // Without open sets, the trigger hints change nothing.
+    const key = JSON.stringify([lemmas, settings]) + script;
+    if (tried.has(key)) continue;
+    tried.add(key);
     const answer = await answers.check(script, settings);
     if (answer === 'unsat' || (answer === 'sat' && lemmas === undefined)) return answer;
   }

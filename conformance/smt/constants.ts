@@ -141,6 +141,7 @@ export class Constants {
       names.conjuncts({ term: reader.term(body!), scope: names.root }),
     );
     this.#typed = new TypedValues(
+      'constant',
       typeFacts(names, assumed),
       () => e,
       (name) => this.#guessType(name, syntax),

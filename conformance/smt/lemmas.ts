@@ -106,7 +106,12 @@ export function readInvariant(
       )
     );
   };
-  const values: TypedValues = new TypedValues(typeFacts(names, preferred), () => e, untyped);
+  const values: TypedValues = new TypedValues(
+    'variable',
+    typeFacts(names, preferred),
+    () => e,
+    untyped,
+  );
   const e = new Evaluator(environment, values.get);
   const state = new Map(variables.map((name) => [name, values.get(name)]));
   const used = new Set([...values.usedFacts.values()].map(({ source }) => source));

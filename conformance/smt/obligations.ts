@@ -180,7 +180,8 @@ export class Obligations {
     };
     return [
       {
-        script: (lemmas) => new Script([...premises(lemmas), simplified]).text,
+        script: (lemmas, isSelective) =>
+          new Script([...premises(lemmas), simplified], [], isSelective).text,
         findModel: (send) => findModel([...premises(), simplified], subject, send),
       },
     ];

@@ -58,8 +58,9 @@ export interface Query {
   /**
    * Deterministic declarations and assertions, without options, `set-logic` or `check-sat`. With
    * `lemmas`, only those and the type lemmas are assumed, so `sat` refutes nothing.
+   * `isSelective` adds trigger hints, which help some queries and hinder others.
    */
-  script(lemmas?: readonly string[]): string;
+  script(lemmas?: readonly string[], isSelective?: boolean): string;
   /** Finds and shrinks a model, in an empty solver that has models enabled and a resource limit. */
   findModel(send: SendCommands): Promise<Model | 'unsat' | 'unknown'>;
 }

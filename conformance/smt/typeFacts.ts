@@ -67,6 +67,7 @@ export class TypedValues {
   readonly #pending = new Set<string>();
 
   constructor(
+    readonly kind: 'constant' | 'variable',
     readonly facts: readonly TypeFact[],
     readonly evaluator: () => Evaluator,
     /** Returns the type of a name without a usable fact, or throws. */
@@ -89,8 +90,9 @@ export class TypedValues {
   };
 
   #create(e: Evaluator, name: string): Value {
+    const { maxSize } = e.environment.atoms;
     const elementOf = (set: SetValue): Value =>
-      arbitrary(set, new Slot(new FreeUnknowns(e.environment.atoms.maxSize), name));
+      arbitrary(set, new Slot(new FreeUnknowns(maxSize, this.kind === 'constant'), name));
     let failure: Untranslatable | undefined;
     for (const fact of this.facts.filter((each) => each.name === name)) {
       const { alternatives } = fact;

@@ -16,6 +16,8 @@ export interface SmtSymbol {
   /** For readers of a script; need not be unique. */
   readonly name: string;
   readonly sort: Sort;
+  /** It represents a constant of the spec. This affects only the choice of triggers. */
+  readonly isConstant?: boolean;
   /** Used only to expand quantifiers. The formulas must assert the bounds themselves. */
   readonly bounds?: Interval | undefined;
   /** A fact about an application, asserted wherever that application occurs. */

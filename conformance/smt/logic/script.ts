@@ -3,6 +3,7 @@
 
 import { freshVariable, isQuantifier, type Expr, type SmtSymbol, type Sort } from './expr.ts';
 import { forall, substitute } from './rewrite.ts';
+import { excludedTriggers } from './triggers.ts';
 
 const plain = (name: string): string => name.replace(/[^A-Za-z0-9.]/g, '').slice(0, 40);
 
@@ -41,7 +42,11 @@ export class Script {
   #names = 0;
 
   /** `mentioned` expressions are not asserted, but later commands may use them. */
-  constructor(assertions: readonly Expr[], mentioned: readonly Expr[] = []) {
+  constructor(
+    assertions: readonly Expr[],
+    mentioned: readonly Expr[] = [],
+    readonly isSelective = false,
+  ) {
     const asserted = [...assertions, ...axiomsOf([...assertions, ...mentioned])];
     for (const each of [...asserted, ...mentioned]) {
       if (each.free.length > 0) throw new Error('an SMT formula has a free variable');
@@ -81,10 +86,16 @@ export class Script {
     if (typeof literal === 'bigint') return integerText(literal);
     if (literal !== undefined) return String(literal);
     if (op === 'variable') return this.#name('x');
-    if (isQuantifier(op))
-      return `(${op} ${this.#parameters(args.slice(1))} ${this.textOf(args[0]!)})`;
+    if (isQuantifier(op)) return `(${op} ${this.#parameters(args.slice(1))} ${this.#body(expr)})`;
     const operands = args.map((each) => this.textOf(each));
     return applicationText(symbol === undefined ? op : this.#symbol(symbol, args), operands);
+  }
+
+  #body(quantifier: Expr): string {
+    const body = this.textOf(quantifier.args[0]!);
+    if (!this.isSelective) return body;
+    const hints = excludedTriggers(quantifier).map((each) => `:no-pattern ${this.textOf(each)}`);
+    return hints.length === 0 ? body : applicationText('!', [body, ...hints]);
   }
 
   #name(hint: string): string {

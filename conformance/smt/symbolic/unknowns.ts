@@ -26,11 +26,15 @@ const signature = (name: string, args: readonly Expr[], sort: Sort): string =>
 export class FreeUnknowns implements Unknowns {
   readonly #symbols = new Map<string, SmtSymbol>();
 
-  constructor(readonly maxSize: number | undefined) {}
+  constructor(
+    readonly maxSize: number | undefined,
+    readonly isConstant = false,
+  ) {}
 
   get(name: string, args: readonly Expr[], sort: Sort, bounds?: Interval): Expr {
     const key = signature(name, args, sort);
-    const symbol = this.#symbols.get(key) ?? { id: nextId(), name, sort, bounds };
+    const { isConstant } = this;
+    const symbol = this.#symbols.get(key) ?? { id: nextId(), name, sort, bounds, isConstant };
     this.#symbols.set(key, symbol);
     return call(symbol, args);
   }
