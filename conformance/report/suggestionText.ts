@@ -25,7 +25,7 @@ export function suggestionText({
     ? `${grouped(states)} sampled reachable states (the search was truncated)`
     : `all ${grouped(states)} reachable states of the cfg's model`;
   return [
-    `Suggested lemmas, true in ${evidence}:`,
+    `Suggested ${definitions.length > 1 ? 'lemmas' : 'invariant'}, true in ${evidence}:`,
     definitionsText(definitions),
     `${invariant} ${statuses[result]} ${detail}.\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
   ].join('\n\n');

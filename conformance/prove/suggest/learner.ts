@@ -5,7 +5,9 @@ import type { Term } from '../../engine/term.ts';
 import type { Atom } from './atoms.ts';
 import type { Instance, Sample } from './instance.ts';
 import { excludes, Prefix, type Clause } from './prefix.ts';
+import { headOf } from './printTerm.ts';
 import type { Shapes, Sort } from './shapes.ts';
+import { subterms } from './terms.ts';
 
 export interface Candidate {
   readonly term: Term;
@@ -60,7 +62,15 @@ export function* usefulAtoms(
       return table.every((each) => typeof each === 'boolean');
     });
     const changes = values.map((each) => Number(each !== values[0])).join('');
-    const key = [changes, ...atom.params.map(({ sort }) => sorts.indexOf(sort))].join();
+    // `x > 1` and `x > Max` may agree only under the cfg.
+    const constants = subterms(atom.term)
+      .filter(({ kind }) => kind === 'constant')
+      .map(headOf);
+    const key = [
+      changes,
+      ...new Set(constants),
+      ...atom.params.map(({ sort }) => sorts.indexOf(sort)),
+    ].join();
     if (isDefined && changes.includes('1') && !useful.has(key)) useful.set(key, atom);
   }
   return [...useful.values()];

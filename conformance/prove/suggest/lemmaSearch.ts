@@ -153,8 +153,8 @@ export class LemmaSearch {
     this.#current?.reject(lemma);
   }
 
-  /** Takes a confirmed counterexample to the user's invariant or to the last conjecture. */
-  *learn(found: ProofCounterexample): Generator<void, void> {
+  /** Takes a confirmed counterexample to the user's invariant together with `lemmas`. */
+  *learn(found: ProofCounterexample, lemmas: readonly Candidate[]): Generator<void, void> {
     yield;
     const [instance, constants] = this.#instanceOf(found);
     const samples = found.steps.map(({ state }) => ({
@@ -162,7 +162,6 @@ export class LemmaSearch {
       state: instance.evaluator.variables.map((name) => parseValue(state[name]!)),
     }));
     const last = samples.at(-1);
-    const lemmas = this.#current?.lemmas ?? [];
     const broken = lemmas.filter(({ term }) => last && !satisfies(last, term));
     if (found.reachability === 'reachable') {
       if (broken.length === 0)

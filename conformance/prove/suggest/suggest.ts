@@ -103,16 +103,16 @@ class Rounds {
     return result;
   }
 
-  async #learn({ refutations }: Proof): Promise<void> {
+  async #learn({ refutations }: Proof, lemmas: readonly Candidate[]): Promise<void> {
     for (const { counterexample } of refutations)
-      await this.#run(this.search.learn(counterexample));
+      await this.#run(this.search.learn(counterexample, lemmas));
   }
 
   /** Throws if it finds no proof. */
   async complete(failed: Proof): Promise<Finding> {
     const { search } = this;
     await this.#run(search.prepare());
-    await this.#learn(failed);
+    await this.#learn(failed, []);
     const first = await this.#run(search.firstLemmas());
     if (first.length > 0)
       this.best = { result: 'incomplete', detail: '', definitions: definitionsOf(search, first) };
@@ -128,7 +128,7 @@ class Rounds {
         this.best = { result: 'finite', detail, definitions };
       else if (lemmas.length > 0 && verdict === 'undecided' && this.best?.result !== 'finite')
         this.best = { result: 'unproved', detail, definitions };
-      if (verdict === 'refuted') await this.#learn(proof);
+      if (verdict === 'refuted') await this.#learn(proof, lemmas);
       else if (
         ++undecided === undecidedRoundsMax ||
         !(await this.#revise(proof, lemmas, definitions))

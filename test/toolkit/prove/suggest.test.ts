@@ -19,6 +19,8 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
+const limits = { timeoutMs: 60_000, memoryMb: 512, signal: new AbortController().signal };
+
 const formulas = String.raw`x - (y - 1) >= (x * 2) % 3
 (x = 1 \/ y # 2) /\ ~(x < -y) => (\E i, j \in 1 .. x : i = j)
 {(i \in {1}) : i \in {j \in 1 .. 2 : j > x}} \subseteq BOOLEAN
@@ -64,9 +66,9 @@ describe.skipIf(!hasJava)('suggest', () => {
     return suggest(request, await prove(request, { solver }), { solver, signal });
   }
 
-  const searchFor = async (property: string): Promise<LemmaSearch> =>
+  const searchFor = async (property: string, cfg = base.cfg): Promise<LemmaSearch> =>
     new LemmaSearch(
-      { ...base, properties: [property] },
+      { ...base, cfg, properties: [property] },
       await orderRules({ ...base.source, cfgText: '' }),
     );
 
@@ -108,9 +110,21 @@ describe.skipIf(!hasJava)('suggest', () => {
 
   it('finds the lemma that an action property needs', async () => {
     const search = await searchFor('Behind');
-    const limits = { timeoutMs: 60_000, memoryMb: 512, signal: new AbortController().signal };
     await inTurns(search.prepare(), limits);
     expect(await inTurns(search.conjecture(), limits)).toMatchObject([{ text: 'x >= y' }]);
+  });
+
+  it('replaces a lemma that only suits the cfg, however often it is refuted', async () => {
+    const search = await searchFor('Bounded', parseCfg('INIT Init NEXT Follow CONSTANT Max = 1'));
+    await inTurns(search.prepare(), limits);
+    const lemmas = await inTurns(search.conjecture(), limits);
+    expect(lemmas.map(({ text }) => text)).toContain('x <= 1');
+    const steps = ['0', '1', '2'].map((x) => ({ args: [], state: { x, y: '0' } }));
+    const found = { title: '', confirmed: true, constants: { Max: '2' }, overrides: {}, steps };
+    for (let i = 0; i < 2; i++)
+      await inTurns(search.learn({ ...found, reachability: 'reachable' }, lemmas), limits);
+    const revised = await inTurns(search.conjecture(), limits);
+    expect(revised.map(({ text }) => text)).toContain('x <= Max');
   });
 
   it('prints formulas as they were parsed', async () => {
