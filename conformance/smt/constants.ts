@@ -13,7 +13,7 @@ import { Names, type Closure } from './evaluate/scope.ts';
 import { standardRules } from './evaluate/standardModules.ts';
 import { atomText, describeType, generalize } from './generalize.ts';
 import { definitionNamed } from './lemmas.ts';
-import { allOf } from './logic/connectives.ts';
+import { allOf, implies } from './logic/connectives.ts';
 import { TRUE, type Expr } from './logic/expr.ts';
 import { Atoms } from './symbolic/atoms.ts';
 import { Choices } from './symbolic/choice.ts';
@@ -176,7 +176,9 @@ export class Constants {
   /** A proof without an assumption is also a proof with it. */
   #assume(e: Evaluator, assumption: Closure): Expr {
     try {
-      return e.boolean(assumption);
+      const { result, conditions } = e.definedness.collect(() => e.boolean(assumption));
+      // Where it is undefined, its arbitrary value must not rule out any constants.
+      return implies(allOf(conditions.map(({ formula }) => formula)), result);
     } catch (error) {
       if (!(error instanceof Untranslatable)) throw error;
       const { module, line } = assumption.term.span;

@@ -98,9 +98,7 @@ function branch(e: Evaluator, condition: Expr, then: () => Value, otherwise: () 
 
 /** SANY exports OTHER as a string. */
 export const armCondition = (e: Evaluator, condition: Closure): Expr =>
-  condition.term.kind === 'string' && condition.term.value === '$Other'
-    ? TRUE
-    : e.boolean(condition);
+  condition.term.kind === 'string' ? TRUE : e.boolean(condition);
 
 /** As in TLC, the first arm that applies is taken. */
 const cases: Rule = (e, [arm, ...others], whole) => {

@@ -1,7 +1,7 @@
 // Values that consist of a fixed number of scalars can be arguments of SMT functions.
 
 import { allOf, and } from '../logic/connectives.ts';
-import { FALSE, truth, type Expr, type Sort } from '../logic/expr.ts';
+import { countStep, FALSE, truth, type Expr, type Sort } from '../logic/expr.ts';
 import { testCases } from './conditional.ts';
 import { apply, domainOf, equal, listedSet } from './equality.ts';
 import {
@@ -22,10 +22,12 @@ export type Layout = Sort | readonly Entry<Layout>[];
 
 const maxLayouts = 64;
 
-export const layoutText = (layout: Layout): string =>
-  typeof layout === 'string'
+export function layoutText(layout: Layout): string {
+  countStep();
+  return typeof layout === 'string'
     ? layout
     : `[${layout.map(({ key, value }) => `${constantText(key)}:${layoutText(value)}`).join()}]`;
+}
 
 function tableLayouts(entries: Iterable<Entry>): readonly Layout[] | undefined {
   let layouts: (readonly Entry<Layout>[])[] = [[]];

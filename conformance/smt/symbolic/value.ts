@@ -5,7 +5,7 @@
 // emits an obligation that this case cannot occur.
 
 import { anyOf } from '../logic/connectives.ts';
-import { integer, placeholder, TRUE, type Expr, type Sort } from '../logic/expr.ts';
+import { integer, placeholder, tooLarge, TRUE, type Expr, type Sort } from '../logic/expr.ts';
 
 export interface Scalar {
   readonly kind: 'scalar';
@@ -135,6 +135,7 @@ export function constantElements(set: SetValue, limit: number): readonly Value[]
   return [...elements.keys()].sort(compareTexts).map((text) => elements.get(text)!);
 }
 
+const maxTextLength = 1_000_000;
 const constantTexts = new WeakMap<Value, string | undefined>();
 
 /** Two constants are equal exactly if their texts are. Undefined if not known to be constant. */
@@ -145,7 +146,9 @@ export function constantText(value: Value): string | undefined {
     return typeof literal === 'boolean' ? String(literal).toUpperCase() : literal?.toString();
   }
   if (!constantTexts.has(value)) constantTexts.set(value, compositeText(value));
-  return constantTexts.get(value);
+  const text = constantTexts.get(value);
+  if (text !== undefined && text.length > maxTextLength) throw tooLarge();
+  return text;
 }
 
 function compositeText(value: Value): string | undefined {

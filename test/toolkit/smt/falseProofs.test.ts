@@ -30,6 +30,7 @@ const partial = [
   [tla`SubSeq(<<0>>, 1, 2 - x)`, 'SubSeq reaches outside'],
   [tla`CHOOSE i \in 0..2 : i < x`, 'no element satisfies'],
   [tla`CASE x = 1 -> 0`, 'no arm'],
+  [tla`CASE x = 2 -> 0 [] OTHER -> 1 % x`, 'divisor'],
   [tla`ENABLED (CASE x = 1 -> x' = 0)`, 'no arm'],
   [tla`0 \div x`, 'divisor'],
   [tla`0 % x`, 'divisor'],
@@ -98,6 +99,8 @@ const violated: Readonly<Record<string, Spec>> = {
 const unprovable = [
   tla`S # {}`,
   tla`N >= 0`,
+  // TLC accepts the ASSUME for this value.
+  tla`N # -2`,
   tla`\A a, b, c \in S : a = b \/ b = c \/ a = c`,
   tla`\A a, b \in STRING : a = b`,
   tla`(CHOOSE i \in 1..2 : TRUE) = 1`,
@@ -119,6 +122,7 @@ const refused = [
   [tla`TLCGet(1)`, 'TLCGet is unsupported', 'TLCGet'],
   [tla`CHOOSE T \in SUBSET S : TRUE`, 'CHOOSE among varying values', 'CHOOSE'],
   [tla`SelectSeq([i \in 1..N |-> i], LAMBDA e : e > x)`, 'SelectSeq needs', 'SelectSeq'],
+  [tla`[t \in {Tree(40)} |-> 0]`, 'too large', '[t'],
   [tla`Down(N)`, 'the recursion of Down', 'Down(n - 1)'],
   [tla`LET f[i \in 0..1] == 1 + f[i] IN f[0]`, 'the recursion of f', 'f[i]'],
   [tla`Of(x + 1)!CanMove`, 'ENABLED within a refinement mapping', 'ENABLED'],
@@ -152,10 +156,13 @@ describe.skipIf(!hasJava)('the translation', () => {
     await specIn('Inner', "VARIABLE v\nValue == v\nCanMove == ENABLED (v' = 0)");
     const header = tla`EXTENDS Integers, Sequences, FiniteSets, TLC
 CONSTANTS N, S
+ASSUME N = -2 => 1 \div N # 0
 VARIABLE x
 Mistyped(e) == IF x = 1 THEN e ELSE "text"
 RECURSIVE Down(_)
 Down(n) == IF n = 0 THEN 0 ELSE Down(n - 1)
+RECURSIVE Tree(_)
+Tree(n) == IF n = 0 THEN 0 ELSE LET t == Tree(n - 1) IN <<t, t>>
 Of(e) == INSTANCE Inner WITH v <- e`;
     spec = await parse(await specIn('Cases', [header, ...definitions].join('\n')));
   });
