@@ -37,7 +37,7 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
     rlimit,
     strategy,
   }));
-  full.unshift({ rlimit, strategy: 0, isSelective: true });
+  full.unshift(...[full[0]!, full.at(-1)!].map((each) => ({ ...each, isSelective: true })));
   if (kind === 'initiation') return full;
   const withGoal = (others: readonly string[]): string[] =>
     lemmas.filter((name) => name === goal || others.includes(name));

@@ -22,6 +22,8 @@ const strategies: Readonly<Record<SolverProgram['name'], readonly Options[]>> = 
     { 'smt.qi.eager_threshold': 1, 'smt.arith.solver': 2 },
     { 'smt.ematching': false },
     { 'smt.qi.eager_threshold': 10, 'smt.random_seed': 1 },
+    // Relevancy filtering hides the terms of the goal's other conjuncts, which triggers often need.
+    { 'smt.qi.eager_threshold': 4, 'smt.arith.solver': 2, 'smt.relevancy': 0 },
   ],
   cvc5: [{ 'enum-inst': true }, { 'nl-ext-tplanes': true }, { 'finite-model-find': true }],
 };
