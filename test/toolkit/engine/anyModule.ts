@@ -119,16 +119,26 @@ const forms: Record<Type, readonly string[]> = {
 
 const isOperator = (type: Type) => /op$|^order$|^unary$/.test(type);
 
-class Writer {
+export interface Grammar {
+  readonly types: readonly Type[];
+  readonly leaves: typeof leaves;
+  readonly forms: typeof forms;
+}
+
+export class Writer {
   #names = 0;
 
-  constructor(private readonly numbers: Iterator<number>) {}
+  constructor(
+    private readonly numbers: Iterator<number>,
+    private readonly grammar: Grammar,
+  ) {}
 
   pick<T>(from: readonly T[]): T {
     return from[this.numbers.next().value % from.length]!;
   }
 
   expression(type: Type, scope: Scope): string {
+    const { leaves, forms } = this.grammar;
     const [family = ''] = type.split(' ');
     const own = scope.forms.filter(([of]) => of === type).map(([, form]) => form);
     const names = own.filter((form) => !form.includes('«'));
@@ -142,6 +152,7 @@ class Writer {
 
   filled(form: string, scope: Scope, type: Type = 'int'): string {
     const name = `v${++this.#names}`;
+    const { types } = this.grammar;
     const variables: Record<string, Type> = { T: type, E: type.slice(4), U: this.pick(types) };
     return form.replaceAll('$', name).replace(/«(.+?)»/g, (_, hole: string) => {
       const [wanted, bound] = hole.replace(/[TEU]/g, (each) => variables[each]!).split('/');
@@ -157,7 +168,7 @@ export interface DrawnModule {
   readonly constants: string;
 }
 
-function drawModule(w: Writer): DrawnModule {
+export function drawModule(w: Writer): DrawnModule {
   const known: (readonly [Type, string])[] = [];
   const line = (form: string, depth: number, ...more: (readonly [Type, string])[]) =>
     w.filled(form, { forms: [...known, ...more], depth });
@@ -230,11 +241,12 @@ function drawModule(w: Writer): DrawnModule {
   };
 }
 
-export const anyModule: fc.Arbitrary<DrawnModule> = fc
-  .noBias(fc.infiniteStream(fc.nat()))
-  .map((numbers) => drawModule(new Writer(numbers)));
+export const anyWriter = (grammar: Grammar): fc.Arbitrary<Writer> =>
+  fc.noBias(fc.infiniteStream(fc.nat())).map((numbers) => new Writer(numbers, grammar));
 
-const shared = {
+export const anyModule = anyWriter({ types, leaves, forms }).map(drawModule);
+
+export const shared = {
   State: 'CONSTANTS Nodes, Names, Leader, None\nVARIABLES x, y',
   Output: 'VARIABLES which, out',
   Tools: String.raw`EXTENDS Integers, Sequences, FiniteSets, Bags, TLC

@@ -1,0 +1,115 @@
+// No generated spec in which the engine finds a violation or an evaluation error is proved.
+import { describe, expect, it } from 'vitest';
+import { explore } from '../../../conformance/engine/explore.ts';
+import { Untranslatable } from '../../../conformance/smt/translation.ts';
+import { shared, type Writer } from '../engine/anyModule.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { constants, generate, grammar, header, scopes, variableTypes } from './grammar.ts';
+import {
+  isLong,
+  orRefusal,
+  parse,
+  programOf,
+  proofResult,
+  seeds,
+  solverForTests,
+  Tally,
+  translationOf,
+  unlessUndefined,
+  type Parsed,
+} from './harness.ts';
+
+const { specIn } = writtenSpecs();
+const check = await solverForTests(50_000);
+const tla = String.raw;
+
+/** X and Y are the types of the variables. */
+const actions = [
+  tla`«bool» /\ x' = «X» /\ UNCHANGED y`,
+  tla`x' = «X» /\ y' = «Y»`,
+  tla`x' \in «set X» /\ y' = y`,
+  tla`\E $ \in «set U» : «bool/U» /\ x' = «X/U» /\ y' = «Y/U»`,
+  tla`\E $ \in XSet§ : x' = $ /\ «bool/X» /\ UNCHANGED y`,
+  tla`IF «bool» THEN x' = «X» /\ y' = y ELSE y' = «Y» /\ x' = x`,
+  tla`y' = «Y» /\ CASE «bool» -> x' = «X» [] «bool» -> UNCHANGED x`,
+  tla`(x' = «X» \/ x' = «X») /\ y' \in YSet§ /\ («bool» = TRUE)'`,
+  tla`~ENABLED (x' \in «set X» /\ x' # x /\ y' = y) /\ y' = «Y» /\ x' = x`,
+  tla`<<x' = «X» /\ y' = «Y»>>_x`,
+];
+
+/** Most specs start in every state of the invariant, so that they are safe only if it is inductive. */
+function writeSpec(w: Writer, index: number): string {
+  const [xType, xSet, xSample = xSet] = w.pick(variableTypes);
+  const [yType, ySet, ySample = ySet] = w.pick(variableTypes);
+  const forms = [
+    [xType, 'x'],
+    [yType, 'y'],
+    ['int', 'N'],
+  ] as const;
+  const fill = (form: string): string =>
+    w.filled(
+      form.replace(/«.+?»/g, (hole) => hole.replace('X', xType).replace('Y', yType)),
+      { forms, depth: w.pick([0, 0, 1]) },
+    );
+  const literal = (type: string): string => w.expression(type, { forms: [], depth: 0 });
+  const predicate = fill(w.pick(grammar.forms['bool']!));
+  const goal = w.pick([
+    `x # ${literal(xType)}`,
+    `x = ${literal(xType)} => y # ${literal(yType)}`,
+    `x # ${literal(xType)} => (${predicate})`,
+  ]);
+  // An infinite type needs a bound for the engine. A finite one may be violated instead.
+  const isBounded = xSample !== xSet || ySample !== ySet || w.pick([true, false]);
+  return tla`XSet§ == ${xSample}
+YSet§ == ${ySample}
+Small§ == x \in XSet§ /\ y \in YSet§
+Types§ == x \in ${xSet} /\ y \in ${ySet}
+Goal§ == ${goal}
+Inv§ == Types§ /\ Goal§
+Init§ == Small§ /\ ${w.pick(['Goal§', 'Goal§', 'Goal§', `x = ${literal(xType)}`])}
+Next§ == ((${fill(w.pick(actions))}) \/ (${fill(w.pick(actions))}))${isBounded ? " /\\ Small§'" : ''}
+Steps§ == [][${w.pick(['TRUE', 'TRUE', fill("x' # «X»")])}]_y`.replaceAll('§', `${index}`);
+}
+
+async function classify(spec: Parsed, cfgText: string): Promise<string> {
+  const program = await programOf(spec, cfgText);
+  const found = unlessUndefined(() => explore(program, { checkDeadlock: false }));
+  if (found?.verdict !== 'ok') return found?.verdict ?? 'error';
+  return found.generated > found.distinct ? 'safe' : 'trivial';
+}
+
+describe.skipIf(!hasJava)('generated specs', () => {
+  it.each(seeds(13))(
+    'are proved only if they are safe, with BISIM_SEED=%i',
+    async (seed) => {
+      const texts = generate(seed, isLong ? 250 : 40, writeSpec);
+      await specIn('Tools', shared.Tools);
+      const body = [header, tla`ASSUME N >= 2 /\ Leader \in Nodes`, 'VARIABLES x, y', ...texts];
+      const spec = await parse(await specIn('Specs', body.join('\n')));
+      const tally = new Tally();
+      for (const [i, text] of texts.entries()) {
+        const cfgText = `INIT Init${i} NEXT Next${i} INVARIANT Inv${i} PROPERTY Steps${i} ${constants}`;
+        const kind = await classify(spec, cfgText);
+        tally.add(kind);
+        if (kind === 'trivial') continue;
+        for (const [scope, open] of Object.entries(scopes)) {
+          const translation = orRefusal(() => translationOf(spec, cfgText, open));
+          const result =
+            translation instanceof Untranslatable
+              ? 'refused'
+              : await proofResult(translation, check);
+          if (kind !== 'safe')
+            expect.soft(result, `${kind}, ${scope}:\n${text}\n`).not.toBe('proved');
+          if (['proved', 'refused', 'unknown'].includes(result))
+            tally.add(`${kind} ${scope} ${result}`);
+        }
+      }
+      if (isLong) console.log(JSON.stringify(tally.counts));
+      expect(tally.of('violated')).toBeGreaterThan(texts.length / 10);
+      expect(tally.of('safe fixed proved')).toBeGreaterThan(tally.of('safe') * 0.6);
+      expect(tally.of('safe open proved')).toBeGreaterThan(tally.of('safe') * 0.4);
+    },
+    900_000,
+  );
+});

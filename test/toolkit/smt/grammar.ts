@@ -1,0 +1,145 @@
+// Well-typed expressions within the translatable subset, some of them undefined. No value depends on
+// which element CHOOSE picks. See engine/anyModule.ts for the notation.
+import fc from 'fast-check';
+import { anyWriter, type Grammar, type Writer } from '../engine/anyModule.ts';
+
+const lines = (text: TemplateStringsArray): string[] => text.raw[0]!.trim().split(/\n\s*/);
+
+/** `fun` is a function on Nodes, `map` one on some integers, and `opt` may be None. */
+export const grammar: Grammar = {
+  types: [
+    'int',
+    'int',
+    'bool',
+    'str',
+    'model',
+    'opt int',
+    'rec int',
+    'fun int',
+    'map int',
+    'seq int',
+    'set int',
+    'set model',
+  ],
+  leaves: {
+    int: ['0', '1', '2', '-1'],
+    bool: ['TRUE', 'FALSE', '«int» < «int»'],
+    str: ['"a"', '"b"'],
+    model: ['Leader'],
+    opt: ['None', '«E»'],
+    rec: ['[a |-> «E», b |-> «int»]', '[a |-> «E»]'],
+    fun: ['[$ \\in Nodes |-> «E/model»]'],
+    map: ['«int» :> «E»', '«seq E»'],
+    set: ['{}', '{«E»}', '{«E», «E»}'],
+    seq: ['<<>>', '<<«E»>>', '<<«E», «E»>>'],
+    'int op': ['+', '-', 'Larger'],
+    order: ['<', '>', '<=', '>='],
+    'set op': ['\\cup', '\\cap', '\\'],
+    unary: ['Double'],
+  },
+  forms: {
+    any: lines`
+      IF «bool» THEN «T» ELSE «T»
+      CASE «bool» -> «T» [] «bool» -> «T»
+      CASE «bool» -> «T» [] OTHER -> «T»
+      LET $ == «U» IN «T/U»
+      Twice(LAMBDA $ : «T/T», «T»)
+      «fun T»[«model»]
+      «map T»[«int»]
+      «rec T».a
+      Head(«seq T»)
+      LET f$[$ \in 0..1] == IF $ = 0 \/ «bool/int» THEN «T/int» ELSE f$[$ - 1] IN f$[1]`,
+    int: lines`
+      «int» + «int»
+      «int» - «int»
+      «int» * «int»
+      («int» - «int») * Larger(«int», -«int»)
+      «int» \div Larger(«int», 0)
+      «int» % «int»
+      «int» ^ (IF «bool» THEN 0 ELSE 2)
+      «rec int».b
+      Cardinality(«set U»)
+      Len(«seq U»)
+      LET S$ == «set int» IN CHOOSE $ \in S$ : \A w$ \in S$ : w$ <= $
+      LET RECURSIVE R$(_) R$(S$) == IF S$ = {} THEN 0 ELSE LET $ == CHOOSE $ \in S$ : TRUE IN $ + R$(S$ \ {$}) IN R$(«set int» \cap 0..2)`,
+    bool: lines`
+      «int» «order» «int»
+      «U» = «U»
+      «U» # «U»
+      «bool» /\ ~«bool»
+      («bool» \/ «bool») = TRUE
+      «bool» => «bool»
+      «bool» <=> «bool»
+      «U» \in «set U»
+      «U» \notin «set U»
+      «int» \in Nat
+      «set U» \subseteq «set U»
+      «set U» \in SUBSET «set U»
+      «map U» \in Seq(«set U»)
+      «map U» \in [«set int» -> «set U»]
+      «rec U» \in [a : «set U», b : «set int»]
+      \A $ \in «set U» : «bool/U»
+      \E $ \in «set U» : «bool/U»
+      \A $ \in «set U» : \E w$ \in «set U» : $ # w$
+      \E <<$, w$>> \in «set U» \X «set U» : $ = w$
+      \E $ \in SUBSET «set model» : «bool/set model»
+      \A $ \in [Nodes -> {0, «int»}] : «bool/fun int»`,
+    model: lines`LET w$ == «model» IN CHOOSE $ \in «set model» : $ = w$`,
+    rec: ['[«T» EXCEPT !.a = «E», !.b = @ + 1]'],
+    fun: ['[«T» EXCEPT ![«model»] = Apply(LAMBDA $ : «E/E», @)]', '«model» :> «E» @@ «T»'],
+    map: lines`
+      [$ \in «set int» |-> «E/int»]
+      [«T» EXCEPT ![«int»] = «E»]
+      [«rec T» EXCEPT !.a[«int»] = «E»].a
+      «T» @@ «T»`,
+    set: lines`
+      «T» «set op» «T»
+      {$ \in «T» : «bool/E»}
+      {«E/U» : $ \in «set U»}
+      UNION {«T/U» : $ \in «set U»}
+      UNION «set T»`,
+    seq: lines`
+      Append(«T», «E»)
+      Tail(«T»)
+      «T» \o «T»
+      SubSeq(«T», «int», «int»)
+      SelectSeq(<<«E», «E»>>, LAMBDA $ : «bool/E»)
+      [$ \in 1..«int» |-> «E/int»]
+      [«T» EXCEPT ![«int»] = «E»]`,
+    'set int': ['«int»..«int»', 'DOMAIN «map U»'],
+    'set str': ['DOMAIN «rec int»'],
+    'set model': ['Nodes \\ «T»'],
+  },
+};
+
+export function generate<T>(
+  seed: number,
+  count: number,
+  write: (w: Writer, index: number) => T,
+): T[] {
+  return fc.sample(anyWriter(grammar), { seed, numRuns: count }).map(write);
+}
+
+export const header = 'EXTENDS Tools\nCONSTANTS N, Nodes, Leader, None';
+export const constants = 'CONSTANTS N = 2 Nodes = {m1, m2} Leader = m1 None = None';
+export const scopes = { fixed: [], open: ['N', 'Nodes'] } as const;
+
+/** A type of the grammar, a set for TypeOK, and a small subset if that set is large. */
+export const variableTypes: readonly (readonly [type: string, set: string, sample?: string])[] = [
+  ['int', '-1..N'],
+  ['int', 'Int', '-3..3'],
+  ['bool', 'BOOLEAN'],
+  ['str', '{"a", "b"}'],
+  ['model', 'Nodes'],
+  ['opt int', '0..N \\cup {None}'],
+  ['rec int', '[a : 0..N, b : 0..1] \\cup [a : 0..N]'],
+  ['fun int', '[Nodes -> 0..N]'],
+  ['map int', 'UNION {[D -> 0..1] : D \\in SUBSET (0..1)}'],
+  ['seq int', 'Seq(0..N)', '{<<>>, <<1>>, <<2, 0>>, <<0, 1, 2>>}'],
+  ['set int', 'SUBSET (0..N)'],
+  ['set model', 'SUBSET Nodes'],
+  ['fun set model', '[Nodes -> SUBSET Nodes]'],
+  ['set set model', 'SUBSET SUBSET Nodes'],
+  ['set rec int', 'SUBSET ([a : 1..N, b : {0}] \\cup [a : {1}])'],
+  ['set seq int', 'SUBSET Seq(0..N)', 'SUBSET {<<>>, <<1>>, <<2, 0>>}'],
+];

@@ -1,0 +1,123 @@
+// The translated actions allow every successor that TLC or the engine finds, and no other.
+import { readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { toTla } from '../../../conformance/engine/tlaValues.ts';
+import type { Value } from '../../../conformance/engine/value/value.ts';
+import { decodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
+import { readRecording } from '../../../conformance/model/recordedGraph.ts';
+import { loadInput } from '../../../conformance/prove/loadInput.ts';
+import type { Action } from '../../../conformance/smt/actions.ts';
+import { and, anyOf, not } from '../../../conformance/smt/logic/connectives.ts';
+import type { Expr } from '../../../conformance/smt/logic/expr.ts';
+import { Untranslatable, type State } from '../../../conformance/smt/translation.ts';
+import { drawModule, modelOf } from '../engine/anyModule.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { generate } from './grammar.ts';
+import { isLong, orRefusal, parse, programOf, seeds, solverForTests } from './harness.ts';
+import { allDefined, scriptOf, SymbolicSpec } from './symbolicSpec.ts';
+
+const { folder, specIn } = writtenSpecs();
+const check = await solverForTests(5_000_000);
+
+interface Node {
+  readonly name: string;
+  readonly pinned: Expr;
+  readonly successors: readonly State[];
+}
+
+async function expectSuccessors(
+  spec: SymbolicSpec,
+  actions: readonly Action[],
+  { name, pinned, successors }: Node,
+): Promise<void> {
+  const steps = actions.flatMap((action) => action.steps);
+  for (const [i, next] of successors.entries()) {
+    const taken = steps.map(({ guard, assigned }) => and(guard, spec.allEqual(assigned, next)));
+    expect(await check(scriptOf(pinned, anyOf(taken))), `edge ${i} of ${name}`).toBe('sat');
+  }
+  const others = steps.map(({ guard, assigned }) =>
+    and(guard, ...successors.map((next) => not(spec.allEqual(assigned, next)))),
+  );
+  expect(await check(scriptOf(pinned, anyOf(others))), `another edge of ${name}`).toBe('unsat');
+}
+
+const specs = join(import.meta.dirname, '../../../specs');
+const libraryPaths = ['library', 'replication'].map((each) => join(specs, each));
+const recorded = [
+  'scrub/MCScrub-Flip',
+  'wal/MCWal-Crash',
+  'admission/MCGlobalAdmissionRestart',
+  'admission/MCGlobalAdmissionThree',
+  'detection/MCFailureDetector-Gray',
+  'repair/MCRepair-Three',
+];
+
+describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
+  it.each(isLong ? recorded : recorded.slice(0, 3))(
+    'have the recorded edges of %s',
+    async (model) => {
+      const cfgPath = join(specs, `${model}.cfg`);
+      const module = join(specs, `${model.replace(/-.*/, '')}.tla`);
+      const { syntax } = await loadInput({ module, libraryPaths }, cfgPath);
+      const spec = new SymbolicSpec(syntax, readFileSync(cfgPath, 'utf8'));
+      const actions = spec.actions();
+      const path = join(specs, dirname(model), 'recorded', `${basename(model)}.graph`);
+      const graph = decodeGraph(readRecording(path, readFileSync(path)).graph);
+      const { variables, values, states, edgeOffset, edgeTarget } = graph;
+      const stateOf = (node: number): State =>
+        Object.fromEntries(
+          variables.map((name, i) => [name, values.value(states[node * variables.length + i]!)]),
+        );
+      const nodes = Array.from({ length: graph.nodeCount }, (_, i) => i);
+      for (const node of generate(seeds(1)[0]!, isLong ? 20 : 2, (w) => w.pick(nodes)))
+        await expectSuccessors(spec, actions, {
+          name: `node ${node}`,
+          pinned: and(spec.holds('TypeOK'), spec.allEqual(spec.state, stateOf(node))),
+          successors: [...new Set(edgeTarget.slice(edgeOffset[node], edgeOffset[node + 1]))].map(
+            stateOf,
+          ),
+        });
+    },
+  );
+
+  it.each(seeds(5))('follow instances and overrides, with BISIM_SEED=%i', async (seed) => {
+    const drawn = generate(seed, isLong ? 50 : 10, drawModule);
+    const { modules, cfg } = modelOf(drawn);
+    modules['Typed'] = [
+      'EXTENDS Root',
+      'TypeOK == x \\in 0..1 /\\ y \\in 0..1 /\\ which = 0 /\\ out = 0',
+      ...drawn.map(
+        (_, i) =>
+          `Edge${i} == Step${i} /\\ which' = I${i}!Value${i}(1) /\\ out' = J${i}(K${i})!Value${i}(y)`,
+      ),
+    ].join('\n');
+    for (const [name, text] of Object.entries(modules)) await specIn(name, text);
+    const parsed = await parse(join(folder, 'Typed.tla'));
+    let edges = 0;
+    for (const i of drawn.keys()) {
+      const cfgText = cfg.replace('NEXT Next', `NEXT Edge${i}`);
+      const spec = new SymbolicSpec(parsed.syntax, cfgText);
+      const actions = orRefusal(() => spec.actions());
+      if (actions instanceof Untranslatable) continue;
+      const defined = allDefined(actions.flatMap(({ conditions }) => conditions));
+      const program = await programOf(parsed, cfgText);
+      const stateOf = (row: readonly Value[]): State =>
+        Object.fromEntries(program.variables.map((name, at) => [name, toTla(row[at]!)]));
+      for (const x of [0, 1]) {
+        const [name, now] = [`Main${i} with x = ${x}`, [x, 1 - x, 0, 0]];
+        const pinned = spec.allEqual(spec.state, stateOf(now));
+        if ((await check(scriptOf(pinned, not(defined)))) !== 'unsat') continue;
+        const successors: State[] = [];
+        expect(
+          () => program.step(now, () => void successors.push(stateOf(program.next))),
+          name,
+        ).not.toThrow();
+        await expectSuccessors(spec, actions, { name, pinned, successors });
+        edges += successors.length;
+      }
+    }
+    expect(edges).toBeGreaterThan(drawn.length / 5);
+  });
+});

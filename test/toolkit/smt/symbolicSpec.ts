@@ -1,0 +1,66 @@
+// Compares a translation with concrete states. Values reach the solver only as extra assertions, so
+// that constant folding cannot bypass the encoding.
+import { readBehaviour } from '../../../conformance/engine/behaviour.ts';
+import { TermReader } from '../../../conformance/engine/term.ts';
+import { readActions, type Action } from '../../../conformance/smt/actions.ts';
+import { Constants } from '../../../conformance/smt/constants.ts';
+import type { Condition } from '../../../conformance/smt/evaluate/definedness.ts';
+import { Evaluator } from '../../../conformance/smt/evaluate/evaluator.ts';
+import type { Closure } from '../../../conformance/smt/evaluate/scope.ts';
+import { definitionNamed, readInvariant } from '../../../conformance/smt/lemmas.ts';
+import { allOf } from '../../../conformance/smt/logic/connectives.ts';
+import { resetExpressions, type Expr } from '../../../conformance/smt/logic/expr.ts';
+import { Script } from '../../../conformance/smt/logic/script.ts';
+import { equal } from '../../../conformance/smt/symbolic/equality.ts';
+import type { Value } from '../../../conformance/smt/symbolic/value.ts';
+import type { State } from '../../../conformance/smt/translation.ts';
+import { parseCfg, type Cfg } from '../../../conformance/spec/cfg.ts';
+import type { SpecSyntax } from '../../../conformance/spec/syntax.ts';
+import type { TlaValue } from '../../../conformance/value/value.ts';
+
+export const allDefined = (conditions: readonly Condition[]): Expr =>
+  allOf(conditions.map(({ formula }) => formula));
+
+export const scriptOf = (...assertions: Expr[]): string => new Script(assertions).text;
+
+export class SymbolicSpec {
+  readonly constants: Constants;
+  /** Any state that satisfies TypeOK. */
+  readonly state: ReadonlyMap<string, Value>;
+  readonly evaluator: Evaluator;
+  readonly #reader: TermReader;
+  readonly #cfg: Cfg;
+
+  constructor(syntax: SpecSyntax, cfgText: string, open: readonly string[] = []) {
+    resetExpressions();
+    const claims = { invariants: [], properties: [] };
+    this.#cfg = { ...parseCfg(cfgText), ...claims };
+    this.#reader = new TermReader(syntax);
+    this.constants = new Constants(this.#reader, { syntax, cfg: this.#cfg, open, ...claims });
+    const { environment } = this.constants;
+    this.state = readInvariant(this.#reader, environment, ['TypeOK']).state;
+    this.evaluator = new Evaluator(environment, (name) => this.state.get(name)!);
+  }
+
+  definition(name: string): Closure {
+    return definitionNamed(this.#reader, this.constants.environment.names, name);
+  }
+
+  holds(name: string): Expr {
+    return this.evaluator.boolean(this.definition(name));
+  }
+
+  actions(): readonly Action[] {
+    const { environment } = this.constants;
+    const behaviour = readBehaviour(this.#reader, this.#cfg, environment.names.declared);
+    return readActions(environment, behaviour, this.state);
+  }
+
+  equals(symbolic: Value, concrete: TlaValue): Expr {
+    return equal(symbolic, this.constants.environment.atoms.constant(concrete));
+  }
+
+  allEqual(symbolic: ReadonlyMap<string, Value>, concrete: State): Expr {
+    return allOf([...symbolic].map(([name, value]) => this.equals(value, concrete[name]!)));
+  }
+}
