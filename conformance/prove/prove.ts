@@ -22,42 +22,36 @@ export interface Proof {
   readonly scope?: Scope;
 }
 
-/** Before a wider scope, the instance only serves to find counterexamples early. */
-const instanceRounds = 1;
-
 export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
   checkFormulaNames(request);
   const run: Run = {
     ...tools,
     request,
-    scopes: new Scopes(request),
+    scopes: new Scopes(request, tools.signal),
     answers: new Answers(tools.solver, tools.cache),
     limits: escalatingLimits(request.rlimit ?? defaultRlimit),
     startedMs: performance.now(),
   };
-  const widest = run.scopes.widest();
-  if (widest instanceof Untranslatable) {
-    const location = widest.span && locate(request, widest.span);
-    const problem = {
-      kind: 'untranslatable',
-      message: widest.message,
-      next: widest.hint,
-      location,
-    } as const;
-    return {
-      verdict: 'undecided',
-      report: { ...emptyReport(run), problems: [problem] },
-      refutations: [],
-    };
+  try {
+    return await proveInScope(run, await run.scopes.widest());
+  } catch (error) {
+    const report = { ...emptyReport(run), problems: [problemOf(run, error)] };
+    return { verdict: 'undecided', report, refutations: [] };
   }
-  checkHints(request, widest.scope.translation);
+}
+
+async function proveInScope(run: Run, widest: WidestScope): Promise<Proof> {
+  checkHints(run.request, widest.scope.translation);
   const general = new ScopeProof(run, widest.scope);
-  const instance = instanceProof(run, widest.scope);
+  const instance = await instanceProof(run, widest.scope);
   const isSpecialCase = run.scopes.restoredDefinitions(widest.scope).length === 0;
-  const problems = await untilTimeout(run, async () => {
+  const problems: ProofProblem[] = [];
+  try {
     await instance?.attempt();
     if (instance?.result !== 'refuted' || !isSpecialCase) await general.attempt();
-  });
+  } catch (error) {
+    problems.push(problemOf(run, error));
+  }
   const decisive =
     instance?.result === 'refuted' && general.result === 'undecided' ? instance : general;
   const report = reportOf(run, decisive, widest.obstacles);
@@ -73,22 +67,23 @@ export async function prove(request: ProofRequest, tools: ProofTools): Promise<P
   };
 }
 
-function instanceProof(run: Run, widest: Scope): ScopeProof | undefined {
+/** Before a wider scope, the instance only serves to find counterexamples early. */
+async function instanceProof(run: Run, widest: Scope): Promise<ScopeProof | undefined> {
   if (run.request.skipInstance || widest.open.length === 0) return undefined;
-  const scope = run.scopes.get([]);
+  const scope = await run.scopes.get([]);
   if (scope instanceof Untranslatable) return undefined;
-  return new ScopeProof({ ...run, limits: run.limits.slice(0, instanceRounds) }, scope);
+  return new ScopeProof({ ...run, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
 }
 
-async function untilTimeout({ signal }: Run, work: () => Promise<void>): Promise<ProofProblem[]> {
-  try {
-    await work();
-    return [];
-  } catch (error) {
-    if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
-    const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
-    return [{ kind: 'timeout', message: 'the time limit was reached', next }];
+/** Rethrows an error that does not just leave the proof undecided. */
+function problemOf({ request, signal }: Run, error: unknown): ProofProblem {
+  if (error instanceof Untranslatable) {
+    const location = error.span && locate(request, error.span);
+    return { kind: 'untranslatable', message: error.message, next: error.hint, location };
   }
+  if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
+  const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
+  return { kind: 'timeout', message: 'the time limit was reached', next };
 }
 
 function emptyReport({ request, solver, answers, startedMs }: Run): ProofReport {

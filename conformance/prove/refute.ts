@@ -43,7 +43,7 @@ export async function refute(
 ): Promise<Refutation | undefined> {
   const { source, syntax, cfg } = run.request;
   let unconfirmed: Refutation | undefined;
-  for (const scope of run.scopes.specialCases(general)) {
+  for await (const scope of run.scopes.specialCases(general)) {
     const { translation, open } = scope;
     const obligation = translation.obligations.find((each) => each.id === id);
     if (obligation === undefined) continue;

@@ -27,6 +27,8 @@ export interface Run extends ProofTools {
   readonly scopes: Scopes;
   readonly answers: Answers;
   readonly limits: readonly number[];
+  /** Makes one attempt at each query, and skips those that it does not decide. */
+  readonly isPreliminary?: boolean;
   readonly startedMs: number;
 }
 

@@ -33,13 +33,12 @@ export async function isSatisfiable(
   check: Satisfiability,
 ): Promise<Answer> {
   for (const rlimit of run.limits) {
-    const answer = await anySatisfiable(run, check, rlimit);
-    if (answer !== 'unknown') return answer;
-    for (const { translation } of run.scopes.specialCases(scope)) {
-      const special = translation.satisfiability.find(
+    for await (const special of run.scopes.specialCases(scope)) {
+      const same = special.translation.satisfiability.find(
         ({ kind, name }) => kind === check.kind && name === check.name,
       );
-      if (special && (await anySatisfiable(run, special, rlimit)) === 'sat') return 'sat';
+      const answer = same && (await anySatisfiable(run, same, rlimit));
+      if (answer === 'sat' || (answer === 'unsat' && special === scope)) return answer;
     }
   }
   return 'unknown';

@@ -1,5 +1,6 @@
 // Chooses which constants are open, and translates the spec once for each scope.
 
+import { setImmediate } from 'node:timers/promises';
 import { openableConstants, translate } from '../smt/translate.ts';
 import type { Translation } from '../smt/translation.ts';
 import { Untranslatable } from '../smt/translation.ts';
@@ -22,20 +23,26 @@ const modelSizes = [1, 2, 3, 4];
 
 export class Scopes {
   readonly #request: ProofRequest;
+  readonly #signal: AbortSignal | undefined;
   readonly #translated = new Map<string, Scope | Untranslatable>();
 
-  constructor(request: ProofRequest) {
+  constructor(request: ProofRequest, signal?: AbortSignal) {
+    this.#signal = signal;
     this.#request = request;
   }
 
-  get(open: readonly string[], maxSize?: number): Scope | Untranslatable {
+  async get(open: readonly string[], maxSize?: number): Promise<Scope | Untranslatable> {
+    // Translation is synchronous, so Ctrl-C and timers need a turn in between.
+    await setImmediate();
+    this.#signal?.throwIfAborted();
     const key = JSON.stringify([open, maxSize]);
     const scope = this.#translated.get(key) ?? this.#translate(open, maxSize);
     this.#translated.set(key, scope);
     return scope;
   }
 
-  widest(): WidestScope | Untranslatable {
+  /** Throws `Untranslatable` if no permitted scope has a translation. */
+  async widest(): Promise<WidestScope> {
     const { syntax, cfg, scope: wanted } = this.#request;
     const openable = openableConstants(syntax, cfg);
     const named = 'any' in wanted ? wanted.any : wanted.fixed;
@@ -45,12 +52,12 @@ export class Scopes {
       'any' in wanted
         ? known.filter((name) => named.includes(name))
         : openable.filter((name) => !named.includes(name));
-    const scope = this.get(candidates);
+    const scope = await this.get(candidates);
     if (!(scope instanceof Untranslatable)) return { scope, obstacles: new Map() };
-    if ('any' in wanted) return scope;
+    if ('any' in wanted) throw scope;
     // Some constants can only be opened together, which adding one at a time would miss.
     for (const name of candidates.toReversed()) {
-      const rest = this.get(candidates.filter((other) => other !== name));
+      const rest = await this.get(candidates.filter((other) => other !== name));
       if (!(rest instanceof Untranslatable))
         return { scope: rest, obstacles: new Map([[name, scope]]) };
     }
@@ -66,27 +73,30 @@ export class Scopes {
   }
 
   /** Where to look for a model of `scope`: at the cfg's constants, at small sizes, then in all of it. */
-  *specialCases(scope: Scope): Generator<Scope> {
+  async *specialCases(scope: Scope): AsyncGenerator<Scope> {
     const seen = new Set<Scope>();
     const restored = this.restoredDefinitions(scope);
     const cases: [readonly string[], number?][] = modelSizes.map((size) => [scope.open, size]);
     for (const [open, maxSize] of [[restored] as const, ...cases, [scope.open] as const]) {
-      const special = this.get(open, maxSize);
+      const special = await this.get(open, maxSize);
       if (special instanceof Untranslatable || seen.has(special)) continue;
       seen.add(special);
       yield special;
     }
   }
 
-  #widen(open: readonly string[], candidates: readonly string[]): WidestScope | Untranslatable {
+  async #widen(open: readonly string[], candidates: readonly string[]): Promise<WidestScope> {
     const obstacles = new Map<string, Untranslatable>();
     for (const name of candidates.filter((candidate) => !open.includes(candidate))) {
-      const wider = this.get(candidates.filter((other) => other === name || open.includes(other)));
+      const wider = await this.get(
+        candidates.filter((other) => other === name || open.includes(other)),
+      );
       if (!(wider instanceof Untranslatable)) return this.#widen(wider.open, candidates);
       obstacles.set(name, wider);
     }
-    const scope = this.get(open);
-    return scope instanceof Untranslatable ? scope : { scope, obstacles };
+    const scope = await this.get(open);
+    if (scope instanceof Untranslatable) throw scope;
+    return { scope, obstacles };
   }
 
   #translate(open: readonly string[], maxSize: number | undefined): Scope | Untranslatable {

@@ -88,12 +88,12 @@ export class ScopeProof {
 
   /** A false obligation rarely gets `sat` in an open scope, so small models are sought between rounds. */
   async #discharge(goals: readonly Goal[]): Promise<void> {
-    const { limits, request } = this.#run;
+    const { limits, request, isPreliminary } = this.#run;
     for (const rlimit of limits) {
       const pending = goals.filter((goal) => !isProved(goal) && goal.givenUp === undefined);
       await forEachInParallel(this.#run, pending, (goal) => this.#tryToProve(goal, rlimit));
       for (const goal of goals.filter((each) => !isProved(each))) {
-        if (request.skipInstance && goal.givenUp === undefined) continue;
+        if ((request.skipInstance || isPreliminary) && goal.givenUp === undefined) continue;
         await this.#tryToRefute(goal, rlimit);
         if (request.stopAtFailure && isRefuted(goal)) return;
       }
@@ -102,7 +102,7 @@ export class ScopeProof {
   }
 
   async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
-    const { request, solver, answers, limits } = this.#run;
+    const { request, solver, answers, limits, isPreliminary } = this.#run;
     this.#announce(`${goal.obligation.id}, resource limit ${grouped(rlimit)}`);
     const started = performance.now();
     const attempts = attemptsAt(goal.obligation, {
@@ -112,9 +112,10 @@ export class ScopeProof {
       uses: request.uses,
     });
     for (const query of goal.remaining) {
-      const answer = await decide(query, attempts, answers);
+      const answer = await decide(query, isPreliminary ? [{ rlimit }] : attempts, answers);
       if (answer === 'sat') goal.givenUp = 'sat';
-      if (answer === 'unknown' && rlimit === limits.at(-1)) goal.givenUp = 'limit';
+      if (answer === 'unknown' && rlimit === limits.at(-1) && !isPreliminary)
+        goal.givenUp = 'limit';
       if (answer !== 'unsat') break;
       goal.remaining.delete(query);
     }
