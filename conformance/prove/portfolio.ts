@@ -20,7 +20,7 @@ export interface Attempt extends Settings {
 /** One limit for each round. Raising the highest leaves the earlier rounds cached. */
 export function escalatingLimits(highest: number): number[] {
   const limits: number[] = [];
-  for (let limit = firstRlimit; limit < highest; limit *= 10) limits.push(limit);
+  for (let limit = firstRlimit; limit < highest; limit *= 5) limits.push(limit);
   return [...limits, highest];
 }
 
@@ -43,20 +43,26 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
     lemmas.filter((name) => name === goal || others.includes(name));
   const uses = new Map(Object.entries(round.uses ?? {}));
   const hint = uses.get(`${action}/${goal}`) ?? uses.get(goal ?? action ?? '');
+  const isFirstRound = rlimit <= firstRlimit;
   if (hint !== undefined) {
     const hinted = withGoal(hint);
-    return [...full.map((settings) => ({ ...settings, lemmas: hinted })), ...full];
+    return [
+      ...full.map((settings) => ({ ...settings, lemmas: hinted })),
+      ...(isFirstRound ? full.slice(0, 1) : full),
+    ];
   }
-  if (rlimit <= firstRlimit) return full.toSpliced(1, 0, { rlimit, lemmas: withGoal([]) });
-  // Unneeded quantified hypotheses are the usual cause of divergence.
+  // Unneeded quantified hypotheses are the usual cause of divergence. Without them, a proof is short.
+  const briefly = (subset: readonly string[]): Attempt => ({
+    rlimit: Math.ceil(rlimit / (isFirstRound ? 8 : 20)),
+    lemmas: subset,
+    isSelective: true,
+  });
+  if (isFirstRound) return kind === 'consecution' ? [briefly(withGoal([])), ...full] : full;
   const others = lemmas.filter((name) => name !== goal);
-  const subsets = [
-    ...others.map((name) => withGoal([name])),
-    ...others.map((name) => lemmas.filter((other) => other !== name)),
-  ];
   return [
+    ...others.map((name) => briefly(withGoal([name]))),
     ...full,
-    ...subsets.map((subset) => ({ rlimit: Math.ceil(rlimit / 10), lemmas: subset })),
+    ...others.map((name) => briefly(lemmas.filter((other) => other !== name))),
   ];
 }
 

@@ -56,7 +56,7 @@ async function proveInScope(run: Run, widest: WidestScope): Promise<Proof> {
     instance?.result === 'refuted' && general.result === 'undecided' ? instance : general;
   const report = reportOf(run, decisive, widest.obstacles);
   report.problems.push(...problems);
-  if (decisive === general) report.instance = instance?.result;
+  if (decisive === general) report.instance = instance && instanceResult(instance);
   else if (!isSpecialCase)
     report.notes.push('Without the cfg’s overrides of definitions, the result is undecided.');
   return {
@@ -73,6 +73,13 @@ async function instanceProof(run: Run, widest: Scope): Promise<ScopeProof | unde
   const scope = await run.scopes.get([]);
   if (scope instanceof Untranslatable) return undefined;
   return new ScopeProof({ ...run, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
+}
+
+function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['instance'] {
+  const isExcluded = satisfiability.some(
+    ({ kind, answer }) => kind === 'assumptions' && answer === 'unsat',
+  );
+  return isExcluded ? 'excluded' : result;
 }
 
 /** Rethrows an error that does not just leave the proof undecided. */

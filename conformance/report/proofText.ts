@@ -80,6 +80,8 @@ export function proofWarnings({ satisfiability, instance, result }: ProofReport)
       const finding = answer === 'unsat' ? 'is never enabled' : 'was not shown to be enabled';
       return `${placeText(location)}: ${name} ${finding}`;
     });
+  if (instance === 'excluded')
+    warnings.push('the cfg’s constants violate an ASSUME, so the result does not cover them');
   if (instance !== 'refuted' || result !== 'proved') return warnings;
   return [
     ...warnings,

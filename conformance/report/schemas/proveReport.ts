@@ -76,8 +76,8 @@ export const proofSchema = z.object({
       reason: z.string().optional(),
     }),
   ),
-  /** The result for the cfg's own constants, if they were tried before a wider scope. */
-  instance: result.optional(),
+  /** For the cfg's constants, if tried before a wider scope. `excluded`: they violate an ASSUME. */
+  instance: z.enum([...result.options, 'excluded']).optional(),
   obligations: z.array(obligation),
   satisfiability: z.array(satisfiability),
   /** What prevents a proof, apart from single obligations. */

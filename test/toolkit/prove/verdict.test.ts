@@ -61,6 +61,10 @@ describe.skipIf(!hasJava)('proved', () => {
     );
   });
 
+  it('warns if the assumptions exclude the cfg’s own constants', async () => {
+    expect(await run({}, bucketCfg({ capacity: 0 }))).toMatch(/WARNING: .*violate an ASSUME/);
+  });
+
   it('is not prevented by a counterexample that needs the cfg’s override', async () => {
     const text = await run({ scope: { any: ['Count'] } }, bucketCfg({ more: 'Count <- Bit' }));
     expect(text).toMatch(/not with the cfg’s overrides[^]*exit 0/);
