@@ -1,46 +1,50 @@
 /**
- * `bisim linearize` and triad's test mode in few files: each one that is loaded costs a cold start about a millisecond of CPU,
- * more than a short history takes. conformance/cli.ts takes them where nothing was built since. What must
- * hold: whatever the verb may load is in them, so that no class is there twice, and `import.meta.url` names
- * the place that a module had.
+ * Bundles the two commands, the toolkit's workers and triad's test mode: Node spends about a millisecond
+ * of CPU per module, which is most of a short run. `conformance/sources/bundle.ts` and
+ * `src/main/bundle.ts` load a bundle unless something was compiled after it.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { isAbsolute, join, relative, resolve } from 'node:path';
+import { isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'rolldown';
 
-const built = fileURLToPath(new URL('dist/conformance', import.meta.url));
-const quick = fileURLToPath(new URL('dist/quick', import.meta.url));
+const dist = fileURLToPath(new URL('dist', import.meta.url));
+const quick = join(dist, 'quick');
+const quickTriad = join(dist, 'quick-triad');
 
-/** With what these import they decide an easy history. The rest is loaded when it is needed. */
-const easy =
-  /commands[\\/](runCommandLine|linearize|linearize[\\/]linearize)\.js$|models[\\/]fittingModel\.js$/;
-
-const placesKept = {
-  name: 'places-kept',
-  transform(code, id) {
-    if (!code.includes('import.meta.url')) return null;
-    const place = JSON.stringify(relative(quick, id).replaceAll('\\', '/'));
-    return code.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`);
-  },
+/**
+ * Each chunk holds the matching modules and whatever they import that no earlier chunk has. The first
+ * is all that `bisim linearize` needs for an easy history.
+ */
+const toolkitChunks = {
+  easy: /commands.(runCommandLine|linearize|linearize.linearize)\.js$|models.fittingModel\.js$/,
+  search: /history.linearizability\.js$|prefixLines\.js$/,
+  sources: /sources.(loadModule|cacheFolder|packageVersion)\.js$|model.taskError\.js$/,
+  threads: /model.workerPool\.js$/,
+  spec: /spec.(graphOf|declarations)\.js$/,
+  engine: /engine.(readProgram|loadProgram)\.js$/,
+  zod: /node_modules.zod/,
+  // `conformance/replay/failure.ts` recognizes replay's stack frames by this name.
+  tasks: /verify.runTask\.js$/,
+  library: /conformance.index\.js$/,
 };
 
-const linearize = defineConfig({
-  input: { cli: resolve(built, 'commands/runCommandLine.js') },
-  platform: 'node',
-  plugins: [placesKept],
-  external: (id, importer) => {
-    // The bundler's own helpers must be inlined: their package is not a dependency.
-    if (id.includes('@oxc-project')) return false;
-    const isFile = id.startsWith('.') || isAbsolute(id);
-    const isOtherVerb = importer?.endsWith('verbs.js') === true && !id.endsWith('linearize.js');
-    return !isFile || isOtherVerb;
-  },
-  checks: { ineffectiveDynamicImport: false },
-  output: {
-    dir: quick,
-    cleanDir: true,
-    codeSplitting: { groups: [{ name: 'easy', test: easy }] },
+/** V8 scans ASCII source faster. Names and lines are kept for stack traces. */
+const readable = {
+  comments: false,
+  minify: { mangle: false, compress: false, codegen: { asciiOnly: true, removeWhitespace: false } },
+};
+
+/** Keeps `import.meta.url` pointing at the compiled module, for a bundle written to `dir`. */
+const originalUrls = (dir) => ({
+  name: 'original-urls',
+  transform: {
+    filter: { code: 'import.meta.' },
+    handler(code, id) {
+      if (/import\.meta\.(dirname|filename)/.test(code)) this.error(`${id}: use import.meta.url`);
+      const path = JSON.stringify(relative(dir, id).replaceAll('\\', '/'));
+      return code.replaceAll('import.meta.url', `new URL(${path}, import.meta.url).href`);
+    },
   },
 });
 
@@ -59,6 +63,43 @@ const licences = {
   },
 };
 
+/** Inlines only the named packages, their dependencies and the bundler's own helpers. */
+const packagesExcept = (inlined) => (id, importer) =>
+  !(id.startsWith('.') || isAbsolute(id) || id.includes('@oxc-project') || inlined.includes(id)) &&
+  importer?.startsWith(dist) === true;
+
+/** The package's entries are here so that a binding shares its modules with the running command. */
+const toolkitEntries = [
+  'commands/runCommandLine',
+  'commands/linearize/worker',
+  'mutate/codeWorker',
+  'replay/shares/shareWorker',
+  'validate/watchWorker',
+  'verify/worker',
+  'history',
+  'index',
+  'recorder',
+];
+
+const toolkit = defineConfig({
+  input: Object.fromEntries(
+    toolkitEntries.map((name) => [name.replaceAll('/', '-'), join(dist, `conformance/${name}.js`)]),
+  ),
+  platform: 'node',
+  plugins: [originalUrls(quick), licences],
+  external: packagesExcept(['zod']),
+  transform: { define: { 'import.meta.bundled': 'true' } },
+  checks: { ineffectiveDynamicImport: false },
+  output: {
+    dir: quick,
+    cleanDir: true,
+    ...readable,
+    codeSplitting: {
+      groups: Object.entries(toolkitChunks).map(([name, test]) => ({ name, test })),
+    },
+  },
+});
+
 /** Test mode never opens a store on disk, so it need not load the native addon. */
 const withoutDiskStore = {
   name: 'without-disk-store',
@@ -68,12 +109,11 @@ const withoutDiskStore = {
 
 /** Loaded by src/main/testServer.ts. Dependencies are inlined: Chevrotain alone has hundreds of modules. */
 const testMode = defineConfig({
-  input: resolve(built, '../src/main/testEndpoint.js'),
+  input: join(dist, 'src/main/testEndpoint.js'),
   platform: 'node',
-  plugins: [placesKept, withoutDiskStore, licences],
-  // A sibling of `quick`, so that the paths written by `placesKept` are the same.
+  plugins: [originalUrls(quickTriad), withoutDiskStore, licences],
   output: {
-    dir: `${quick}-triad`,
+    dir: quickTriad,
     cleanDir: true,
     comments: false,
     minify: {
@@ -84,4 +124,14 @@ const testMode = defineConfig({
   },
 });
 
-export default [linearize, testMode];
+const triad = defineConfig({
+  input: join(dist, 'src/main/commandLine.js'),
+  platform: 'node',
+  plugins: [originalUrls(join(quickTriad, 'cli')), licences],
+  external: packagesExcept(['chevrotain', 'prom-client', 'zod/v3']),
+  checks: { ineffectiveDynamicImport: false },
+  output: { dir: join(quickTriad, 'cli'), ...readable },
+});
+
+// Test mode empties the folder that also holds the command, so it comes first.
+export default [toolkit, testMode, triad];

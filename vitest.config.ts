@@ -39,11 +39,20 @@ function mentions(path: string, pattern: RegExp): boolean {
  */
 const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(performance/));
 
-/** Tests that change what a process has one of, or run so long that a start of their own costs nothing. */
+/** Tests of commands and real processes. Those that mostly wait run alongside those that compute. */
+const endToEnd = testFiles.filter((path) =>
+  /^test\/(process\/|released\/|toolkit\/((commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
+    path,
+  ),
+);
+
+/** Changes to the environment, to shared objects or (by a binding's `runtime`) to globals outlive a file. */
+const changesProcess = /stubEnv|spyOn|process\.env\[.*\] = |\bruntime\b/;
+
+/** Tests that need a process of their own. */
 const apart = [
-  'test/{process,released,simulation}/**/*.test.ts',
-  'test/toolkit/{commands,mutate,recording,replay,tlc,verify,vitest}/**/*.test.ts',
-  'test/toolkit/*.test.ts',
+  'test/simulation/**/*.test.ts',
+  ...endToEnd.filter((path) => mentions(path, changesProcess)),
   ...ownTime,
 ];
 
@@ -102,6 +111,10 @@ const projects: TestProjectConfiguration[] = [
     plugins: [built],
     test: { ...common, name: 'simulated', include: simulated, isolate: false },
   },
+  {
+    plugins: [built],
+    test: { ...common, name: 'end-to-end', include: endToEnd, exclude: apart, isolate: false },
+  },
   { test: { ...common, name: 'mocking', include: mocking } },
   {
     plugins: [built],
@@ -110,7 +123,7 @@ const projects: TestProjectConfiguration[] = [
       ...common,
       name: 'together',
       include: ['test/**/*.test.ts'],
-      exclude: [...apart, ...mocking, `${installed}**`],
+      exclude: [...apart, ...endToEnd, ...mocking, `${installed}**`],
       isolate: false,
     },
   },

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadConfig } from '../conformance/config.ts';
+import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
 import { parseCfg } from '../conformance/spec/cfg.ts';
 import { readBehaviour, readSpec } from '../conformance/spec/declarations.ts';
 import { findJava } from '../conformance/tlc/java.ts';
@@ -82,7 +83,9 @@ describe('specs/README.md', () => {
 
 describe('recorded graphs', () => {
   it('are of the specs as they are, at most 6 bytes a state and 10 MB in all (npm run record)', async () => {
-    const { models } = await loadProject(await loadConfig(join(root, 'bisim.config.ts')));
+    const transpiled = cacheFolder('transpiled');
+    const config = await loadConfig(join(root, 'bisim.config.ts'), transpiled);
+    const { models } = await loadProject(config, transpiled);
     const recorded = models.filter(isRecorded);
     expect(recorded.length).toBeGreaterThan(0);
     let total = 0;

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
+import { preferBundle } from '../sources/bundle.ts';
 import { thrownAgain, type Reply, type SentJob } from './workerJob.ts';
 
 export interface WorkerPoolOptions {
@@ -32,7 +33,7 @@ export class ThreadEnded extends Error {
 
 /** The module of a worker beside `of`; undefined where it is not built: Node 20 loads no other. */
 export function builtWorker(name: string, of: string): string | undefined {
-  const path = fileURLToPath(new URL(name, of));
+  const path = fileURLToPath(preferBundle(new URL(name, of)));
   return existsSync(path) ? path : undefined;
 }
 

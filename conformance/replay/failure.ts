@@ -139,12 +139,15 @@ export function asking(
   return { ...place, failing: { ...failing, ...more } };
 }
 
+/** In the bundle, replay is part of the chunk `tasks` (rolldown.config.js). */
+const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/]tasks-)/;
+
 /** What was thrown, with the frames of the code and its binding, not those of replay. */
 export function errorOf(cause: unknown): NonNullable<FailureReport['error']> {
   if (!(cause instanceof Error)) return { message: String(cause) };
   const { message, stack } = cause;
   const frames = (stack ?? '').split('\n');
-  const end = frames.findIndex((frame) => /[\\/]conformance[\\/]replay[\\/]/.test(frame));
+  const end = frames.findIndex((frame) => replayFrame.test(frame));
   return {
     message,
     ...(stack !== undefined && { stack: frames.slice(0, end < 0 ? undefined : end).join('\n') }),

@@ -4,6 +4,10 @@
  * nothing with any other load, so that a patched copy under an old path is never the old code.
  */
 import { readFileSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isBundled, preferBundle } from './bundle.ts';
 import { unreadForm } from './savedText.ts';
 import { UsageError } from './usageError.ts';
 
@@ -28,6 +32,7 @@ export async function loadModule(
     interopDefault: false,
     // A binding's `import 'bisim'` is the toolkit that runs: not transpiled again, not a second copy.
     nativeModules: ['bisim'],
+    ...(isBundled && { alias: bundleAliases(path) }),
   });
   try {
     if (options.alwaysTranspile === true) {
@@ -43,6 +48,27 @@ export async function loadModule(
       'Correct the file; --debug shows where it failed.',
       cause,
     );
+  }
+}
+
+/**
+ * Points the package's entries at the bundle, if `importer` resolves them to this installation.
+ * All entries are listed, because the alias `bisim` would also match their prefix.
+ */
+function bundleAliases(importer: string): Record<string, string> {
+  const require = createRequire(resolve(importer));
+  try {
+    const manifest = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
+    const { exports } = JSON.parse(manifest) as { exports: object };
+    return Object.fromEntries(
+      Object.keys(exports).map((subpath) => {
+        const name = `bisim${subpath.slice(1)}`;
+        return [name, fileURLToPath(preferBundle(pathToFileURL(require.resolve(name))))];
+      }),
+    );
+  } catch {
+    // A project need not install the package.
+    return {};
   }
 }
 

@@ -3,14 +3,13 @@
  *
  * @module bisim/triad
  */
-import { statSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { endpointUrl, localKey, loopback } from '../services/region/endpointAccess.ts';
 import { endpointFree } from '../services/region/portsFree.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import { isLoopback } from '../services/region/regionKeys.ts';
+import { importBundle } from './bundle.ts';
 import { portMax } from './command.ts';
-import type * as testEndpoint from './testEndpoint.ts';
 
 /** Options for {@link startTestServer}. */
 export interface TestServerOptions {
@@ -55,22 +54,6 @@ function check({ host = loopback, port = 0, stale = 0, allowRemote }: TestServer
   );
 }
 
-const modifiedMs = (path: string): number | undefined =>
-  statSync(new URL(path, import.meta.url), { throwIfNoEntry: false })?.mtimeMs;
-
-/** Prefers the bundle, which loads several times faster, unless the sources were compiled after it. */
-function loadTestEndpoint(): Promise<typeof testEndpoint> {
-  const bundle = '../../quick-triad/testEndpoint.js';
-  const projects = ['.', 'api', 'item', 'protocol', 'services', 'storage', 'world'];
-  // An installed package has no build records.
-  const compiledMs = Math.max(
-    ...projects.map((each) => modifiedMs(`../${each}/.tsbuildinfo`) ?? 0),
-  );
-  return (modifiedMs(bundle) ?? -1) >= compiledMs
-    ? (import(new URL(bundle, import.meta.url).href) as Promise<typeof testEndpoint>)
-    : import('./testEndpoint.ts');
-}
-
 /**
  * Starts an empty in-memory database in this process. It accepts any credentials, and finishes table
  * changes and index updates before it responds. Servers are independent of each other.
@@ -81,7 +64,10 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
   check(options);
   const { host = loopback, port: wanted = 0, stale, throttle = false, sharedDb = false } = options;
   if (wanted !== 0) await endpointFree({ host, port: wanted });
-  const { startTestEndpoint } = await loadTestEndpoint();
+  const { startTestEndpoint } = await importBundle(
+    'testEndpoint.js',
+    () => import('./testEndpoint.ts'),
+  );
   const { port, close } = await startTestEndpoint({
     host,
     port: wanted,

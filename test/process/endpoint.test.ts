@@ -97,7 +97,7 @@ it('keeps a table of items, from its making to its end', async () => {
       ],
     }),
   );
-  await waitUntilTableExists({ client, maxWaitTime: 60 }, { TableName });
+  await waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName });
   const itemOf = (year: number) => ({ artist: { S: 'Nina Simone' }, year: { N: String(year) } });
   const years = Array.from({ length: 25 }, (_, i) => 1958 + i);
   const writes = years.map((year) => ({ PutRequest: { Item: itemOf(year) } }));
@@ -133,7 +133,7 @@ it('keeps a table of items, from its making to its end', async () => {
       .reverse(),
   );
   await client.send(new DeleteTableCommand({ TableName }));
-  await waitUntilTableNotExists({ client, maxWaitTime: 60 }, { TableName });
+  await waitUntilTableNotExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName });
   await expect(client.send(new DescribeTableCommand({ TableName }))).rejects.toThrow(
     ResourceNotFoundException,
   );

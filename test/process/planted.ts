@@ -22,8 +22,10 @@ export interface Plant {
 
 export function planted({ file, find, replace }: Plant): Planted {
   const folder = mkdtempSync(join(dist, 'planted-'));
-  cpSync(join(dist, 'src'), folder, { recursive: true });
-  const path = join(folder, file);
+  // One level down, the copy does not find the bundle, which lacks the bug.
+  const copy = join(folder, 'src');
+  cpSync(join(dist, 'src'), copy, { recursive: true, filter: (path) => !/\.(map|ts)$/.test(path) });
+  const path = join(copy, file);
   const text = readFileSync(path, 'utf8');
   if (text.split(find).length !== 2) {
     rmSync(folder, { recursive: true });
@@ -31,7 +33,7 @@ export function planted({ file, find, replace }: Plant): Planted {
   }
   writeFileSync(path, text.replace(find, replace));
   return {
-    program: join(folder, 'main.js'),
+    program: join(copy, 'main.js'),
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };
 }

@@ -80,11 +80,21 @@ function copyExample(name: string, target: string): void {
   }
 }
 
+function isBundleStale(): boolean {
+  const dist = join(repository, 'dist');
+  const modifiedMs = (path: string): number =>
+    statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const projects = readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'));
+  return ['conformance', 'src', ...projects.map((name) => `src/${name}`)].some(
+    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('quick/index.js'),
+  );
+}
+
 beforeAll(() => {
   refuseOldBuild();
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
-  // Packing makes these anew as well, with all else that it builds.
-  execFileSync(bin('rolldown'), ['--config', '--log-level', 'silent'], { cwd: repository });
+  // `npm test` has bundled already, and concurrent tests run those files.
+  if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
   // Concurrent tests of `bisim init` pack these pages too, so they must not disappear meanwhile.
   execFileSync(bin('typedoc'), ['--cleanOutputDir', 'false'], { cwd: repository });
   const packed = execFileSync(
@@ -112,7 +122,8 @@ describe('the packed package', () => {
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(conformance|quick|src)\/.*\.(js|d\.ts)$/,
-      /^dist\/quick-triad\/(testEndpoint\.js|LICENSES\.txt)$/,
+      /^dist\/quick-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
+      /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
     const strange = listed
@@ -176,6 +187,20 @@ describe('the packed package', () => {
       }`;
     const { out, err } = run(process.execPath, ['--input-type=module', '-e', script], production);
     expect(out, err).toBe('Membership\nReplication\n');
+  });
+
+  it.skipIf(!hasJava)('shares its bundle with a binding, and leaves it out of stack traces', () => {
+    const binding = readFileSync(join(production, 'twoPhase/binding.ts'), 'utf8');
+    writeFileSync(
+      join(production, 'twoPhase/throws.ts'),
+      binding
+        .replace('{ defineBinding }', '{ defineBinding, readItf }')
+        .replace("code.decide(s, 'abort')", "readItf('not a trace')"),
+    );
+    const { exit, out } = bisim('replay', 'twoPhase/throws.ts', '--json');
+    expect(exit).toBe(1);
+    expect(out).toMatch(/at readItf \([^)]*dist\/quick\//);
+    expect(out).not.toContain('replayGraph');
   });
 
   it('loads ten files at most to check a short history, and all that a bad one needs', () => {

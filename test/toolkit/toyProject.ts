@@ -220,3 +220,6 @@ export function refuseOldBuild(): void {
   const newer = sources.filter((path) => statSync(path).mtimeMs > builtAt);
   if (newer.length > 0) throw new Error(`run npm run build first: ${newer.join(', ')} changed`);
 }
+
+/** Vitest options that load a linked toolkit like an installed one, instead of transforming every module. */
+export const externalToolkit = String.raw`test: { server: { deps: { external: [/dist\/conformance/] } } }`;

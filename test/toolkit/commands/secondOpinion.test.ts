@@ -242,7 +242,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
       'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
     });
     onTestFinished(() => toy.remove());
-    const { report } = await toy.verify();
+    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await presentJar()).path });
     expect(report.models).toMatchObject([
       { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
     ]);

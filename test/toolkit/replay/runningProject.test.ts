@@ -13,7 +13,7 @@ import {
 } from '../../../conformance/replay/replayBinding.ts';
 import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
-import { ended, refuseOldBuild, ToyProject } from '../toyProject.ts';
+import { ended, externalToolkit, refuseOldBuild, ToyProject } from '../toyProject.ts';
 
 const spec = String.raw`---- MODULE Seats ----
 EXTENDS Naturals
@@ -182,6 +182,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     symlinkSync(repository, join(toy.root, 'node_modules/bisim'));
     symlinkSync(join(repository, 'node_modules/vitest'), join(toy.root, 'node_modules/vitest'));
     toy.write({
+      'vitest.config.js': `export default { ${externalToolkit} };`,
       'test/seats.test.ts': `import { conformanceSuite } from 'bisim/vitest';
         import { seats } from './late.ts';
         conformanceSuite(seats);

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exampleFiles, surroundingFiles } from '../../../conformance/commands/init/exampleFiles.ts';
 import { bisimPlugin } from '../../../conformance/vitest.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, refuseOldBuild } from '../toyProject.ts';
+import { ended, externalToolkit, refuseOldBuild } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const vitest = join(repository, 'node_modules/vitest/vitest.mjs');
@@ -35,6 +35,7 @@ beforeAll(() => {
   for (const [name, text] of Object.entries(exampleFiles)) write(name, text);
   for (const file of surroundingFiles) write(file.path, file.text);
   replace('specs/models.json', '"mutants": "mutants.json"', '"mutants": "none.json"');
+  replace('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
   write('specs/none.json', '[]');
   write('package.json', '{"name":"stranger","private":true,"type":"module"}');
   mkdirSync(path('node_modules'));

@@ -1,0 +1,65 @@
+/**
+ * The database's command line: a whole region on this machine, one role of a region, or how a
+ * region stands. Exit codes: 0 ended as asked, 1 failed or found different, 2 usage, 3 not all could
+ * be compared, 5 a node's disk has failed and must not be trusted again, 130 interrupted.
+ */
+import { buildApplication, buildRouteMap, run } from '@stricli/core';
+import type { Command, CommandContext, StricliProcess } from '@stricli/core';
+import { program as thisProgram } from '../services/region/formats.ts';
+
+type Routes = Record<string, Command<CommandContext>>;
+
+const commands: Readonly<Record<string, () => Promise<Routes[string]>>> = {
+  dev: async () => (await import('./devCommand.ts')).devCommand,
+  node: async () => (await import('./nodeCommand.ts')).nodeCommand,
+  control: async () => (await import('./controlCommand.ts')).controlCommand,
+  metadata: async () => (await import('./metadataCommand.ts')).metadataCommand,
+  endpoint: async () => (await import('./endpointCommand.ts')).endpointCommand,
+  canary: async () => (await import('./canaryCommand.ts')).canaryCommand,
+  status: async () => (await import('./statusCommand.ts')).statusCommand,
+  top: async () => (await import('./topCommand.ts')).topCommand,
+  insights: async () => (await import('./insightsCommand.ts')).insightsCommand,
+  page: async () => (await import('./pageCommand.ts')).pageCommand,
+  scrub: async () => (await import('./scrubCommand.ts')).scrubCommand,
+  validate: async () => (await import('./validateCommand.ts')).validateCommand,
+  backup: async () => (await import('./backupCommands.ts')).backupCommand,
+  restore: async () => (await import('./backupCommands.ts')).restoreCommand,
+  recover: async () => (await import('./recoverCommand.ts')).recoverCommand,
+  split: async () => (await import('./splitCommand.ts')).splitCommand,
+  keys: async () => (await import('./keysCommand.ts')).keysCommand,
+  upgrade: async () => (await import('./upgradeCommand.ts')).upgradeCommand,
+  gameday: async () => (await import('./gamedayCommand.ts')).gamedayCommand,
+};
+
+/** The one that is named: a node that is started anew loads nothing of an endpoint. Else all, for the help. */
+async function routesFor(named: string | undefined): Promise<Routes> {
+  const all = Object.entries(commands);
+  const one = all.filter(([name]) => name === named);
+  const routes: Routes = {};
+  for (const [name, load] of one.length > 0 ? one : all) routes[name] = await load();
+  return routes;
+}
+
+export async function runCommandLine(args: readonly string[]): Promise<void> {
+  const application = buildApplication(
+    buildRouteMap({
+      routes: await routesFor(args[0]),
+      docs: {
+        brief:
+          'A DynamoDB-compatible database, replicated with Paxos and tested against its TLA+ specs',
+      },
+    }),
+    {
+      name: 'triad',
+      versionInfo: { currentVersion: thisProgram.version },
+      scanner: { caseStyle: 'allow-kebab-for-camel' },
+      documentation: { caseStyle: 'convert-camel-to-kebab' },
+    },
+  );
+
+  const { stdout, stderr, env } = process;
+  const seen: StricliProcess = { stdout, stderr, env };
+  await run(application, args, { process: seen });
+  // Stricli's own codes are negative: an unknown command or flag.
+  if (typeof seen.exitCode === 'number' && seen.exitCode !== 0) process.exitCode = 2;
+}
