@@ -2,6 +2,9 @@
  * Runs one spec mutant: the killing model on the patched module, checked for the named
  * property alone, so that TLC stops at that property's first violation and no other property
  * can take the credit.
+ *
+ * TLC also does not name temporal properties. The property has to appear in the cfg. The unmodified
+ * model is the control, and must pass.
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';

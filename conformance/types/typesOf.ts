@@ -1,6 +1,11 @@
 /**
  * Makes the text of a generated file: zod schemas and TypeScript types of a spec's constants,
  * variables and action arguments, under one cfg. One start of Java, for SANY.
+ *
+ * A second description of the state would drift, so `bisim types` derives types from `TypeOK` and
+ * the quantifiers of `Next`. Omitted variables are inferred from assignments, with a warning. If
+ * that fails, they are typed as any TLA+ value. Hashes in the generated file reveal staleness
+ * without Java. The types admit every reachable state, and possibly more.
  */
 import { basename } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';

@@ -6,6 +6,10 @@
  * Events are rows of numbers and values in operators of bounded size; constant operators are
  * evaluated once by TLC, so the time stays linear. The action comes first and its result is
  * compared, never the other way round: a wrong recorded value cannot derail the spec's own operators.
+ *
+ * Hand-written trace specs run to hundreds of lines and can be wrong themselves. Traces share a
+ * JVM, and rejected ones are rerun for diagnosis. Unrecorded values are existentially quantified,
+ * so sparse traces prove less.
  */
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';

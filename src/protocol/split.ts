@@ -2,6 +2,9 @@
  * Who owns which places of a table while its groups split; spec: specs/split/Split.tla. What a group owns
  * is written in its own log, so that each write is decided on it. What must hold: each place has one
  * owner in each generation, and whoever hears of owners late, or in another order, ends with the same.
+ *
+ * Range reads state the boundary they expect and are rejected if it has moved. Index marks stay
+ * with the parent (specs/indexes/IndexSplit.tla).
  */
 import type { Configuration, State } from './membership/state.ts';
 

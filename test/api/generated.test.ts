@@ -1,6 +1,8 @@
 /**
  * Requests that nobody would write: made of the parameters of each operation, with values that are right,
  * almost right, or of another kind. What must hold: each is answered by the rules, and harms nobody.
+ *
+ * The long tier (BISIM_LONG=1) sends 10,000 requests per operation (15 CPU minutes).
  */
 import fc from 'fast-check';
 import { Client } from 'undici';

@@ -2,6 +2,8 @@
  * Disks that fill up, fail, are slow or hold what nobody wrote, each under one node of a region of
  * real processes that is used meanwhile: nothing acknowledged is lost, nothing read is wrong, and
  * the region is whole again. More fsyncs fail with BISIM_LONG=1.
+ *
+ * The long tier (BISIM_LONG=1) fails each of the first 200 fsyncs (25 minutes).
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';

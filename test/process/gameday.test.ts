@@ -1,4 +1,8 @@
-/** `triad gameday` as its users run it; then faults are planted in the folder that it has left. */
+/**
+ * `triad gameday` as its users run it; then faults are planted in the folder that it has left.
+ *
+ * The long tier (BISIM_LONG=1) plays 500 rounds (hours).
+ */
 import { execa } from 'execa';
 import { once } from 'node:events';
 import {

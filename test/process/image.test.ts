@@ -1,6 +1,8 @@
 /**
  * The container file, built and run by Podman: its nodes serve the data of before as their own user, and end in
  * order when their containers are stopped. It fetches an image and packages, and so runs with BISIM_LONG=1 alone.
+ *
+ * The long tier (BISIM_LONG=1) takes 2 minutes and needs Podman.
  */
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

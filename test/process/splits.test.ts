@@ -2,6 +2,8 @@
  * Groups of a table split on real processes while clients write and read: what was acknowledged is there, once,
  * and nothing read is stale. With BISIM_LONG=1 as much as a region must bear: 50,000 operations, 20 splits, and
  * 5 nodes that lose all they have; and once more while replicas move to another node.
+ *
+ * The long tier (BISIM_LONG=1) takes 2 minutes.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import type { RegionStatus } from '../../src/services/control/regionStatus.ts';

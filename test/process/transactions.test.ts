@@ -1,6 +1,8 @@
 /**
  * A bank on real processes, whose coordinators are killed in the middle of its transactions, and now and then
  * a storage node. With BISIM_LONG=1 there are 200 runs.
+ *
+ * The long tier (BISIM_LONG=1) takes 20 minutes.
  */
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';

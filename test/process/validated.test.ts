@@ -1,6 +1,8 @@
 /**
  * What real processes did is held to the spec: faults included, it is a behaviour of
  * Replication.tla, and what clients saw is linearizable. A node with a planted bug fails both.
+ *
+ * The long tier (BISIM_LONG=1) validates ten runs with kills (9 minutes).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

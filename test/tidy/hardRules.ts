@@ -1,33 +1,26 @@
-/**
- * docs/internals/hard-rules.md as a promise: each of the nine rules names tests, and each of these exists
- * under its title.
- */
+/** Each of the nine rules in docs/internals/hard-rules.md names tests, and each of these exists. */
 import type { FileSet, Violation } from './fileSet.ts';
 
-const page = 'docs/internals/hard-rules.md';
+type TitlesByFile = Readonly<Record<string, readonly string[]>>;
+
+const list = 'test/tidy/hardRules.json';
 const rulesCount = 9;
 
 export function hardRulesNameTests(files: FileSet): Violation[] {
-  const [, list = ''] = (files.get(page) ?? '').split('## Tests');
-  const sections = list.split(/^(?=\d+\. )/m).slice(1);
-  const numbers = sections.map((text) => Number.parseInt(text, 10));
-  const wanted = Array.from({ length: rulesCount }, (_, at) => at + 1);
-  const missing = wanted.filter((number) => !numbers.includes(number));
-  return [
-    ...missing.map((number) => ({ path: page, message: `rule ${number} names no test` })),
-    ...sections.flatMap((text) => untrue(text, files)),
-  ];
+  const tests = JSON.parse(files.get(list) ?? '{}') as Record<number, TitlesByFile>;
+  return Array.from({ length: rulesCount }, (_, at) => at + 1)
+    .flatMap((rule) => problems(rule, tests[rule] ?? {}, files))
+    .map((message) => ({ path: list, message }));
 }
 
-function untrue(section: string, files: FileSet): Violation[] {
-  const number = Number.parseInt(section, 10);
-  const named = [...section.matchAll(/^ +- `([^`]+)`: (.+)$/gm)];
-  if (named.length === 0) return [{ path: page, message: `rule ${number} names no test` }];
-  return named.flatMap(([, path = '', title = '']) => {
+function problems(rule: number, tests: TitlesByFile, files: FileSet): string[] {
+  if (Object.values(tests).flat().length === 0) return [`rule ${rule} names no test`];
+  return Object.entries(tests).flatMap(([path, titles]) => {
     const text = files.get(path);
-    if (text === undefined) return [{ path: page, message: `rule ${number}: there is no ${path}` }];
-    if (hasTitle(text, title)) return [];
-    return [{ path: page, message: `rule ${number}: ${path} has no test "${title}"` }];
+    if (text === undefined) return [`rule ${rule}: there is no ${path}`];
+    return titles
+      .filter((title) => !hasTitle(text, title))
+      .map((title) => `rule ${rule}: ${path} has no test "${title}"`);
   });
 }
 

@@ -327,20 +327,19 @@ describe('the tidy rules', () => {
   });
 
   it('misses a hard rule without a test, and a test without its title', () => {
-    const rows = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `${at}. Rule.\n   - \`a.test.ts\`: holds\n`);
-    const files = (more: string): FileSet =>
+    const valid = { 'a.test.ts': ['holds'] };
+    const others = Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8].map((rule) => [rule, valid]));
+    const files = (last?: object): FileSet =>
       new Map([
-        ['docs/internals/hard-rules.md', `## Tests\n\n${rows.join('')}${more}`],
+        ['test/tidy/hardRules.json', JSON.stringify({ ...others, 9: last })],
         ['a.test.ts', "it('holds', check);"],
       ]);
-    const said = (more: string): string[] => hardRulesNameTests(files(more)).map((v) => v.message);
-    expect(said('9. Last.\n   - `a.test.ts`: holds\n')).toEqual([]);
-    expect(said('')).toEqual(['rule 9 names no test']);
-    expect(said('9. Last.\n')).toEqual(['rule 9 names no test']);
-    expect(said('9. Last.\n   - `b.test.ts`: holds\n')).toEqual(['rule 9: there is no b.test.ts']);
-    expect(said('9. Last.\n   - `a.test.ts`: hold\n')).toEqual([
-      'rule 9: a.test.ts has no test "hold"',
-    ]);
+    const said = (last?: object): string[] => hardRulesNameTests(files(last)).map((v) => v.message);
+    expect(said(valid)).toEqual([]);
+    expect(said()).toEqual(['rule 9 names no test']);
+    expect(said({ 'a.test.ts': [] })).toEqual(['rule 9 names no test']);
+    expect(said({ 'b.test.ts': ['holds'] })).toEqual(['rule 9: there is no b.test.ts']);
+    expect(said({ 'a.test.ts': ['hold'] })).toEqual(['rule 9: a.test.ts has no test "hold"']);
   });
 
   it('finds the modules that have code in the table of specs/README.md', () => {

@@ -1,6 +1,10 @@
 /**
  * Replay on subjects that run: each path gets a subject of its own. What must hold: no
  * path at all is a failure, and a run that ended before its paths did is never a pass.
+ *
+ * A server's state cannot be set directly, so replay starts a fresh instance for each path and
+ * observes it after every step. Tours cover every edge with few paths and try forbidden steps once
+ * per state. A path that diverges through hidden variables counts as not run.
  */
 import { performance } from 'node:perf_hooks';
 import type { StateGraph } from '../../graph/graph.ts';

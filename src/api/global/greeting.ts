@@ -2,6 +2,8 @@
  * Members of a global table greet one another every second, with all they know of its members and settings. What
  * must hold: nobody is taken for gone because he does not answer; only because his region says so. A new
  * replica becomes a member by the request that made it, never by its own greeting.
+ *
+ * A replica deletes its items only after a remaining member has them.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from '../context.ts';

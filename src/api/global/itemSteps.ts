@@ -1,4 +1,9 @@
-/** The steps of src/services/transactions/replicaSteps.ts, for the items of one replica in this region. */
+/**
+ * The steps of src/services/transactions/replicaSteps.ts, for the items of one replica in this region.
+ *
+ * A leader never assigns a timestamp below the one it replaces, and a TTL deletion gets the
+ * smallest winning timestamp so that it loses to a renewal.
+ */
 import { readStored } from '../../item/storedText.ts';
 import { copySchema, listedIn } from '../../services/global/copies.ts';
 import type { Copy, Listed } from '../../services/global/copies.ts';

@@ -4,6 +4,10 @@
  * of two feeders that are at one place of an index, one writes there, and the other begins again. Groups that
  * split from one another are one source: a mark may stand in one, and its item in another by now. Marks
  * that wait for a group that is away keep no others waiting.
+ *
+ * A delayed update could resurrect a deleted entry, so each index group keeps a version per source
+ * group. The endpoint reads that version before the items, and its write fails if the version has
+ * changed.
  */
 import { severalText } from '../../item/change.ts';
 import type { Several } from '../../item/change.ts';

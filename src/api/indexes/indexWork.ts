@@ -2,6 +2,9 @@
  * Global indexes that come to a table that is there already, or go. Spec: specs/indexes/IndexBackfill.tla.
  * What must hold: nothing is filled in before all groups leave marks for the index; no entry is deleted
  * before all refuse new ones. Any endpoint can go on where another one has stopped.
+ *
+ * Backfill handles thousands of items per second and checkpoints every second; another endpoint
+ * resumes after five silent seconds.
  */
 import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../jobs/fence.ts';

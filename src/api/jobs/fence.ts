@@ -1,6 +1,11 @@
 /**
- * A table changes while writes of its items are under way that were made for what it was. What must
- * hold: once its fence is raised, no group takes those any more.
+ * Rejects writes that were prepared for an older table definition. Spec:
+ * specs/indexes/IndexBackfill.tla.
+ *
+ * Endpoints cache table definitions, and waiting out stale writers would mean trusting clocks. Each
+ * group instead stores a _fence_ of about 80 bytes: the oldest table version it accepts, checked in
+ * log order. A rejected writer refreshes its definition and retries. Adding an index raises the
+ * fence before backfill, and deleting one fences it permanently.
  */
 import { severalText } from '../../item/change.ts';
 import { fenceOf, guardOf, inTable, tableOfKey } from '../../services/requests/keyLayout.ts';

@@ -1,6 +1,8 @@
 /**
  * Reads the records of a file that is to be loaded. Memory is bounded however far the file unpacks,
  * and the same file always yields the same records, so a job can resume by counting them.
+ *
+ * `ION` and `ZSTD` are rejected because input must stream in bounded memory and Node 20 lacks zstd.
  */
 import { ApiError } from '../errors.ts';
 import { parseBody } from '../input/body.ts';

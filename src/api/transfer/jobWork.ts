@@ -1,6 +1,8 @@
 /**
  * A job is brought to its end, by any endpoint. What must hold: it leaves the record of its table only once it is
  * over; the first ending that is written down stands.
+ *
+ * Unfinished jobs are listed in table metadata, and claims on them only avoid duplicate work.
  */
 import { isLost } from '../../services/backup/tableHistory.ts';
 import { BucketRefused } from '../../services/backup/buckets.ts';

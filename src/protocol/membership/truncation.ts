@@ -6,6 +6,15 @@
  * What is checked here is what one replica sees of itself. That a dropped slot is archived, that
  * the items hold it durably (`kept`) and that every member of the epoch has kept as much are the
  * service's to know: it hands in a `through` that is no more than the least of these.
+ *
+ * The leader collects each member's progress (`kept`) and announces the minimum, called the
+ * _floor_. Progress only grows, so delayed announcements are safe. The spec keeps logs whole and
+ * merely counts dropped slots, which leaves its log invariants unchanged.
+ *
+ * A new replica copies the remaining log as well as the items; TLC shows that otherwise it cannot
+ * update a lagging member. After a crash, the commit index never exceeds what the durable log
+ * confirms (`Keepable`). Removed replicas never reuse their names. `restart` throws if `kept` lies
+ * outside the log, because rebuilding a replica is cheaper than a wrong answer.
  */
 import { CommandLog } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';

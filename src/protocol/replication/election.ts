@@ -61,6 +61,7 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
   if (owns(state, ballot) || order < 0) return undefined;
   if (compareBallots(state.logBallot, ballot) >= 0) return undefined;
   if (order === 0 && state.unsynced.length > 0) return undefined;
+  // The sender's commit index alone is unsafe: TLC chooses two commands for one slot in 20 steps.
   const start = Math.max(Math.min(args.message.commit, state.commit), state.log.base);
   const answer = sendTo([ballot.replica], {
     type: 'promise',

@@ -149,6 +149,11 @@ export interface Waiting {
 
 export interface State extends Image {
   readonly group: Group;
+  /**
+   * Pending writes, with their prior state and the messages waiting on them. A join replaces a log
+   * suffix, so a durable length cannot describe what a crash loses. `Persisted` completes any
+   * prefix, which models group commit.
+   */
   readonly unsynced: readonly Unsynced[];
   readonly phase: 'follower' | 'candidate' | 'leader';
   readonly ballot: Ballot;

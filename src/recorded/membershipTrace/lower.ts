@@ -1,12 +1,22 @@
 /**
  * A recorded run as a trace of specs/membership/Membership.tla: each step of the code as the step of
  * the spec that it claims to be, with what it changed in the spec's values. See runLowering.ts and
- * decision 027. Left out here, since Membership leaves it out and it changes nothing there: replies,
+ * ../replicationTrace/lower.ts.
+ *
+ * Left out here, since Membership leaves it out and it changes nothing there: replies,
  * eventual reads, writes whose condition failed, and those that a leader finds in its log.
  *
  * A log that came piece by piece is copied whole in the spec: who announced the epoch announces it
  * there once more, from where the log of the new member ends. A replica that takes up behind what
  * others have dropped has their log here: that was chosen, and is compared where it still is.
+ *
+ * Membership omits fsync, leadership transfer and resending. `RecordedMembership` adds them without
+ * replacing any action. Pending disk writes travel among the messages, because a leader can lose a
+ * write that followers already hold. Replicas record what they have durably applied, so premature
+ * truncation is rejected. Ballots are numbered within their epoch, and a resent message counts as
+ * sent the first time. In tests, a leader that enters an epoch alone is rejected at `Reconfigure`,
+ * and one that truncates to what only a quorum has kept is rejected at `Truncate`. A 450-step run
+ * takes TLC two seconds.
  */
 import { change } from 'bisim/recorder';
 import type { RecordedChanges, RecordedValues } from 'bisim/recorder';

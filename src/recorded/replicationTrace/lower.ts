@@ -3,6 +3,16 @@
  * the step of the spec that it claims to be, with what it changed in the spec's values. See
  * runLowering.ts for what is left out in any spec. A call is made when a leader takes it. Where a
  * leader finds it in its log later, its client had waited in vain: from the beginning, in the spec.
+ *
+ * - Steps are ordered by the machine's clock, corrected by logical clocks.
+ * - Leases are rounded to ticks, upwards for holders and downwards for waiters. Correct code is
+ *   never rejected, and the slack is below the allowed drift.
+ * - Messages are never discarded, since real networks deliver late.
+ * - Crashes are inferred at restart; the recovered state must match a prefix of the writes.
+ * - A retried lost write is a new call, and truncated slots are not compared.
+ *
+ * Promises, logs, phases, ballots, acceptances, commit indexes and client responses are compared at
+ * every step; messages and leases are inferred.
  */
 import { change } from 'bisim/recorder';
 import type { RecordedChanges, RecordedValues } from 'bisim/recorder';

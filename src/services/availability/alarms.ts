@@ -1,6 +1,9 @@
 /**
  * Customer-facing alarms: their rules, and which of them stand. What must hold: an alarm is raised at the first
  * look at which its rule holds, and does not come and go with every look.
+ *
+ * Alarms use a sliding window to fire promptly, and a 99% threshold so that a three-second failover
+ * pages no one.
  */
 import { availabilityOf, kinds, percent } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';

@@ -1,6 +1,9 @@
 /**
  * How available a region is, from all that is reported to its control plane, and the alarms that follow. What
  * must hold: a batch counts once, for the time in which it was counted; memory is bounded whoever reports what.
+ *
+ * Reports are numbered and dated to tolerate duplicates and delay. They are aggregated in memory,
+ * because a table would share the outage.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import { Alarms, failing, silent, silentMs } from './alarms.ts';

@@ -2,6 +2,11 @@
  * Chooses leaders to move, so that every node leads a similar number of groups. Each move goes to a
  * node that leads at least two groups fewer, so the moves come to an end. A move is the leader's
  * ordinary hand-over: a wrong choice costs an election, never data.
+ *
+ * A hand-over normally goes to the first other member, so restarts concentrate leaders. To spread
+ * them, the control plane names a successor to every member before the leader relinquishes. That
+ * changes only who stands first, so the protocol is unaffected. A node that loses a leader soon
+ * after receiving it waits twice as long for the next, up to an hour.
  */
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';

@@ -3,6 +3,15 @@
  * and dropped where it goes; spec: specs/placement/Placement.tla. It keeps nothing: what is to be done
  * stands in the records. What must hold: no read and no write waits for it; it may end at any time, and
  * another one goes on.
+ *
+ * A message that creates a replica can arrive after disk loss or table deletion. Table metadata
+ * therefore first records a never-used group number and its members' disk IDs. If a member never
+ * appears, the number is abandoned for a new one. Nodes permanently log the numbers they have
+ * created or dropped, and create none while their log has unattributed damage. The metadata is
+ * stored as ordinary items, so the control plane is stateless.
+ *
+ * Metadata can be stale after recovery, so new numbers exceed all that nodes report, and unlisted
+ * groups are never dropped while a majority holds them.
  */
 import type { Logger } from 'pino';
 import * as placement from '../../protocol/placement.ts';

@@ -1,6 +1,11 @@
 /**
  * Has groups of tables split. What must hold: a child has its number in the record of its table before its parent
  * is asked; whoever goes on with what another one began ends with the same; no read and no write waits for it.
+ *
+ * The control plane records the child's number and the parent's generation first, which makes
+ * splits resumable and late requests harmless. The parent keeps its members until most of the
+ * child's exist. Child replicas are later moved like any others. Spec:
+ * specs/placement/ChildPlacement.tla.
  */
 import { severalText } from '../../item/change.ts';
 import { owns } from '../../protocol/split.ts';

@@ -2,6 +2,9 @@
  * Groups that nodes hold and no record wants. Most are left over from a deleted table: their node was away, or they
  * came late. But after a forced recovery the records themselves may be older than the groups. What must hold: nothing
  * of a table that is there is dropped, nor a group that most of its members hold.
+ *
+ * A group that cannot name its table is dropped only when every node responds and no other unlisted
+ * group may be alive.
  */
 import type { Logger } from 'pino';
 import { reserve } from '../../protocol/placement.ts';

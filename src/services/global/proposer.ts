@@ -2,6 +2,9 @@
  * Reads and writes of one item of a strongly consistent table; spec: specs/global/StrongTable.tla. What
  * must hold: a write is done once at most, and is told to have failed only where it never will be done; what
  * is told to a client was learned by this region before.
+ *
+ * Versions list their last 16 writers so that proposers can resolve unknown outcomes. Consistent
+ * reads first settle open proposals.
  */
 import { latest, learned, propose } from '../../protocol/strongTable.ts';
 import { sleep } from '../../world/clock.ts';

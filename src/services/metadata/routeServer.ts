@@ -2,6 +2,9 @@
  * An instance of the metadata service: storage nodes tell it who has which places, and routers ask it. It keeps
  * nothing on a disk: each node says all that it leads to one that knows nothing. What must hold: an answer
  * costs the same whatever a router knew before; nothing that serves a read or a write waits for it.
+ *
+ * Each instance holds all routes in memory. Leaders push changes within 0.1 seconds and refill a
+ * restarted instance within two; the higher generation wins.
  */
 import { ByteReader, ByteWriter } from '../../world/bytes.ts';
 import type { Address, Link, Listener, Wire } from '../../world/wire.ts';

@@ -2,6 +2,11 @@
  * A client's link to one node: requests of one turn leave in one frame, answers come in any order.
  * What must hold: every question gets one answer, or none when the link is lost or time is over; a
  * write expires when its time is over, so that it is not taken later.
+ *
+ * Deadlines are given in the node's clock. Learning that clock costs a round trip per connection
+ * per minute; different machines' wall clocks are never compared. Clients learn the clock by
+ * querying the nonexistent group 0, which older nodes also answer. Each retry stays valid a second
+ * longer, up to the call's timeout, so that overloaded nodes still make progress.
  */
 import { tollKey } from '../admission/toll.ts';
 import { ByteReader, ByteWriter } from '../../world/bytes.ts';

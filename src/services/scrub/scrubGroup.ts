@@ -2,6 +2,11 @@
  * The scrub of one group: its live copies at one position of the log, and the one that is rebuilt
  * from the archive alone; src/protocol/scrub.ts decides what is compared with what. What must hold:
  * what is compared was read at one slot; a copy that could not be read is told, never passed over.
+ *
+ * A scrub picks a slot slightly beyond the leader's commit index. Each replica snapshots its items
+ * there and computes a checksum while it keeps serving. The reference copy is built from the latest
+ * snapshot and later segments by independent code. Any replica that differs is reported, even if
+ * all do. Without a reference copy, the scrub is incomplete and blames no replica.
  */
 import { compare, init, mark, rebuild } from '../../protocol/scrub.ts';
 import type { CopyReport, Scrubber, Step } from '../../protocol/scrub.ts';

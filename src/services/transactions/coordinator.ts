@@ -3,6 +3,10 @@
  * specs/transaction/Transaction.tla. It keeps nothing, and may end at any time. What must hold: items are
  * told only what the ledger has decided; a commit is acknowledged once all of them have it; whatever is
  * thrown, other than `OutcomeUnknown`, had no effect.
+ *
+ * There is no single-partition shortcut, because SDK tokens need the ledger anyway. Preparing in
+ * parallel with registration could leave locks that recovery never finds. Two 1 KB puts write 5.8
+ * KB per replica and leave 29 bytes per item.
  */
 import type { Decision } from '../../protocol/transaction.ts';
 import type { Clock } from '../../world/clock.ts';

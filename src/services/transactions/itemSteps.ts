@@ -2,6 +2,10 @@
  * What the leader of a group does with the steps for its items. What must hold: a prepare stages the whole
  * new item, so that a commit cannot fail; indexes see nothing before the commit, and follow the table as it
  * is then.
+ *
+ * Locks order transactions, and timestamps reject late prepares. Every release leaves its
+ * timestamp, and absent items share one per group. Locks are items, so splits and backups carry
+ * them. A read's second round checks the log for intervening writes, so items need no versions.
  */
 import { outcomeOf, readChange } from '../../item/change.ts';
 import { indexWrites } from '../../item/indexes.ts';

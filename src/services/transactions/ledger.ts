@@ -1,6 +1,9 @@
 /**
  * The ledger as coordinators see it: groups of its own, which are made for the first transaction of a region.
  * What must hold: a token belongs to the same group for good.
+ *
+ * The ledger keeps its own time, so no wall clock can expire a token early. Steps of many
+ * transactions share log entries, and completion records wait up to 100 ms to join one.
  */
 import { hash } from 'node:crypto';
 import { groupOf, placeLength } from '../../storage/placement.ts';

@@ -9,6 +9,9 @@
  *        is listed, at the end the SHA-256 of all before (32)
  * Format 1, which lists segments alone: 16 group (4), 20 how many segments (4), then of each the first
  *        slot (8), last slot (8) and digest (32), and the SHA-256 (32)
+ *
+ * Timestamps live only in the paged manifest, so segments can be rebuilt byte for byte. Segments
+ * missing from a manifest are found by name, so competing leaders need no conditional put.
  */
 import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
 import { opened, sealed } from './archiveSegment.ts';

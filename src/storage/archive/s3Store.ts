@@ -3,6 +3,10 @@
  * usually do: the environment, a profile, the machine's role. What must hold: that of objectStore.ts;
  * requests are bounded in time and fail with what was asked of which bucket. This file is loaded only
  * where a region's config asks for it: the client takes its time and memory.
+ *
+ * The S3 client adds 12 MB, but is a regular, lazily loaded dependency so that startup cannot fail
+ * for lack of it. Its checksums are disabled because some services mishandle them; we read every
+ * object back instead.
  */
 import {
   DeleteObjectCommand,

@@ -1,8 +1,14 @@
 /**
- * The items of all groups of a node, in one embedded store: see docs/internals/decisions for the choice. What
- * is applied is visible at once and stands in memory; a commit writes what all groups applied since
- * the last one, with their slots, as one synced batch. What must hold: on the disk a group's items
- * are those at its slot, never between two; recovery is that, and the log from the next slot on.
+ * Stores the items of all groups of a node. On disk, a group's items always correspond to exactly
+ * one slot.
+ *
+ * All groups share one LevelDB (`classic-level`), so a group needs no file handle or timer. Applied
+ * writes are visible immediately and committed with their slots in synced batches, because LevelDB
+ * can lose unsynced batches out of order. Recovery replays the log from there. Values carry our own
+ * checksum, since the library does not verify its blocks.
+ *
+ * LMDB read faster (3 against 11 µs) but wrote more slowly (16 against 9 µs), limits keys to 1,978
+ * bytes and installed unreliably.
  */
 import type { ClassicLevel } from 'classic-level';
 import {

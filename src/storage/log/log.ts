@@ -4,6 +4,11 @@
  * group and whose file is that group's records in the shared one. What must hold: a kept promise of
  * `append` means durable; a group whose records are damaged is in quarantine until `repair` or
  * `begin`, and a service neither votes nor serves for it meanwhile.
+ *
+ * Groups share an append-only log in order to share fsyncs. To stop one flipped bit from disabling
+ * them all, each 64-byte header identifies its group's previous record and the preceding record's
+ * owner. If a lost record's owner remains unknown, every group without a later record is
+ * quarantined. Before a segment is deleted, its groups' promises are appended again.
  */
 
 /** An entry of a group, with the checksum its maker gave its body (`checksum` of record.ts). */

@@ -7,6 +7,8 @@
  * Offset 0 the prefix of fileFormat.ts (16), 16 identity of the log (16), 32 generation (8),
  *        40 how many segments (4), 44 zeros (4), 48 for each its first position (8), salt (4) and
  *        zeros (4), at the end the checksum of all before (4)
+ *
+ * If both copies are lost, the node is rebuilt from its peers.
  */
 import { crc32 } from 'node:zlib';
 import type { Disk } from '../../world/disk.ts';

@@ -2,6 +2,8 @@
  * The code of src/protocol/membership beyond the models' bounds: random schedules in
  * which every member is replaced, with loss, duplication, reordering, crashes and
  * time; every invariant after every step. A failure prints the seed.
+ *
+ * The long tier (BISIM_LONG=1) runs 20,000 schedules (5 CPU minutes).
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -8,7 +8,7 @@ import { SteppedRegion } from './steppedRegion.ts';
 const repository = join(import.meta.dirname, '../../..');
 const page = readFileSync(join(repository, 'docs/ARCHITECTURE.md'), 'utf8');
 const section = /## How a write reaches the log\n([^]*?)\n## /.exec(page)?.[1] ?? '';
-const listed = [...section.matchAll(/^\| `(src\/[^`]+)`/gm)].map(([, path = '']) => path);
+const listed = [...section.matchAll(/^\d+\. `(src\/[^`]+)`/gm)].map(([, path = '']) => path);
 
 it('a write crosses ten files at most, and those that hand it on are all named', async () => {
   const region = await SteppedRegion.start(1, 500);

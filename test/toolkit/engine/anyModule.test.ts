@@ -1,4 +1,5 @@
 // Differential test: on generated modules, the engine's search and its oracle have exactly TLC's steps.
+// The long tier (BISIM_LONG=1) compares 5,000 modules.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

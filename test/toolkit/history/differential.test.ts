@@ -1,4 +1,8 @@
-/** Every consistency level against a brute force of its definition. */
+/**
+ * Every consistency level against a brute force of its definition.
+ *
+ * The long tier (BISIM_LONG=1) checks 10,000 histories per property; BISIM_SEED sets the seed.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -3,6 +3,11 @@
  * archive does not list yet, in segments, cut by size or age. What must hold: only what is chosen is
  * archived, in order; a store that fails delays it and nothing else. Two replicas that both believe
  * to lead do no harm: both archive the same entries (see storage/archive/archive.ts).
+ *
+ * Leaders archive chosen entries every 4 MB or five seconds, retrying with backoff up to a minute.
+ * A node uploads four small segments at once, or one large one, so a slow store produces larger
+ * segments rather than more. To protect request latency, work proceeds in 64 KB pieces at a pace
+ * that clears the backlog in four seconds, and files are synced every megabyte.
  */
 import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';

@@ -2,6 +2,9 @@
  * What stands with a node's data about whose they are, while the node runs. What must hold: a config
  * that does not fit the data is refused before anything of them is opened; what this node told others
  * or promised by it is durable, or learned from them again.
+ *
+ * A disk that lost records of unknown ownership takes a new identity, so that no member can be
+ * initialized on it twice.
  */
 import { start } from '../../../protocol/deployment.ts';
 import type { Kept } from '../../../protocol/deployment.ts';

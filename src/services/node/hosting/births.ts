@@ -3,6 +3,9 @@
  * turn in which the parent's applies the split. What must hold: a disk bears each number once, whatever is
  * applied again; a child whose items a crash took back, with its parent's, waits until that one has come to
  * the split again.
+ *
+ * The child starts with a designated leader, once durable, because an election took 130 ms or more.
+ * After a crash, either both groups exist on disk or the parent repeats the split.
  */
 import * as birth from '../../../protocol/birth.ts';
 import type { State } from '../../../protocol/membership/state.ts';

@@ -1,4 +1,9 @@
-/** How long the replicas of a node wait before they ask for a leader, and stand for one. */
+/**
+ * How long the replicas of a node wait before they ask for a leader, and stand for one.
+ *
+ * To avoid election livelock, a node runs at most 64 elections at once, and starting replicas wait
+ * 600 ms per rank.
+ */
 import type { SuspicionTimes } from '../../replica/suspicion.ts';
 
 /** Of the lease: what is left of it after an election has to be waited out anyway. */

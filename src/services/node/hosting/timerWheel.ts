@@ -2,6 +2,10 @@
  * Which groups of a node are looked at in a round: those that something has happened to, and those
  * whose time has come. What must hold: one that was woken is looked at in the next round, one that
  * rests in the first round after the time it named, or earlier; until then it costs nothing.
+ *
+ * Every group is woken at least every 6.4 seconds, and periodic work aligns to 50 ms. Code that
+ * gives a replica work must wake it, and code that visits all groups should read `lasting` rather
+ * than `state`.
  */
 
 /** Whoever rests longer than so many rounds is looked at all the same. */

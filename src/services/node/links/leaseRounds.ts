@@ -3,6 +3,8 @@
  * next they are the same but for the time: a list that the other end has is named by its number.
  * What must hold: the reader gives what the writer was given, in order; a list is named only on the
  * link that brought it.
+ *
+ * Individual renewals would cost an idle node with 2,000 groups 8,000 messages per second.
  */
 import type { Ballot } from '../../../protocol/replication/ballot.ts';
 import { Malformed } from '../../../world/bytes.ts';

@@ -2,6 +2,10 @@
  * The links to the other nodes: one to each, made anew when it is lost, shared by all groups.
  * Messages of one turn leave in one frame. What must hold: what cannot be sent is dropped, as the
  * network may drop it, and never waits for a peer that is away.
+ *
+ * Responding to each event separately costs several frames per write. Nodes instead flush once
+ * after all ready events, dropping superseded `accepted` and `commit` messages, which the protocol
+ * treats as loss. No timer is involved, so idle nodes add no latency.
  */
 import { ByteWriter } from '../../../world/bytes.ts';
 import type { Clock, Timer } from '../../../world/clock.ts';

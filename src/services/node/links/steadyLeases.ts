@@ -3,6 +3,8 @@
  * sent, or answered, as a whole, and the replicas take their shares later; see leaseShares.ts. What must
  * hold: it is what the replicas would say one by one. So a round in which each of them says it comes
  * first, and another one as soon as anything has changed that decides it.
+ *
+ * Any change of leadership, membership or connection disables this shortcut, and so does recording.
  */
 import { LeaseRound } from '../../replica/leaseShares.ts';
 import type { LeaseMessage, LeaseRounds } from '../../replica/leaseShares.ts';
