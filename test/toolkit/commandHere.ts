@@ -6,7 +6,7 @@ import { runCommandLine } from '../../conformance/commands/runCommandLine.ts';
 import type { CliResult, ToyProject } from './toyProject.ts';
 
 export async function commandHere(
-  toy: ToyProject,
+  toy: Pick<ToyProject, 'root' | 'temporary' | 'cache'>,
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
 ): Promise<CliResult> {

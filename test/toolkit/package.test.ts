@@ -46,13 +46,16 @@ interface Ran {
   readonly err: string;
 }
 
-/** For what may ask a registry; see vitest.config.ts. */
-const online = { NODE_EXTRA_CA_CERTS: process.env['BISIM_EXTRA_CA_CERTS'] };
+/** Only installs need extra certificates, which slow every start of Node; see vitest.config.ts. */
+const onlineInstall = `npm() {
+  if [ "$1" = install ]; then NODE_EXTRA_CA_CERTS=$BISIM_EXTRA_CA_CERTS command npm "$@"
+  else command npm "$@"; fi
+}`;
 
 function run(command: string, args: readonly string[], cwd: string): Ran {
   const { status, stdout, stderr } = spawnSync(command, args, {
     cwd,
-    env: { ...process.env, ...quiet, ...(!command.endsWith('bisim') && online) },
+    env: { ...process.env, ...quiet },
     encoding: 'utf8',
   });
   return { exit: status, out: stdout, err: stderr };
@@ -107,7 +110,8 @@ beforeAll(() => {
   production = join(folder, 'production install');
   mkdirSync(production);
   writeFileSync(join(production, 'package.json'), '{"name":"stranger","private":true}');
-  const installed = run('npm', ['install', '--omit=dev', tarball], production);
+  const script = `${onlineInstall}\nnpm install --omit=dev "$0"`;
+  const installed = run('bash', ['-c', script, tarball], production);
   expect(installed.exit, installed.err).toBe(0);
   copyExample('twoPhase', join(production, 'twoPhase'));
 }, installMs);
@@ -368,7 +372,7 @@ describe('the guide', () => {
       const project = join(folder, 'my-protocol');
       mkdirSync(project);
       cpSync(tarball, join(project, 'bisim-0.2.0.tgz'));
-      const script = `set -euo pipefail\n${blocks('ten-minutes.md')}\n${blocks('rejected-trace.md')}`;
+      const script = `set -euo pipefail\n${onlineInstall}\n${blocks('ten-minutes.md')}\n${blocks('rejected-trace.md')}`;
       const { exit, out, err } = run('bash', ['-c', script], project);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toContain('nothing is missing (exit 0)');

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { cacheFolder } from '../../../conformance/sources/cache.ts';
+import { commandHere } from '../commandHere.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 import { refuseOldBuild } from '../toyProject.ts';
 
@@ -29,7 +31,12 @@ function run(command: string, args: readonly string[], cwd = folder) {
   const { status, stdout, stderr } = spawnSync(command, args, { cwd, env, encoding: 'utf8' });
   return { exit: status, out: stdout, err: stderr };
 }
-const bisim = (...args: string[]) => run(process.execPath, [cli, ...args]);
+
+async function bisim(...args: string[]) {
+  const project = { root: folder, temporary: tmpdir(), cache: cacheFolder(process.env) };
+  const { exitCode, stdout, stderr } = await commandHere(project, args, { NO_COLOR: '1' });
+  return { exit: exitCode, out: stdout, err: stderr };
+}
 
 const counting = (limit: number): string => `---- MODULE Count ----
 EXTENDS Naturals
@@ -64,68 +71,74 @@ describe.skipIf(!hasJava)('check --translate', () => {
 
   it(
     'checks the algorithm as it is, and writes into the file only when asked',
-    () => {
+    async () => {
       writeFileSync(join(folder, 'Count.tla'), counting(3));
       writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec\n');
-      const without = bisim('check', 'Count.tla');
+      const without = await bisim('check', 'Count.tla');
       expect([without.exit, without.out]).toEqual([
         2,
         expect.stringContaining('PlusCal algorithm that was never translated: add --translate'),
       ]);
       for (const verb of ['graph', 'types', 'simulate']) {
-        const { exit, err } = bisim(verb, 'Count.tla');
+        const { exit, err } = await bisim(verb, 'Count.tla');
         expect([exit, err]).toEqual([
           2,
           expect.stringContaining('never translated: run bisim check'),
         ]);
       }
-      expect(bisim('check', 'Count.tla', '--translate').out).toContain('5 distinct states');
+      expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('5 distinct states');
       expect(spec()).toBe(counting(3));
-      expect(bisim('check', 'Count.tla', '--write-translation').exit).toBe(0);
+      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
       expect(spec()).toMatch(/BEGIN TRANSLATION \(chksum/);
       writeFileSync(
         join(folder, 'Count.tla'),
         spec().replace(/TRANSLATION \(chksum.*/, 'TRANSLATION'),
       );
-      expect(bisim('check', 'Count.tla').out).toContain('has no checksum');
-      expect(bisim('check', 'Count.tla', '--write-translation').out).not.toContain('checksum');
+      expect((await bisim('check', 'Count.tla')).out).toContain('has no checksum');
+      expect((await bisim('check', 'Count.tla', '--write-translation')).out).not.toContain(
+        'checksum',
+      );
       expect(spec()).toMatch(/BEGIN TRANSLATION \(chksum/);
       writeFileSync(join(folder, 'Count.tla'), spec().replace('x < 3 do', 'x < 5 do'));
-      const stale = bisim('check', 'Count.tla');
+      const stale = await bisim('check', 'Count.tla');
       expect(stale.out).toMatch(/5 distinct states[^]*has changed since its last translation/);
-      expect(bisim('check', 'Count.tla', '--translate').out).toContain('7 distinct states');
+      expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('7 distinct states');
     },
     longMs,
   );
 
-  it('gives the cfg what variables without a value need, as the translator does', () => {
+  it('gives the cfg what variables without a value need, as the translator does', async () => {
     const cfg = join(folder, 'Unset.cfg');
     const text = counting(3)
       .replace('Count', 'Unset')
       .replace('variable x = 0;', 'variables x = 0; y;');
     writeFileSync(join(folder, 'Unset.tla'), text);
     writeFileSync(cfg, 'SPECIFICATION Spec');
-    expect(bisim('check', 'Unset.tla', '--translate').exit).toBe(0);
+    expect((await bisim('check', 'Unset.tla', '--translate')).exit).toBe(0);
     expect(readFileSync(cfg, 'utf8')).toBe('SPECIFICATION Spec');
-    expect(bisim('check', 'Unset.tla', '--write-translation').exit).toBe(0);
+    expect((await bisim('check', 'Unset.tla', '--write-translation')).exit).toBe(0);
     const line = 'CONSTANT defaultInitValue = defaultInitValue';
     expect(readFileSync(cfg, 'utf8')).toBe(`SPECIFICATION Spec\n${line}\n`);
-    expect(bisim('check', 'Unset.tla').exit).toBe(0);
+    expect((await bisim('check', 'Unset.tla')).exit).toBe(0);
     writeFileSync(cfg, 'SPECIFICATION Spec');
-    expect(bisim('check', 'Unset.tla').out).toContain(`next: Add a line to the cfg: ${line}\n`);
-    expect(bisim('types', 'Unset.tla').err).toContain(`next: Add a line to the cfg: ${line}\n`);
+    expect((await bisim('check', 'Unset.tla')).out).toContain(
+      `next: Add a line to the cfg: ${line}\n`,
+    );
+    expect((await bisim('types', 'Unset.tla')).err).toContain(
+      `next: Add a line to the cfg: ${line}\n`,
+    );
   }, 120_000);
 
-  it('tells what the translator refuses, with the place, and what is no PlusCal', () => {
+  it('tells what the translator refuses, with the place, and what is no PlusCal', async () => {
     writeFileSync(
       join(folder, 'Bad.tla'),
       counting(3).replace('Count', 'Bad').replace(' do ', ' '),
     );
     writeFileSync(join(folder, 'Bad.cfg'), 'SPECIFICATION Spec\n');
-    const { exit, err } = bisim('check', 'Bad.tla', '--translate');
+    const { exit, err } = await bisim('check', 'Bad.tla', '--translate');
     expect([exit, err]).toEqual([2, expect.stringMatching(/Bad\.tla:6:\d+: .*"do"/)]);
     writeFileSync(join(folder, 'Bad.tla'), '---- MODULE Bad ----\n====\n');
-    const none = bisim('check', 'Bad.tla', '--translate');
+    const none = await bisim('check', 'Bad.tla', '--translate');
     expect([none.exit, none.err]).toEqual([2, expect.stringContaining('no PlusCal algorithm')]);
   }, 60_000);
 });
@@ -148,10 +161,10 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
 });
 `;
 
-  beforeAll(() => {
+  beforeAll(async () => {
     writeFileSync(join(folder, 'Ends.tla'), counting(3).replace('Count', 'Ends'));
     writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
-    expect(bisim('check', 'Ends.tla', '--write-translation').exit).toBe(0);
+    expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
   });
 
   it.each([
@@ -162,13 +175,13 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
     ['running', running, 'walk'],
   ])(
     'conforms where the model ends by moving pc alone: %s',
-    (name, binding, mode) => {
+    async (name, binding, mode) => {
       const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
       writeFileSync(join(folder, `${name}.ts`), binding);
-      const ok = bisim('replay', `${name}.ts`, ...flags);
+      const ok = await bisim('replay', `${name}.ts`, ...flags);
       expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);
       writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
-      const early = bisim('replay', `${name}.ts`, ...flags);
+      const early = await bisim('replay', `${name}.ts`, ...flags);
       expect([early.exit, early.err + early.out]).toEqual([
         1,
         expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),

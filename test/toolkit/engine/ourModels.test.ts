@@ -26,12 +26,12 @@ const { loadProgram } = built('./loadProgram.js') as typeof Load;
 
 const isLong = process.env['BISIM_LONG'] === '1';
 
-/** The other models of a module differ only in their constants, and run in the long tier. */
-function smallestOfEachModule(all: readonly Model[]): Model[] {
-  const largestFirst = all
+/** `verify` compares the engine with TLC on every model. This test adds steps and depth, for all in the long tier. */
+function smallest(all: readonly Model[]): Model[] {
+  return all
     .filter(({ tier }) => tier === 'fast')
-    .sort((a, b) => Number(b.expect.distinct) - Number(a.expect.distinct));
-  return [...new Map(largestFirst.map((each) => [each.model.replace(/-.*/, ''), each])).values()];
+    .sort((a, b) => Number(a.expect.distinct) - Number(b.expect.distinct))
+    .slice(0, 1);
 }
 
 const models = readdirSync(specs)
@@ -40,7 +40,7 @@ const models = readdirSync(specs)
     const text = readFileSync(join(specs, room, 'models.json'), 'utf8');
     const { models: all } = JSON.parse(text) as { readonly models: readonly Model[] };
     const checked = all.filter(({ mode }) => mode === 'check');
-    return (isLong ? checked : smallestOfEachModule(checked)).map((each) => ({ ...each, room }));
+    return (isLong ? checked : smallest(checked)).map((each) => ({ ...each, room }));
   });
 
 describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 }, () => {

@@ -2,12 +2,12 @@
  * `bisim types`: what it makes of specs compiles under --strict, accepts every state of the model's
  * graph and refuses corrupted ones; a binding that lacks an action does not compile.
  */
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
-import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { z } from 'zod';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
@@ -72,28 +72,28 @@ beforeAll(async () => {
 
 /** By file: the compiler's complaints. */
 function compiled(paths: readonly string[]): Map<string, string> {
-  const program = ts.createProgram([...paths], {
+  const compilerOptions = {
     strict: true,
     noEmit: true,
     exactOptionalPropertyTypes: true,
     noUncheckedIndexedAccess: true,
     allowImportingTsExtensions: true,
     skipLibCheck: true,
-    target: ts.ScriptTarget.ES2023,
-    module: ts.ModuleKind.NodeNext,
-    moduleResolution: ts.ModuleResolutionKind.NodeNext,
+    target: 'ES2023',
+    module: 'nodenext',
     types: ['node'],
     typeRoots: [join(repository, 'node_modules/@types')],
+  };
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: paths }));
+  const tsc = join(repository, 'node_modules/typescript7/bin/tsc');
+  const { stdout } = spawnSync(process.execPath, [tsc, '--pretty', 'false'], {
+    cwd: folder,
+    encoding: 'utf8',
   });
-  return new Map(
-    paths.map((path) => {
-      const found = ts.getPreEmitDiagnostics(program, program.getSourceFile(path));
-      const text = found.map(({ messageText }) =>
-        ts.flattenDiagnosticMessageText(messageText, ' '),
-      );
-      return [path, text.join('\n')];
-    }),
-  );
+  const errors = stdout.split(/\n(?! )/);
+  const errorsIn = (path: string): string[] =>
+    errors.filter((error) => error.startsWith(`${relative(folder, path)}(`));
+  return new Map(paths.map((path) => [path, errorsIn(path).join('\n')]));
 }
 
 /** Our own models have recorded graphs, which the tidy test keeps current; the others take TLC. */

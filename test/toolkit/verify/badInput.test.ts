@@ -7,6 +7,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../conformance/tlc/jar.ts';
+import { commandHere } from '../commandHere.ts';
 import { ended, refuseOldBuild, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 let jar = '';
@@ -99,7 +100,9 @@ describe('bad input', () => {
     it(`ends with ${code}: ${title}`, async () => {
       // The same paths for all cases, so that unchanged files are transpiled once.
       shared.write({ ...toyFiles, ...noMutants, ...change });
-      const { exitCode, stdout, stderr } = await shared.run(['verify'], { TLA2TOOLS_JAR: jar });
+      const { exitCode, stdout, stderr } = await commandHere(shared, ['verify'], {
+        TLA2TOOLS_JAR: jar,
+      });
       expect(stdout + stderr).toMatch(words);
       expect(exitCode).toBe(code);
       expect(stdout + stderr).toMatch(/^\s*next: \S+/m);

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyReportSchema } from '../../../conformance/report/schemas/verifyReport.ts';
 import { getJar } from '../../../conformance/tlc/jar.ts';
 import { filesBelow } from '../../../conformance/sources/contentHash.ts';
+import { commandHere } from '../commandHere.ts';
 import { refuseOldBuild, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 let jar = '';
@@ -239,7 +240,10 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
 describe('a violation, exit code 1, is found where', () => {
   for (const [title, change, words] of failing) {
     it(title, async () => {
-      const { report, exitCode } = await verify(rewritten(change));
+      const { stdout, exitCode } = await commandHere(rewritten(change), ['verify', '--json'], {
+        TLA2TOOLS_JAR: jar,
+      });
+      const report = verifyReportSchema.parse(JSON.parse(stdout));
       expect([exitCode, report.verdict]).toEqual([1, 'violation']);
       expect(report.problems.join('\n')).toMatch(words);
     });
