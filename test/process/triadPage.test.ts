@@ -25,6 +25,9 @@ const repository = join(import.meta.dirname, '../..');
 const page = ['operating/region-config.md', 'client.md']
   .map((name) => readFileSync(join(repository, 'docs/triad', name), 'utf8'))
   .join('\n');
+const exampleRegion: unknown = JSON.parse(
+  readFileSync(join(repository, 'docs/triad/operating/region.json'), 'utf8'),
+);
 const limitMs = 60_000;
 
 function blocks(language: string): string[] {
@@ -38,7 +41,7 @@ let region: RegionConfig;
 let nodes: readonly NodeProcess[] = [];
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'triad-page-'));
-  const shown = regionSchema.parse(JSON.parse(blocks('json')[0]!));
+  const shown = regionSchema.parse(exampleRegion);
   const ports = await freePorts(2 * shown.nodes.length, '127.0.0.1');
   const next = (): RegionConfig['control'] => ({ host: '127.0.0.1', port: ports.pop()! });
   const { archive, ...kept } = shown;
@@ -57,9 +60,9 @@ afterAll(async () => {
 
 describe('docs/triad', () => {
   it('shows configs that are taken', () => {
-    const [whole, archive, ...more] = blocks('json').map((text): unknown => JSON.parse(text));
+    const [archive, ...more] = blocks('json').map((text): unknown => JSON.parse(text));
     expect(more).toEqual([]);
-    expect(regionSchema.parse(whole).groups).toHaveLength(2);
+    expect(regionSchema.parse(exampleRegion).groups).toHaveLength(2);
     expect(regionSchema.parse({ ...region, archive }).archive).toMatchObject({ kind: 's3' });
   });
 

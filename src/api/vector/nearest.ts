@@ -1,6 +1,8 @@
 /**
  * The entries of a vector index that are nearest to a vector, found by looking at each. What must hold: no
  * more is kept than one page and the best so far; of entries that are equally near the first one wins.
+ *
+ * An approximate graph could be added without changing stored data.
  */
 import type { KeyValue } from '../../item/keyText.ts';
 import { readStored } from '../../item/storedText.ts';

@@ -3,6 +3,10 @@
  * and what this region has promised and accepted. What must hold: each stands at its item's place, as if in
  * another table, so that splits, copies and the archive take it along; a stamp counts only for the text that
  * it was written with.
+ *
+ * Dropping a tombstone is unsafe even when all replicas have it: a delayed copy could resurrect the
+ * item, and a region with a slow clock could lose its next write. Collection would need a
+ * cross-region fence and a minimum timestamp per group.
  */
 import { crc32 } from 'node:zlib';
 import { z } from 'zod/v3';

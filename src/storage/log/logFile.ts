@@ -3,6 +3,10 @@
  * of many groups share it, and one fsync covers all that were written before it began. What must
  * hold: a promise of `append` is kept only after the fsync; after a failed write or fsync nothing
  * more is written, and nothing is tried again, because the page cache is no longer true.
+ *
+ * After a failed fsync, cached pages may look durable. On opening, the log therefore rewrites and
+ * syncs the last batch before trusting it. Only that batch can be affected, since each batch is
+ * written after the previous fsync.
  */
 import { sync } from '../../protocol/wal.ts';
 import type { State } from '../../protocol/wal.ts';
