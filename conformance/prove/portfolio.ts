@@ -72,13 +72,8 @@ export async function decide(
   attempts: readonly Attempt[],
   answers: Answers,
 ): Promise<Answer> {
-  const tried = new Set<string>();
   for (const { lemmas, isSelective, ...settings } of attempts) {
     const script = query.script(lemmas, isSelective);
-    // Without open sets, the trigger hints change nothing.
-    const key = JSON.stringify([lemmas, settings]) + script;
-    if (tried.has(key)) continue;
-    tried.add(key);
     const answer = await answers.check(script, settings);
     if (answer === 'unsat' || (answer === 'sat' && lemmas === undefined)) return answer;
   }

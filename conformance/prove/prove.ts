@@ -6,7 +6,13 @@ import { Untranslatable } from '../smt/translation.ts';
 import { defaultRlimit, escalatingLimits } from './portfolio.ts';
 import type { Refutation } from './refute.ts';
 import type { ProofRequest } from './request.ts';
-import { checkFormulaNames, checkHints, locate, unusedCfgEntries } from './request.ts';
+import {
+  checkCfgNames,
+  checkFormulaNames,
+  checkHints,
+  locate,
+  unusedCfgEntries,
+} from './request.ts';
 import type { ProofTools, Run } from './run.ts';
 import type { Scope, WidestScope } from './scope.ts';
 import { Scopes } from './scope.ts';
@@ -85,6 +91,7 @@ function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['in
 /** Rethrows an error that does not just leave the proof undecided. */
 function problemOf({ request, signal }: Run, error: unknown): ProofProblem {
   if (error instanceof Untranslatable) {
+    checkCfgNames(request);
     const location = error.span && locate(request, error.span);
     return { kind: 'untranslatable', message: error.message, next: error.hint, location };
   }

@@ -42,12 +42,17 @@ export async function refute(
   rlimit: number,
 ): Promise<Refutation | undefined> {
   const { source, syntax, cfg } = run.request;
+  // A size limit often leaves a query unchanged, and shrinking its model again would be wasted.
+  const tried = new Set<string>();
   let unconfirmed: Refutation | undefined;
   for await (const scope of run.scopes.specialCases(general)) {
     const { translation, open } = scope;
     const obligation = translation.obligations.find((each) => each.id === id);
     if (obligation === undefined) continue;
     for (const query of obligation.queries) {
+      const key = `${scope.maxSize === undefined} ${query.script()}`;
+      if (tried.has(key)) continue;
+      tried.add(key);
       const model = await modelOf(run, query, rlimit);
       if (model === undefined) continue;
       const found = { obligation, query, model };

@@ -3,7 +3,9 @@ import { dirname, join, relative } from 'node:path';
 import type { SourceLocation } from '../report/schemas/proveReport.ts';
 import type { Translation } from '../smt/translation.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
+import { checkConstants, declarationsOf } from '../spec/declarations.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 
@@ -55,6 +57,14 @@ export function checkFormulaNames({ syntax, invariants, properties }: ProofReque
     if (arity > 0) refuse(`${name} takes arguments`);
     if (level > 1 && invariants.includes(name)) refuse(`${name} is not a state predicate`);
   }
+}
+
+/** Throws if a translation failed because the cfg is invalid, and not because of a limit of ours. */
+export function checkCfgNames({ syntax, cfg }: ProofRequest): void {
+  const isDefined =
+    cfg.specification !== undefined && syntax.named(cfg.specification) !== undefined;
+  if (!isDefined) behaviourSpec(syntax, () => '', cfg);
+  checkConstants(declarationsOf(syntax), cfg);
 }
 
 /** A misspelt hint would otherwise be ignored. */

@@ -58,7 +58,9 @@ export function constantText({
   reason,
 }: ProofReport['constants'][number]): string {
   if (isOpen) return description;
-  return `fixed: ${description}${reason === undefined ? '' : ` (${reason})`}`;
+  // The cfg's parser puts a space between all tokens.
+  const value = description.replaceAll(/("(?:\\.|[^"\\])*")|(?<=\{) | (?=[,}])/g, '$1');
+  return `fixed: ${value}${reason === undefined ? '' : ` (${reason})`}`;
 }
 
 export function obligationCounts({ obligations }: ProofReport): string {

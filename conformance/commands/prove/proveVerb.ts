@@ -13,8 +13,8 @@ import type { Outcome } from '../../report/outcome.ts';
 import { proveOutcome } from '../../report/proveOutcome.ts';
 import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
-import { makeFolder } from '../../sources/makeFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { outFolder } from '../check/outFolder.ts';
 import type { JarHashFlag, VerbContext } from '../verb.ts';
 import { dumpQueries } from './dumpQueries.ts';
 import { proveProgress } from './proveProgress.ts';
@@ -84,7 +84,7 @@ export async function proveVerb(
     folders: [root, cwd],
     signal: context.signal,
   });
-  if (flags.dump !== undefined) makeFolder(resolve(cwd, flags.dump));
+  if (flags.dump !== undefined) await outFolder(resolve(cwd, flags.dump));
   const jar = flags.jar !== undefined && { jar: { jar: flags.jar } };
   return withDeadline(context.signal, (flags.timeout ?? 3_600) * 1_000, async (signal) => {
     const solver = new Solver(program, signal);

@@ -47,6 +47,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
   it.each([
     [['--finite', '--any', 'Clients'], 2],
     [['--uses', 'Bounded'], 2],
+    [['--dump', 'specs/Bucket.cfg'], 2],
     [['--solver', 'no-such-solver'], 3],
   ])('refuses %j', async (flags, exitCode) => {
     const result = await commandHere(project, [...proveWeak, ...flags], environment);

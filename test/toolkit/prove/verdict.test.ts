@@ -50,7 +50,7 @@ describe.skipIf(!hasJava)('proved', () => {
   it('names a constant that had to stay fixed, unless it was required to be open', async () => {
     const invariants = ['Inv', 'FewServed'];
     expect(await run({ invariants })).toMatch(
-      /Clients +fixed: .*Bucket.tla:18:.*Cardinality[^]*for any Capacity, with Clients fixed\nproved/,
+      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*Cardinality[^]*for any Capacity, with Clients fixed\nproved/,
     );
     expect(await run({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
   });
@@ -107,7 +107,7 @@ describe.skipIf(!hasJava)('not proved', () => {
     ['a low resource limit', { rlimit: 1 }, {}, /--rlimit/],
     [
       'a model beyond the engine’s integers',
-      { properties: ['Fits'] },
+      { properties: ['Fits'], scope: { any: ['Capacity'] } },
       {},
       /not confirmed by the engine/,
     ],
@@ -116,6 +116,14 @@ describe.skipIf(!hasJava)('not proved', () => {
     const text = await run(request, bucketCfg(cfg));
     expect(text).toMatch(reason);
     expect(text).toContain('(exit 4)');
+  });
+
+  it.each([
+    [bucketCfg({ next: 'Typo' }), 'NEXT names Typo'],
+    ['SPECIFICATION Typo', 'SPECIFICATION names Typo'],
+    ['INIT Init NEXT Next', 'gives no value to Capacity, Clients'],
+  ])('with invalid cfg %#', async (cfg, message) => {
+    await expect(run({}, cfg)).rejects.toThrow(message);
   });
 
   it('if the property holds only at the small sizes', async () => {

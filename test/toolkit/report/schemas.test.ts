@@ -35,7 +35,8 @@ const lines: [name: string, args: string[], exitCodes: number[]][] = [
     [0],
   ],
   ['simulate', ['simulate', register, '--num', '2'], [0]],
-  ['prove', ['prove', register, '--invariant=TypeOK', '--property=TypeOK', '--finite'], [0]],
+  // This TypeOK omits a variable. prove/verdict.test.ts checks the schema of the other results.
+  ['prove', ['prove', register, '--invariant=TypeOK'], [4]],
   ['graph', ['graph', register], [0]],
   ['types', ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg'], [0]],
   ['replay', ['replay', 'test/running.ts'], [0]],
