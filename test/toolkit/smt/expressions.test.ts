@@ -4,7 +4,8 @@ import type { Program } from '../../../conformance/engine/program.ts';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import { textOf, toTla } from '../../../conformance/engine/tlaValues.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
-import { and, not } from '../../../conformance/smt/logic/connectives.ts';
+import { and, anyOf, not } from '../../../conformance/smt/logic/connectives.ts';
+import { FALSE, type Expr } from '../../../conformance/smt/logic/expr.ts';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
 import { modelValue, type TlaValue } from '../../../conformance/value/value.ts';
 import { shared, type Writer } from '../engine/anyModule.ts';
@@ -46,7 +47,13 @@ function writeExpression(w: Writer, index: number): string {
   const types = [...variables.map(({ type }) => type), 'set str'];
   const type = w.pick(types.filter((each) => family === 'any' || each.startsWith(family)));
   const forms = variables.map((each) => [each.type, each.name] as const);
-  return w.filled(form, { forms, depth: Math.floor(index / roots.length) % 3 }, type);
+  const candidates = Array.from({ length: 8 }, () =>
+    w.filled(form, { forms, depth: Math.floor(index / roots.length) % 3 }, type),
+  );
+  // Literal operands would only test constant folding.
+  const count = (text: string): number =>
+    text.split('var').length + names.filter((name) => text.includes(name)).length;
+  return candidates.reduce((best, each) => (count(each) > count(best) ? each : best));
 }
 
 /** A step replaces the number in `out` by the value of that expression, or -1 by the samples. */
@@ -71,91 +78,84 @@ function byEngine(program: Program, index: number, state: readonly Value[]): Tla
 /** The engine stops a quantifier at its first witness, and builds functions and subsets on demand. */
 const lazyForms = /\\[AE] |[[{]v\d+ \\in/;
 
-interface Case {
-  readonly text: string;
-  readonly index: number;
+interface Sample {
   readonly state: readonly (readonly [string, TlaValue])[];
   readonly expected: TlaValue | undefined;
 }
 
+const samplesPerExpression = 6;
+
+/** One query looks for a wrong value in all samples. The first sample must also have a model. */
 async function compare(
   spec: SymbolicSpec,
-  { text, index, state, expected }: Case,
+  name: string,
+  samples: readonly Sample[],
 ): Promise<string> {
   const e = spec.evaluator;
   const translated = orRefusal(() => {
-    const { result, conditions } = e.definedness.collect(() =>
-      e.value(spec.definition(`E${index}`)),
+    const { result, conditions } = e.definedness.collect(() => e.value(spec.definition(name)));
+    const agrees = samples.map(({ expected }) =>
+      expected === undefined ? FALSE : spec.equals(result, expected),
     );
-    return {
-      defined: allDefined(conditions),
-      agrees: expected === undefined ? undefined : spec.equals(result, expected),
-    };
+    return { defined: allDefined(conditions), agrees };
   });
   if (translated instanceof Untranslatable) return 'refused';
   const { defined, agrees } = translated;
-  const pinned = and(
-    spec.allEqual(spec.constants.values, constantValues),
-    ...state.map(([name, value]) =>
-      and(spec.holds(`${name}Type`), spec.equals(spec.state.get(name)!, value)),
-    ),
+  const types = samples[0]!.state.map(([variable]) => spec.holds(`${variable}Type`));
+  const ask = (...formulas: Expr[]) =>
+    check(scriptOf(spec.allEqual(spec.constants.values, constantValues), ...types, ...formulas));
+  const pins = samples.map(({ state }) =>
+    and(...state.map(([variable, value]) => spec.equals(spec.state.get(variable)!, value))),
   );
-  if (agrees === undefined) {
-    const answer = await check(scriptOf(pinned, not(defined)));
-    return { sat: 'undefined', unsat: 'WRONG: provably defined', unknown: 'unknown' }[answer];
-  }
-  const differs = await check(scriptOf(pinned, defined, not(agrees)));
+  const differs = await ask(defined, anyOf(pins.map((pin, i) => and(pin, not(agrees[i]!)))));
   if (differs !== 'unsat') return differs === 'sat' ? 'WRONG: another value' : differs;
-  const possible = await check(scriptOf(pinned, defined, agrees));
+  const hasValue = samples[0]!.expected !== undefined;
+  const possible = hasValue ? await ask(pins[0]!, defined, agrees[0]!) : 'unsat';
   if (possible !== 'unsat') return possible === 'sat' ? 'equal' : possible;
-  if (!lazyForms.test(text)) return 'WRONG: not defined';
-  return (await check(scriptOf(pinned, not(defined)))) === 'unsat' ? 'WRONG: no model' : 'stricter';
+  if ((await ask(pins[0]!, not(defined))) === 'unsat') return 'WRONG: no model';
+  return hasValue ? 'stricter' : 'undefined';
 }
 
-describe.skipIf(!hasJava)('generated expressions', () => {
-  it.each(seeds(10))(
-    'have the engine’s values, with BISIM_SEED=%i',
-    async (seed) => {
-      const expressions = generate(seed, roots.length * (isLong ? 3 : 1), writeExpression);
-      await specIn('Tools', shared.Tools);
-      const parsed = await parse(await specIn('Expressions', moduleOf(expressions)));
-      const program = await programOf(parsed, cfgText);
-      const samples = byEngine(
-        program,
-        -1,
-        names.map(() => 0),
-      ) as Set<TlaValue>[];
-      const states = generate(seed, 2 * expressions.length, (w) =>
-        samples.map((set) => w.pick([...set])),
-      );
-      for (const [scope, open] of Object.entries(scopes)) {
-        const tally = new Tally();
-        for (const [index, text] of expressions.entries()) {
-          const values = states.pop()!;
-          const expected = byEngine(
+const stateText = ({ state }: Sample): string =>
+  state.map(([name, value]) => `${name} = ${textOf(fromTla(value))}`).join(', ');
+
+describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
+  it.each(seeds(10))('have the engine’s values, with BISIM_SEED=%i', async (seed) => {
+    const expressions = generate(seed, roots.length * (isLong ? 3 : 1), writeExpression);
+    await specIn('Tools', shared.Tools);
+    const parsed = await parse(await specIn('Expressions', moduleOf(expressions)));
+    const program = await programOf(parsed, cfgText);
+    const sets = byEngine(
+      program,
+      -1,
+      names.map(() => 0),
+    ) as Set<TlaValue>[];
+    const states = generate(seed, 2 * samplesPerExpression * expressions.length, (w) =>
+      sets.map((set) => w.pick([...set])),
+    );
+    for (const [scope, open] of Object.entries(scopes)) {
+      const tally = new Tally();
+      for (const [index, text] of expressions.entries()) {
+        const samples = states.splice(0, samplesPerExpression).map((values) => ({
+          expected: byEngine(
             program,
             index,
             values.map((each) => fromTla(each)),
-          );
-          const state = names
+          ),
+          state: names
             .map((name, i) => [name, values[i]!] as const)
-            .filter(([name]) => text.includes(name));
-          const outcome = await compare(new SymbolicSpec(parsed.syntax, cfgText, open), {
-            text,
-            index,
-            state,
-            expected,
-          });
-          const shown = state.map(([name, value]) => `${name} = ${textOf(fromTla(value))}`);
-          expect.soft(outcome, `${scope}: ${text} with ${shown.join(', ')}`).not.toMatch(/^WRONG/);
-          tally.add(outcome);
-        }
-        if (isLong) console.log(scope, JSON.stringify(tally.counts));
-        expect(tally.of('equal')).toBeGreaterThan(expressions.length / 2);
-        expect(tally.of('undefined')).toBeGreaterThan(0);
-        expect(tally.of('stricter')).toBeLessThan(expressions.length / 10);
+            .filter(([name]) => text.includes(name)),
+        }));
+        const spec = new SymbolicSpec(parsed.syntax, cfgText, open);
+        const outcome = await compare(spec, `E${index}`, samples);
+        const where = `${scope}: ${text} with ${samples.map(stateText).join(' or ')}`;
+        expect.soft(outcome, where).not.toMatch(lazyForms.test(text) ? /WRONG/ : /WRONG|stricter/);
+        tally.add(outcome);
       }
-    },
-    900_000,
-  );
+      if (isLong) console.log(scope, JSON.stringify(tally.counts));
+      expect(tally.of('equal')).toBeGreaterThan(expressions.length / 2);
+      expect(tally.of('undefined')).toBeGreaterThan(0);
+      expect(tally.of('stricter')).toBeLessThan(expressions.length / 10);
+    }
+  });
 });

@@ -63,6 +63,9 @@ interface Spec {
 /** The engine finds a violation in each. */
 const violated: Readonly<Record<string, Spec>> = {
   'the next state leaves the type': { next: "x' = x + 1" },
+  'a range ends at the largest value of a type': {
+    next: tla`x' = IF \E i \in 0..x : i = 1 THEN 2 ELSE 1`,
+  },
   'the next state has another shape': {
     type: tla`x \in [a : {0}]`,
     init: 'x = [a |-> 0]',
@@ -153,7 +156,7 @@ const open = ['N', 'S'];
 describe.skipIf(!hasJava)('the translation', () => {
   let spec: Parsed;
   beforeAll(async () => {
-    await specIn('Inner', "VARIABLE v\nValue == v\nCanMove == ENABLED (v' = 0)");
+    await specIn('Inner', "VARIABLE v\nOwn == v\nValue == Own\nCanMove == ENABLED (v' = 0)");
     const header = tla`EXTENDS Integers, Sequences, FiniteSets, TLC
 CONSTANTS N, S
 ASSUME N = -2 => 1 \div N # 0

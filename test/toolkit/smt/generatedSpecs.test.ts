@@ -80,7 +80,7 @@ async function classify(spec: Parsed, cfgText: string): Promise<string> {
 }
 
 describe.skipIf(!hasJava)('generated specs', () => {
-  it.each(seeds(13))(
+  it.each(seeds(15))(
     'are proved only if they are safe, with BISIM_SEED=%i',
     async (seed) => {
       const texts = generate(seed, isLong ? 250 : 40, writeSpec);
