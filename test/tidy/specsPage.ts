@@ -42,7 +42,9 @@ const proofsIntroduction = `## Proved
 
 [\`bisim prove\`](../docs/bisim/reference/prove.md) proves these properties under each module's assumptions.
 That Replication refines its cores is only model-checked. [PaxosCore](replication/PaxosCore.tla) omits
-unsynced writes, log transfer, leases, clients, membership changes and disk loss.`;
+unsynced writes, log transfer, leases, clients, membership changes and disk loss.
+[LeaseCore](replication/LeaseCore.tla) assumes fixed members, bounded drift per lease, and that a suspended
+leader steps down. The admission proofs assume no drift.`;
 
 const modelsIntroduction = `## Model-checked and replayed
 
