@@ -143,6 +143,13 @@ function reportOf(run: Run, proof: ScopeProof, obstacles: WidestScope['obstacles
   return {
     ...emptyReport(run),
     result,
+    // The translation may have added the type invariant.
+    invariants: [
+      ...new Set([
+        ...translation.lemmas.map(({ invariant }) => invariant),
+        ...run.request.invariants,
+      ]),
+    ],
     lemmas,
     constants,
     obligations,

@@ -36,15 +36,21 @@ export function solverText({ solver }: ProofReport): string {
   return `${solver.name} ${solver.version}${solver.build === 'wasm' ? ' (WebAssembly)' : ''}`;
 }
 
-/** Such as `for any Member, with Limit fixed`. Empty if the spec has no constants. */
+/** Such as `for any Member that ASSUME allows, with Limit fixed`. Empty without constants. */
 export function scopeText({ constants }: ProofReport): string {
-  const names = (isOpen: boolean): string =>
+  const names = (isOpen: boolean, isRestored = false): string =>
     constants
-      .filter((each) => each.isOpen === isOpen)
+      .filter((each) => each.isOpen === isOpen && (each.isRestored ?? false) === isRestored)
       .map(({ name }) => name)
       .join(', ');
-  const [open, fixed] = [names(true), names(false)];
-  return [open && `for any ${open}`, fixed && `with ${fixed} fixed`].filter(Boolean).join(', ');
+  const [open, restored, fixed] = [names(true), names(true, true), names(false)];
+  return [
+    open && `for any ${open} that ASSUME allows`,
+    restored && `with the original ${restored}`,
+    fixed && `with ${fixed} fixed`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
 /** The result in one line. */

@@ -189,7 +189,8 @@ export class Constants {
 
   #scope({ name, value }: CfgConstant, isOpen: boolean): ConstantScope {
     if (!isOpen) return { name, isOpen, description: value };
-    if (!this.values.has(name)) return { name, isOpen, description: 'as defined in the spec' };
+    if (!this.values.has(name))
+      return { name, isOpen, isRestored: true, description: 'as defined in the spec' };
     const type = this.#guessed.has(name) ? describeType([this.#samples.get(name)!]) : 'value';
     return { name, isOpen, description: `any ${type} that the assumptions allow` };
   }

@@ -32,6 +32,8 @@ export interface Named {
 export interface ConstantScope {
   readonly name: string;
   readonly isOpen: boolean;
+  /** A definition whose override in the cfg was dropped. */
+  readonly isRestored?: boolean;
   /** The fixed value, or the values covered, such as "any integer". */
   readonly description: string;
 }

@@ -50,14 +50,15 @@ async function requestOf(
   };
 }
 
-/** An unattended run has no reader for warnings, so an action that is never enabled fails it. */
+/** An unattended run has no reader for warnings, so every action must be shown to be enabled. */
 function verdictOf({ result, satisfiability }: ProofReport): VerifiedProof['verdict'] {
   if (result === 'undecided') return 'unknown';
-  const hasDisabledAction = satisfiability.some(({ answer }) => answer === 'unsat');
-  return result === 'proved' && !hasDisabledAction ? 'ok' : 'violation';
+  const answers = satisfiability.map(({ answer }) => answer);
+  if (result === 'refuted' || answers.includes('unsat')) return 'violation';
+  return answers.includes('unknown') ? 'unknown' : 'ok';
 }
 
-/** A refused translation, a crash or a timeout says nothing about the seeded bug. */
+/** A refused translation, a crash or a limit says nothing about the seeded bug. */
 function mutantVerdict(report: ProofReport, property: string): Omit<MutantVerdict, 'seconds'> {
   const [failed] = failedObligations(report);
   const [problem] = report.problems;
@@ -66,8 +67,8 @@ function mutantVerdict(report: ProofReport, property: string): Omit<MutantVerdic
   if (problem !== undefined) return { verdict: 'error', reason: problem.message };
   if (failed === undefined) return { verdict: 'survived', reason: `${property} is still proved` };
   return {
-    verdict: 'killed',
-    reason: `no longer proved, though not refuted: ${obligationTitle(failed)}`,
+    verdict: 'error',
+    reason: `neither proved nor refuted: ${obligationTitle(failed)}`,
   };
 }
 

@@ -32,15 +32,18 @@ CONSTANTS
   Lease,    \* length of a lease on the leader's clock
   Drift     \* ticks that this clock may miss during one lease
 
-ASSUME QuorumAssumption ==
+QuorumAssumption ==
   /\ Quorums \subseteq SUBSET Replica
   /\ \A P, Q \in Quorums : \E q \in P : q \in Q
 
-ASSUME BallotAssumption ==
+BallotAssumption ==
   /\ Ballot \subseteq Nat \ {0}
   /\ Owner \in [Ballot -> Replica]
 
-ASSUME TimeAssumption == Lease \in Nat /\ Drift \in Nat
+TimeAssumption == Lease \in Nat /\ Drift \in Nat
+
+Assumptions == QuorumAssumption /\ BallotAssumption /\ TimeAssumption
+ASSUME Assumptions
 
 VARIABLES
   alive,

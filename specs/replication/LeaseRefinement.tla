@@ -49,6 +49,9 @@ LeaseCoreBar == INSTANCE LeaseCore WITH
   offered <- [r \in Replica |-> [q \in Replica |-> Offered(r, q)]],
   slack <- [r \in Replica |-> [q \in Replica |-> Drift - missed[r]]]
 
+\* TLC does not check the assumptions of an instantiated module.
+ASSUME LeaseCoreBar!Assumptions
+
 LeaseCoreSpec == LeaseCoreBar!Spec
 
 ServingInv == \A r \in Replica : Serving(r) => LeaseCoreBar!Serving(r)

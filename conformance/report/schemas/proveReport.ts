@@ -72,6 +72,7 @@ export const proofSchema = z.object({
     z.object({
       name: z.string(),
       isOpen: z.boolean(),
+      isRestored: z.boolean().optional(),
       description: z.string(),
       reason: z.string().optional(),
     }),

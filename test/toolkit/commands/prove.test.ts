@@ -108,6 +108,13 @@ describe('proofs in models.json', () => {
       [
         mutant,
         { ...mutant, id: 'Missed', property: 'Bounded' },
+        // The engine cannot confirm a counterexample with so large a number.
+        {
+          ...mutant,
+          id: 'Undecided',
+          find: 'spent + 1',
+          replace: 'spent + 1 + tokens \\div (65536 * 65536)',
+        },
         { ...mutant, id: 'NoControl', killedBy: 'Weak', control: 'Weak' },
       ],
     );
@@ -122,10 +129,11 @@ describe('proofs in models.json', () => {
       'killed',
       'survived',
       'error',
+      'error',
     ]);
     expect(exitCode).toBe(1);
     const { text, cases } = verifyOutcome(report, noPictures);
-    expect(text).toMatch(/Safe +proved for any Capacity, with Clients fixed/);
+    expect(text).toMatch(/Safe +proved for any Capacity that ASSUME allows, with Clients fixed/);
     expect(text).toMatch(/Disabled: .*Overflow is never enabled/);
     expect(cases.find(({ name }) => name === 'Weak')).toMatchObject({
       verdict: 'failed',

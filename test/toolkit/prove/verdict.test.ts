@@ -41,7 +41,7 @@ describe.skipIf(!hasJava)('proved', () => {
   it('covers all constants, and lists the cfg entries that it ignores', async () => {
     const text = await run({}, bucketCfg({ more: 'CONSTRAINT Small PROPERTY Drains' }));
     expect(text).toContain(
-      'Inv is inductive and implies Bounded for any Capacity, Clients\nproved',
+      'Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows\nproved',
     );
     expect(text).toMatch(/Not used +PROPERTY Drains, CONSTRAINT Small/);
     expect(await run({})).toContain('cached (exit 0)');
@@ -50,7 +50,7 @@ describe.skipIf(!hasJava)('proved', () => {
   it('names a constant that had to stay fixed, unless it was required to be open', async () => {
     const invariants = ['Inv', 'FewServed'];
     expect(await run({ invariants })).toMatch(
-      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*Cardinality[^]*for any Capacity, with Clients fixed\nproved/,
+      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*Cardinality[^]*for any Capacity that ASSUME allows, with Clients fixed\nproved/,
     );
     expect(await run({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
   });
@@ -65,9 +65,18 @@ describe.skipIf(!hasJava)('proved', () => {
     expect(await run({}, bucketCfg({ capacity: 0 }))).toMatch(/WARNING: .*violate an ASSUME/);
   });
 
+  it('claims only the conjunction with a type invariant that it added', async () => {
+    expect(await run({ invariants: ['Conserved'] })).toContain('TypeOK /\\ Conserved is inductive');
+  });
+
+  it('keeps an override that is not a bound', async () => {
+    const text = await run({}, bucketCfg({ more: 'Bounded <- Small' }));
+    expect(text).toMatch(/Bounded +fixed: Small[^]*exit 1/);
+  });
+
   it('is not prevented by a counterexample that needs the cfg’s override', async () => {
     const text = await run({ scope: { any: ['Count'] } }, bucketCfg({ more: 'Count <- Bit' }));
-    expect(text).toMatch(/not with the cfg’s overrides[^]*exit 0/);
+    expect(text).toMatch(/not with the cfg’s overrides[^]*with the original Count[^]*exit 0/);
   });
 });
 
