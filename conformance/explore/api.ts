@@ -1,0 +1,119 @@
+// What the explorer's page asks of a model. The server answers over HTTP, and an offline page answers
+// by itself. Everything is JSON, and values are TLA+ text.
+
+import type { ShownStep } from '../report/reportPage.ts';
+import type { Span } from '../spec/syntax.ts';
+
+/** A node of the tree of visited paths. 0 is the root, whose children are the first states. */
+export type NodeId = number;
+
+export type StateText = Readonly<Record<string, string>>;
+
+/** Identifies a step by its content, so that a path survives edits of the spec and fits in a URL. */
+export type StepKey = string;
+
+export interface Overview {
+  readonly title: string;
+  /** Grows with each successful reload, which invalidates all node ids. */
+  readonly revision: number;
+  /** Why the latest reload failed. The previous model stays in use. */
+  readonly error?: string | undefined;
+  readonly variables: readonly string[];
+  /** Module texts by name. */
+  readonly sources: Readonly<Record<string, string>>;
+  readonly hasCode: boolean;
+  /** Expressions to show at first. An offline page can evaluate only these and `definitions`. */
+  readonly watches: readonly string[];
+  /** State expressions that are already compiled. */
+  readonly definitions: readonly string[];
+  readonly isOffline: boolean;
+  /** Failures and saved scenarios; the first opens at the start. */
+  readonly scenarios: readonly { readonly title: string; readonly description: string }[];
+}
+
+/** A step without its state, so that long paths stay small. */
+export interface PathStep extends Omit<ShownStep, 'state' | 'changes' | 'apart'> {
+  readonly node: NodeId;
+  readonly key: StepKey;
+  /** Such as a violated invariant, a difference from the code, or a step that the spec rejects. */
+  readonly problem?: string | undefined;
+}
+
+export interface Path {
+  readonly steps: readonly PathStep[];
+  readonly lasso?: 'stuttering' | number | undefined;
+  /** Why the path is shorter than requested, or what fails at its end. */
+  readonly note?: string | undefined;
+}
+
+export interface FalseGuard {
+  readonly span: Span;
+  readonly args: ShownStep['args'];
+}
+
+export interface ActionStatus {
+  readonly name: string;
+  readonly span: Span;
+  readonly isEnabled: boolean;
+  /** Also for an enabled action: the guards that rule out its other arguments. */
+  readonly falseGuards: readonly FalseGuard[];
+  readonly error?: string | undefined;
+}
+
+export interface NodeView {
+  /** Undefined at the root, whose only action is the initial predicate. */
+  readonly step?: ShownStep | undefined;
+  /** The binding's view of the code. `step.apart` lists its differences from the model. */
+  readonly code?: { readonly state?: StateText; readonly error?: string } | undefined;
+  readonly invariants: readonly {
+    readonly name: string;
+    readonly span: Span;
+    readonly result: Evaluation;
+  }[];
+  readonly actions: readonly ActionStatus[];
+  /** Steps that the code takes here although the spec forbids them. */
+  readonly codeOnly: readonly Successor[];
+}
+
+export interface Successor extends Omit<ShownStep, 'state' | 'apart'> {
+  readonly key: StepKey;
+}
+
+export type Evaluation = { readonly value: string } | { readonly error: string };
+
+export interface SearchResult {
+  /** `exhausted` only if every state reachable from the start was examined. */
+  readonly status: 'running' | 'found' | 'exhausted' | 'limit';
+  readonly states: number;
+  /** The steps after the start. */
+  readonly path?: Path | undefined;
+}
+
+/** Each method rejects with an Error whose message is meant for the user. */
+export interface ExplorerApi {
+  /** With `wait`, answers when `revision` or `error` differs from it, or after some seconds. */
+  overview(request: { wait?: Pick<Overview, 'revision' | 'error'> }): Promise<Overview>;
+  /** Switches to the scenario's model if it has another, which starts a new revision. */
+  scenario(request: { index: number }): Promise<Path>;
+  /** Takes as many of the steps as are possible, and returns those. */
+  follow(request: { from: NodeId; keys: readonly StepKey[] }): Promise<Path>;
+  view(request: { node: NodeId }): Promise<NodeView>;
+  successors(request: {
+    node: NodeId;
+    action: string;
+    offset: number;
+    limit: number;
+  }): Promise<{ readonly items: readonly Successor[]; readonly hasMore: boolean }>;
+  evaluate(request: {
+    expression: string;
+    nodes: readonly NodeId[];
+  }): Promise<readonly Evaluation[]>;
+  /** Without a goal, looks for a violation. Each call works briefly; repeat it while `running`. */
+  search(request: { from: NodeId; goal?: string }): Promise<SearchResult>;
+  /** The server writes `file` within the project. An offline page returns `text` to download. */
+  save(request: {
+    node: NodeId;
+    format: 'itf' | 'vitest';
+    file: string;
+  }): Promise<{ readonly file: string; readonly text?: string }>;
+}
