@@ -69,7 +69,7 @@ export default tseslint.config(
   },
   ...tseslint.configs.recommended,
   {
-    files: ['**/*.ts'],
+    files: ['**/*.{ts,tsx}'],
     rules: {
       '@typescript-eslint/no-unused-vars': [
         'error',
@@ -83,8 +83,20 @@ export default tseslint.config(
     },
   },
   {
-    files: ['{src,conformance}/**/*.ts'],
+    files: ['{src,conformance}/**/*.{ts,tsx}'],
     rules: { 'no-restricted-syntax': ['error', noOpSpread] },
+  },
+  {
+    // The toolkit is compiled with the DOM's types, under which these would pass for local variables.
+    files: ['conformance/**/*.{ts,tsx}'],
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...'close event history length location name open origin parent self status stop top'.split(
+          ' ',
+        ),
+      ],
+    },
   },
   { files: ofStore, ignores: outsideOfWorld, rules: worldly(worldModules) },
   {

@@ -48,18 +48,24 @@ const originalUrls = (dir) => ({
   },
 });
 
+/** The licences of the packages that these modules belong to. */
+export function licenceText(moduleIds) {
+  const packageOf = /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+  const matches = [...moduleIds].map((id) => packageOf.exec(id)).filter(Boolean);
+  const texts = [...new Map(matches)].sort().flatMap(([folder, name]) =>
+    readdirSync(folder)
+      .filter((file) => /^(licen[cs]e|notice)/i.test(file))
+      .map((file) => `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`),
+  );
+  return texts.join('\n\n');
+}
+
 /** Writes the licences of inlined packages next to the bundle. */
 const licences = {
   name: 'licences',
   generateBundle() {
-    const packageOf = /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
-    const matches = [...this.getModuleIds()].map((id) => packageOf.exec(id)).filter(Boolean);
-    const texts = [...new Map(matches)].sort().flatMap(([folder, name]) =>
-      readdirSync(folder)
-        .filter((file) => /^(licen[cs]e|notice)/i.test(file))
-        .map((file) => `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`),
-    );
-    this.emitFile({ type: 'asset', fileName: 'LICENSES.txt', source: texts.join('\n\n') });
+    const source = licenceText(this.getModuleIds());
+    this.emitFile({ type: 'asset', fileName: 'LICENSES.txt', source });
   },
 };
 

@@ -16,9 +16,9 @@ const built: Plugin = {
   enforce: 'pre',
   apply: () => /^test(:|$)/.test(process.env['npm_lifecycle_event'] ?? ''),
   resolveId(id, importer) {
-    if (importer === undefined || !id.startsWith('.') || !id.endsWith('.ts')) return undefined;
+    if (importer === undefined || !id.startsWith('.') || !/\.tsx?$/.test(id)) return undefined;
     const path = relative(root, resolve(dirname(importer), id));
-    return compiled.test(path) ? join(root, 'dist', path.replace(/ts$/, 'js')) : undefined;
+    return compiled.test(path) ? join(root, 'dist', path.replace(/tsx?$/, 'js')) : undefined;
   },
 };
 

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { filesBelow, hashFiles } from './contentHash.ts';
 
 const toolkitFolder = fileURLToPath(new URL('..', import.meta.url));
-const isCode = (path: string): boolean => /\.(js|ts)$/.test(path) && !path.endsWith('.d.ts');
+const isCode = (path: string): boolean => /\.(js|tsx?)$/.test(path) && !path.endsWith('.d.ts');
 
 /** They are what runs: they do not change under it. */
 const known = new Map<string, string>();

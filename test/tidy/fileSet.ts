@@ -43,7 +43,7 @@ export function readRepository(root: string): FileSet {
   const paths = existsSync(join(root, '.git')) ? listWithGit(root) : listWithoutGit(root);
   const files = new Map<string, string>();
   for (const path of paths.sort()) {
-    if (!/\.(ts|js|tla|cfg|json|md|txt)$/.test(path)) continue;
+    if (!/\.(tsx?|js|tla|cfg|json|md|txt)$/.test(path)) continue;
     const text = readOrNothing(join(root, path));
     if (text !== undefined) files.set(path, text);
   }
@@ -60,7 +60,7 @@ function readOrNothing(path: string): string | undefined {
 }
 
 export function isCode(path: string): boolean {
-  return /\.(ts|js)$/.test(path) && !path.endsWith('.d.ts');
+  return /\.(tsx?|js)$/.test(path) && !path.endsWith('.d.ts');
 }
 
 const parsed = new Map<string, ts.SourceFile>();

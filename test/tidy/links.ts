@@ -3,7 +3,7 @@ import { dirname, extname, join, relative } from 'node:path/posix';
 import type { FileSet, Violation } from './fileSet.ts';
 
 /** Of other kinds of files the rules are not told. */
-const known = ['.ts', '.js', '.tla', '.cfg', '.json', '.md'];
+const known = ['.ts', '.tsx', '.js', '.tla', '.cfg', '.json', '.md'];
 
 const withoutCode = (page: string): string => page.replace(/^```[^]*?^```/gm, '');
 

@@ -7,7 +7,9 @@ import { importsOf, isCode } from './fileSet.ts';
 
 const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
   'conformance/': [
-    ['value', 'sources', 'history', 'runtime'],
+    ['value', 'sources', 'runtime'],
+    ['viewer'],
+    ['history'],
     ['graph', 'binding', 'tlc'],
     ['recording', 'report', 'spec'],
     ['engine'],
@@ -16,6 +18,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['prove', 'replay'],
     ['mutate', 'vitest'],
     ['verify'],
+    ['explore'],
     ['commands'],
   ],
   'src/services/': [

@@ -125,7 +125,7 @@ describe('the packed package', () => {
     const meant = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
-      /^dist\/(conformance|quick|src)\/.*\.(js|d\.ts)$/,
+      /^dist\/(browser|conformance|quick|src)\/.*\.(js|d\.ts)$/,
       /^dist\/quick-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
       /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
