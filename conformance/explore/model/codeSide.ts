@@ -1,0 +1,47 @@
+// What the explorer asks of an implementation. Values are canonical TLA+ text.
+
+import type { ShownStep } from '../../report/reportPage.ts';
+import type { StateText } from '../api.ts';
+
+export interface Call {
+  readonly action: string;
+  readonly args: ShownStep['args'];
+}
+
+/** The last step of a path. A node is always the same object, so it can key a WeakMap. */
+export interface PathNode {
+  /** Both are undefined for a first state. */
+  readonly parent: PathNode | undefined;
+  readonly action: string | undefined;
+  /** All arguments, including those that depend on the state. */
+  readonly args: ShownStep['args'];
+  /** The values that `\E` bound on the way to this step, such as a message. */
+  readonly picked: ShownStep['args'];
+  readonly state: StateText;
+}
+
+export interface CodeResult {
+  /** Without hidden variables. Of several outcomes, the one nearest to the model. */
+  readonly state?: StateText;
+  /** The code threw, or refused the step. */
+  readonly error?: string;
+}
+
+export interface CodeSide {
+  /** Runs the code to the end of a path. Called once per node, after its parent, one at a time. */
+  at(node: PathNode): Promise<CodeResult>;
+  /** Every step that the code takes for these calls. The explorer keeps those that the spec forbids. */
+  steps?(
+    node: PathNode,
+    calls: readonly Call[],
+  ): Promise<readonly (Call & { readonly state: StateText })[]>;
+}
+
+/** What a binding needs to know about a model. */
+export interface ModelSignature {
+  readonly variables: readonly string[];
+  /** Those that have a finite value. */
+  readonly constants: StateText;
+  /** By action, the arguments that a binding receives: those that do not depend on the state. */
+  readonly parameterNames: Readonly<Record<string, readonly string[]>>;
+}
