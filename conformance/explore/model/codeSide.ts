@@ -25,16 +25,26 @@ export interface CodeResult {
   readonly state?: StateText;
   /** The code threw, or refused the step. */
   readonly error?: string;
+  /** Why the code is not compared here, such as an ignored action. It is not a failure. */
+  readonly note?: string;
+}
+
+export interface OfferedCall extends Call {
+  /** Whether the spec has a step for it. */
+  readonly isEnabled?: boolean;
+}
+
+export interface CodeStep extends Call {
+  readonly state: StateText;
+  /** The call threw or hung, which the spec never allows. */
+  readonly error?: string;
 }
 
 export interface CodeSide {
   /** Runs the code to the end of a path. Called once per node, after its parent, one at a time. */
   at(node: PathNode): Promise<CodeResult>;
   /** Every step that the code takes for these calls. The explorer keeps those that the spec forbids. */
-  steps?(
-    node: PathNode,
-    calls: readonly Call[],
-  ): Promise<readonly (Call & { readonly state: StateText })[]>;
+  steps?(node: PathNode, calls: readonly OfferedCall[]): Promise<readonly CodeStep[]>;
 }
 
 /** What a binding needs to know about a model. */
