@@ -1,0 +1,111 @@
+// Compares views of the code with the explorer's states, using replay's rows of interned values.
+
+import { checkBinding, checkView, type CodeView, type Constants } from '../../binding/binding.ts';
+import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
+import type { EdgeLabel } from '../../graph/graph.ts';
+import { callText } from '../../replay/coverage.ts';
+import { own } from '../../replay/offers.ts';
+import { RowReader } from '../../replay/rows.ts';
+import { nearest } from '../../value/rowDifference.ts';
+import { ValueTable } from '../../value/table.ts';
+import type { TlaValue } from '../../value/value.ts';
+import type { StateText } from '../api.ts';
+import type { Call, CodeResult, ModelSignature, PathNode } from '../model/codeSide.ts';
+
+export const leftEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
+
+/** The steps up to `node` that come after the last known one, in order. */
+export function stepsAfter(isKnown: (node: PathNode) => boolean, node: PathNode): PathNode[] {
+  const steps: PathNode[] = [];
+  for (let at: PathNode | undefined = node; at && !isKnown(at); at = at.parent) steps.push(at);
+  return steps.reverse();
+}
+
+export class Comparison {
+  readonly values = new ValueTable();
+  readonly constants: Constants;
+  readonly #reader: RowReader;
+  readonly #labels = new Map<string, EdgeLabel>();
+
+  /** Throws a BindingError if the binding does not fit the spec. */
+  constructor(
+    private readonly binding: AnyBinding | AnyRunningBinding,
+    readonly signature: ModelSignature,
+  ) {
+    const { variables, parameterNames, constants } = signature;
+    checkBinding(binding, { actions: new Set(Object.keys(parameterNames)), variables });
+    this.constants = this.parsed(constants);
+    this.#reader = new RowReader(this.values, variables, binding.hidden);
+  }
+
+  parsed(texts: StateText): Record<string, TlaValue> {
+    const entries = Object.entries(texts).map(([name, text]) => [name, this.#parse(text)] as const);
+    return Object.fromEntries(entries);
+  }
+
+  modelRow({ state }: PathNode): Int32Array {
+    return Int32Array.from(this.signature.variables, (name) => this.values.parse(state[name]!));
+  }
+
+  codeRow(view: CodeView): Int32Array {
+    const row = new Int32Array(this.signature.variables.length).fill(-1);
+    this.#reader.read(view, row);
+    return row;
+  }
+
+  checkView(view: CodeView): void {
+    checkView(this.binding, this.signature.variables, view);
+  }
+
+  /** Ignores hidden variables. */
+  equal(a: Int32Array, b: Int32Array): boolean {
+    return this.#reader.equal(a, b, 0);
+  }
+
+  nearest<T extends { readonly row: Int32Array }>(
+    row: Int32Array,
+    all: readonly T[],
+  ): T | undefined {
+    const { variables, columns } = this.#reader;
+    const rows = all.map((each) => each.row);
+    return all[nearest({ values: this.values, variables, columns }, row, rows)];
+  }
+
+  text(row: Int32Array): StateText {
+    const { variables, columns } = this.#reader;
+    return Object.fromEntries(
+      Array.from(columns, (i) => [variables[i]!, this.values.format(row[i]!)] as const),
+    );
+  }
+
+  /** Whether the step moves only a hidden `pc`, so that the code has nothing to do. */
+  isControlOnly(node: PathNode): boolean {
+    const [before, after] = [this.modelRow(node.parent!), this.modelRow(node)];
+    if (before.every((id, i) => id === after[i])) return false;
+    return this.#reader.isControlOnly(Int32Array.of(...before, ...after), 0, before.length);
+  }
+
+  /** Undefined if the binding does not implement the action, or an argument is unknown. */
+  label({ action = '', args }: Call | PathNode): EdgeLabel | undefined {
+    const names = own(this.signature.parameterNames, action);
+    if (names === undefined || this.binding.ignored?.includes(action) === true) return undefined;
+    const texts = names.flatMap((name) => args.find((arg) => arg.name === name)?.value ?? []);
+    if (texts.length < names.length) return undefined;
+    const key = JSON.stringify([action, texts]);
+    if (!this.#labels.has(key))
+      this.#labels.set(key, { action, args: texts.map((text) => this.#parse(text)) });
+    return this.#labels.get(key);
+  }
+
+  unbound({ action = 'this step' }: PathNode): CodeResult {
+    return { note: `the binding does not run ${action}` };
+  }
+
+  notEnabled(label: EdgeLabel): string {
+    return `${callText(this, label)} is not enabled in the code`;
+  }
+
+  #parse(text: string): TlaValue {
+    return this.values.value(this.values.parse(text));
+  }
+}

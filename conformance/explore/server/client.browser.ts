@@ -1,0 +1,3 @@
+import { httpClient } from './httpClient.ts';
+
+Object.assign(globalThis, { bisimExplorer: httpClient(location.href) });

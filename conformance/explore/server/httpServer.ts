@@ -1,0 +1,134 @@
+// Serves the explorer's page and API on the loopback interface. The API runs the user's code and
+// writes files, so other local users need the token in the URL, and other sites are rejected by
+// their Host (DNS rebinding) or Origin.
+
+import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { z } from 'zod';
+import { UsageError } from '../../sources/usageError.ts';
+import { browserScript } from '../../viewer/browserScript.ts';
+import type { ExplorerApi } from '../api.ts';
+import { explorerHtml } from '../page/explorerHtml.ts';
+import { errorText } from './errorText.ts';
+import { isMethod, requestSchemas } from './requests.ts';
+
+export interface ExplorerServer {
+  /** Includes the token. */
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+const requestBytesMax = 4 << 20;
+/** Any port is allowed, because `ssh -L` may forward another one. */
+const loopbackHost = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
+
+const securityHeaders = {
+  'cache-control': 'no-store',
+  // The page carries the rest of its policy, but this directive works only as a header.
+  'content-security-policy': "frame-ancestors 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'x-content-type-options': 'nosniff',
+};
+
+class HttpError extends Error {
+  constructor(
+    readonly status: number,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+/** Port 0 selects a free one. */
+export async function serveExplorer(
+  api: ExplorerApi,
+  { port }: { readonly port: number },
+): Promise<ExplorerServer> {
+  const token = randomBytes(16).toString('hex');
+  const server = createServer((request, response) => void respond(api, token, request, response));
+  try {
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+  } catch (error) {
+    const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+    const message = `cannot listen on port ${port}: ${isTaken ? 'it is in use' : errorText(error)}`;
+    throw new UsageError('port', message, 'Choose another --port, or omit it to get a free one.');
+  }
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/${token}/`,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}
+
+async function respond(
+  api: ExplorerApi,
+  token: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const send = (status: number, type: string, body: string): void => {
+    response.writeHead(status, { ...securityHeaders, 'content-type': `${type}; charset=utf-8` });
+    response.end(body);
+  };
+  try {
+    const route = authorizedRoute(request, token);
+    if (route === '' && request.method === 'GET') send(200, 'text/html', await page(api));
+    else send(200, 'application/json', JSON.stringify(await call(api, route, request)));
+  } catch (error) {
+    send(error instanceof HttpError ? error.status : 422, 'text/plain', errorText(error));
+  }
+}
+
+/** The part of the path after the token. */
+function authorizedRoute({ headers, url = '' }: IncomingMessage, token: string): string {
+  const { host = '', origin } = headers;
+  if (!loopbackHost.test(host) || (origin !== undefined && origin !== `http://${host}`))
+    throw new HttpError(403, 'The explorer answers only its own page.');
+  const [, given, route = ''] = /^\/([\da-f]{32})\/([^?]*)/.exec(url) ?? [];
+  if (given === undefined || !timingSafeEqual(Buffer.from(given), Buffer.from(token)))
+    throw new HttpError(403, 'Open the full address that bisim explore printed.');
+  return route;
+}
+
+async function page(api: ExplorerApi): Promise<string> {
+  const { title } = await api.overview({});
+  return explorerHtml({
+    title,
+    scripts: [browserScript('client')],
+    policy: ["connect-src 'self'"],
+  });
+}
+
+async function call(api: ExplorerApi, route: string, request: IncomingMessage): Promise<unknown> {
+  if (!isMethod(route)) throw new HttpError(404, 'Not found.');
+  if (request.method !== 'POST') throw new HttpError(405, 'Use POST.');
+  if (request.headers['content-type']?.split(';')[0] !== 'application/json')
+    throw new HttpError(415, 'Send application/json.');
+  const parsed = requestSchemas[route].safeParse(await readJson(request));
+  if (parsed.success) return api[route](parsed.data as never);
+  const issues = parsed.error.issues.slice(0, 3);
+  throw new HttpError(400, `Invalid request:\n${z.prettifyError({ issues })}`);
+}
+
+async function readJson(request: IncomingMessage): Promise<unknown> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  // The excess is read and dropped, or the client would see a reset instead of the reason.
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes <= requestBytesMax) chunks.push(chunk);
+  }
+  if (bytes > requestBytesMax)
+    throw new HttpError(413, `The request exceeds ${requestBytesMax >> 20} MB.`);
+  try {
+    return JSON.parse(Buffer.concat(chunks).toString());
+  } catch {
+    throw new HttpError(400, 'The request is not valid JSON.');
+  }
+}
