@@ -79,12 +79,18 @@ export async function runVerb(
     const { env: environment, stderr: progress } = process;
     const run = (): Promise<Outcome> => body({ signal, cwd: process.cwd(), environment, progress });
     const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
-    process.exitCode = await printOutcome(outcome, reporters, sinks());
+    process.exitCode = await printOutcome(await explorable(outcome), reporters, sinks());
   } catch (error) {
     process.exitCode = await failed(verb, error, { debug, reporters, signal });
   } finally {
     release();
   }
+}
+
+async function explorable(outcome: Outcome): Promise<Outcome> {
+  if (!outcome.page?.counterexamples?.length) return outcome;
+  const { withExploreCommands } = await import('../explore/results/exploreCommands.ts');
+  return withExploreCommands(outcome, { cwd: process.cwd(), environment: process.env });
 }
 
 const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate']);

@@ -15,6 +15,7 @@ import { replayBinding } from './replayBinding.ts';
 import { replayText } from './replayText.ts';
 import { shownFailure } from './shownFailure.ts';
 import type { ReplayMode, Shard, ShareSettings } from './shares/share.ts';
+import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
 
 export interface ReplayFlags {
   readonly config?: string;
@@ -103,7 +104,9 @@ async function replayBound(
       onDetail: (text) => progress.detail(task, text),
       onWarning: (text) => progress.note(text),
     });
-    return outcomeOf(report, bound.path, signal.aborted);
+    const code = flags.exec === undefined ? { binding: bound.path } : { exec: flags.exec };
+    const origin = { ...originOf(bound.files), ...code, seed: report.seed };
+    return { ...outcomeOf(report, bound.path, signal.aborted), page: pageOf(report, origin) };
   } finally {
     progress.end();
   }
@@ -118,7 +121,7 @@ function outcomeOf(report: ReplayReport, path: string, interrupted: boolean): Ou
         ? exitCodes.violation
         : exitCodes.inconclusive;
   const text = `${replayText(report)}${warningText(report.warnings)}`;
-  return { exitCode, report, text, cases: casesOf(report, path), page: pageOf(report) };
+  return { exitCode, report, text, cases: casesOf(report, path) };
 }
 
 function casesOf(report: ReplayReport, path: string): ReportCase[] {
@@ -146,7 +149,7 @@ function casesOf(report: ReplayReport, path: string): ReportCase[] {
   return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
 }
 
-function pageOf(report: ReplayReport): ReportPage {
+function pageOf(report: ReplayReport, origin: FailureOrigin): ReportPage {
   const { binding, model, mode, verdict, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
@@ -169,7 +172,7 @@ function pageOf(report: ReplayReport): ReportPage {
     })),
     counterexamples: byCause(report.failures).map(({ first }) => {
       const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;
-      return shownFailure(first, { title, repeat: first.repeat });
+      return { ...shownFailure(first, { title, repeat: first.repeat }), origin };
     }),
     problems: report.reason === null ? [] : [report.reason],
   };

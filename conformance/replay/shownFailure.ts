@@ -2,7 +2,7 @@
  * A failing replay as a behaviour for the report: the way to the state where code and model part, and
  * the step at which they do, with what each of them has after it.
  */
-import type { ShownBehaviour, ShownStep } from '../report/reportPage.ts';
+import type { ModelStep, ShownBehaviour, ShownStep } from '../report/reportPage.ts';
 import { shownSteps, type PlainStep } from '../report/shownSteps.ts';
 import { overlapLabel } from './overlap/overlapReport.ts';
 
@@ -27,6 +27,7 @@ interface FailedReplay {
   readonly after?: State | undefined;
   readonly differences: readonly {
     readonly variable: string;
+    readonly model: string;
     readonly parts: readonly {
       readonly at: string;
       readonly code?: string | undefined;
@@ -58,7 +59,22 @@ export function shownFailure(
     : { ...(action && { action }), args };
   const last = { ...call, state: { ...state, ...after } };
   const steps = shownSteps(isPlaced ? [...before, last] : before);
-  return { title, reason: failure.text, steps: parted(steps, failure), repeat };
+  const modelSteps = modelPath(before, call, failure);
+  return { title, reason: failure.text, steps: parted(steps, failure), modelSteps, repeat };
+}
+
+/** Ends in the model's successor if there is one, since the explorer runs the code beside it. */
+function modelPath(
+  before: readonly ModelStep[],
+  call: ModelStep,
+  failure: FailedReplay,
+): ModelStep[] {
+  const { summary: problem, state, after, differences, comparedWith } = failure;
+  const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
+  const path = before.length > 0 ? before : [{ state: state ?? expected }];
+  if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });
+  const isForbidden = comparedWith === 'the state before the step';
+  return [...path, { ...call, state: isForbidden ? after : { ...after, ...expected }, problem }];
 }
 
 /** The last step says what the model has in place of what the code did. */

@@ -18,6 +18,7 @@ import {
 import type { ShownBehaviour } from './reportPage.ts';
 import type { ObligationReport, ProofReport, ProveReport } from './schemas/proveReport.ts';
 import { shownCounterexample } from './shownCounterexample.ts';
+import type { FailureOrigin } from './failureOrigin.ts';
 
 const verdicts = {
   proved: { verdict: 'ok', exitCode: exitCodes.ok },
@@ -75,15 +76,27 @@ function proofCases(group: string, name: string, proof: ProofReport): ReportCase
   ];
 }
 
-export function confirmedCounterexamples({ obligations }: ProofReport): ShownBehaviour[] {
-  return obligations.flatMap(({ counterexample }) =>
-    counterexample?.confirmed ? [shownCounterexample(counterexample)] : [],
-  );
+export function confirmedCounterexamples(
+  proof: ProofReport,
+  model?: FailureOrigin,
+): ShownBehaviour[] {
+  // A cfg cannot list an unnamed conjunct such as Inv!2.
+  const names = new Set([...proof.lemmas, ...proof.invariants, ...proof.properties]);
+  const invariants = [...names].filter((name) => /^\w+$/.test(name));
+  return proof.obligations.flatMap(({ counterexample, chosenConstants = [] }) => {
+    if (!counterexample?.confirmed) return [];
+    const constants = Object.fromEntries(
+      Object.entries(counterexample.constants).filter(([name]) => chosenConstants.includes(name)),
+    );
+    const origin = model && { ...model, constants, invariants, isUnconstrained: true };
+    return [{ ...shownCounterexample(counterexample), origin }];
+  });
 }
 
 export function proveOutcome(
   files: { readonly spec: string; readonly cfg: string },
   proof: ProofReport,
+  origin?: FailureOrigin,
 ): Outcome {
   const report: ProveReport = {
     schema: 'bisim.prove.1',
@@ -111,7 +124,7 @@ export function proveOutcome(
       ],
       problems: [...proof.problems.map(problemText), ...undecided.map(failureText)],
       proofs: [{ name, ...proof }],
-      counterexamples: confirmedCounterexamples(proof),
+      counterexamples: confirmedCounterexamples(proof, origin),
     },
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { ReportVerdict } from './outcome.ts';
 import type { ProofReport } from './schemas/proveReport.ts';
+import type { FailureOrigin } from './failureOrigin.ts';
 
 export interface ReportPage {
   readonly title: string;
@@ -101,6 +102,12 @@ export interface ShownChange {
   readonly after?: string;
 }
 
+/** A step for the explorer to take. Whatever it omits, the spec chooses. */
+export interface ModelStep extends Partial<Pick<ShownStep, 'action' | 'args' | 'label'>> {
+  readonly state?: ShownStep['state'] | undefined;
+  readonly problem?: string;
+}
+
 /** A counterexample, a failing replay, a rejected trace: steps with what each changed. */
 export interface ShownBehaviour {
   readonly title: string;
@@ -112,6 +119,12 @@ export interface ShownBehaviour {
   readonly back?: Pick<ShownStep, 'action' | 'args'>;
   /** The command that repeats it. */
   readonly repeat?: string;
+  /** The command that opens it in the explorer. */
+  readonly explore?: string;
+  /** Present if the explorer can open it. */
+  readonly origin?: FailureOrigin | undefined;
+  /** The path for the explorer, if it differs from `steps`. */
+  readonly modelSteps?: readonly ModelStep[];
 }
 
 export interface ShownHistory {

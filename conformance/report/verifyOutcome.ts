@@ -7,7 +7,6 @@ import { guidedSummary } from './guidedText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { verifyPage, type PageOptions } from './page.ts';
 import { failedObligations, proofSummary, proofWarnings } from './proofText.ts';
-import { confirmedCounterexamples } from './proveOutcome.ts';
 import type { DrawnGraph, ReportPage, ShownBehaviour, ShownHistory } from './reportPage.ts';
 import type {
   ModelReport,
@@ -197,7 +196,6 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
     })),
     proofs,
     ...pictures,
-    counterexamples: [...pictures.counterexamples, ...proofs.flatMap(confirmedCounterexamples)],
   };
 }
 

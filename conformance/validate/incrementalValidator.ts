@@ -30,6 +30,7 @@ import {
   type ValidateOutcome,
 } from './validateTraces.ts';
 import { specErrorText, specUsageError, vacuousText, verdictOf } from './verdict.ts';
+import { rejectedRun } from './rejectedRun.ts';
 
 /**
  * A step that changed a variable before any event named it, although its event listed all changes.
@@ -67,12 +68,13 @@ export class IncrementalValidator {
   #matched = 0;
   #isConstrained = false;
   #rejection: Rejection | undefined;
+  #constants: MergedTrace['constants'] = new Map();
   #undecided: string | undefined;
 
   constructor(
     private readonly bound: HeldTo,
     private readonly plan: TracePlan,
-    o: ValidateOptions,
+    private readonly o: ValidateOptions,
   ) {
     this.modelValues = plan.model.modelValues;
     this.#limits = { signal: new AbortController().signal, ...limitsOf(bound, o) };
@@ -91,6 +93,7 @@ export class IncrementalValidator {
   }: Pick<MergedTrace, 'name' | 'constants' | 'starts'>): Promise<boolean> {
     this.#name = name;
     this.#notes = snapshotNotes(starts);
+    this.#constants = constants;
     this.plan.plan([{ name, constants, starts, events: [], notes: [] }]);
     for (const { values } of starts) this.#observe(values.keys());
     try {
@@ -210,6 +213,7 @@ export class IncrementalValidator {
       matched: this.#matched,
       notes: [...notes, ...this.#notes],
       ...(rejection && { rejection }),
+      ...(rejection && this.o.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
     const facts = { traces: [trace], knownBad: { ...this.#knownBad } };

@@ -15,12 +15,14 @@ import type { RecordedSteps } from './recordedSteps.ts';
 import { fitting, unfitting } from './settleOrders.ts';
 import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
 import type { Judgement } from './verdict.ts';
+import { matchedPrefix } from './rejectedRun.ts';
 
 interface InNodeOptions {
   readonly plan: TracePlan;
   readonly limits: TlcLimits;
   readonly stepsMax: number;
   readonly explain?: boolean | undefined;
+  readonly keepRuns?: boolean | undefined;
 }
 
 interface JudgedInNode {
@@ -118,7 +120,9 @@ export class InNode {
         ? explainStart(steps, given.trace.starts)
         : explainEvent(steps, stuck, this.#o.explain);
     const ordered = recordings === undefined ? { trace: given } : unfitting(given, order);
-    return { ...ordered, matched, rejection, judgedBy: 'engine' };
+    const { variables } = this.#o.plan.spec.declarations;
+    const prefix = this.#o.keepRuns ? matchedPrefix(found, rejection, variables) : [];
+    return { ...ordered, matched, rejection, prefix, judgedBy: 'engine' };
   }
 
   /** Runs spoilt copies of some traces. If none of them can be decided, all traces are left to TLC. */

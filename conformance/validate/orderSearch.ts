@@ -33,6 +33,15 @@ export interface SearchResult {
   readonly states: readonly State[];
   /** Set if this ended the search. */
   readonly assertion?: FailedAssertion;
+  /** Walks back from a state after the matched events, as far as the search remembers. */
+  readonly pathBack: (isEnd: (state: State) => boolean) => Iterable<PathState>;
+}
+
+interface PathState {
+  readonly state: State;
+  readonly matched: number;
+  /** False after a silent step, and within a composed event. */
+  readonly endsEvent: boolean;
 }
 
 /** Beside the variables, what a place in the search is: numbers all. */
@@ -103,9 +112,10 @@ export class OrderSearch {
         };
       }
       const isOnly = recordings.length === 1 && this.#open.length === 0;
-      if (isOnly && this.#seen.size > seenMax) this.#forget();
+      const forgets = isOnly && this.#seen.size > seenMax;
+      if (forgets) this.#forget();
       for (const next of ways) {
-        const number = this.#reach(next, last.number);
+        const number = this.#reach(next, forgets ? -1 : last.number);
         if (number >= 0 && this.#isEnd(next)) return this.#result();
       }
     }
@@ -115,9 +125,10 @@ export class OrderSearch {
   #result(): SearchResult {
     const { recordings } = this.#o;
     const { number = -1, place, matched = -1, states = [] } = this.#furthest ?? {};
+    const pathBack: SearchResult['pathBack'] = (isEnd) => this.#pathBack(isEnd);
     // The order of one recording is known, and the path that led here may have been forgotten.
     if (place === undefined || recordings.length === 1)
-      return { order: recordings.flat().map(({ planned }) => planned), matched, states };
+      return { order: recordings.flat().map(({ planned }) => planned), matched, states, pathBack };
     // An event that no order passes says more than one that others pass.
     const ready = this.#lanes(place);
     const lane = ready.find((each) => this.#most[each] === place.at[each]) ?? ready[0];
@@ -129,7 +140,22 @@ export class OrderSearch {
       order: [...this.#order(number), ...rest.map(({ planned }) => planned)],
       matched,
       states,
+      pathBack,
     };
+  }
+
+  *#pathBack(isEnd: (state: State) => boolean): Generator<PathState> {
+    const end = this.#furthest?.place.at ?? [];
+    const fits = ({ at, state }: Place): boolean =>
+      at.every((count, lane) => count === end[lane]) && isEnd(state);
+    let number = 0;
+    while (number < this.#seen.size && !fits(this.#place(number))) number++;
+    if (number === this.#seen.size) return;
+    for (; number >= 0; number = this.#parents.items[number]!) {
+      const { state, at, part, silent } = this.#place(number);
+      const matched = at.reduce((sum, count) => sum + count, 0);
+      yield { state, matched, endsEvent: part === 0 && silent === 0 };
+    }
   }
 
   #noteProgress(place: Place, number: number): void {

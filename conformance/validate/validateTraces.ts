@@ -26,6 +26,7 @@ import { stepsMaxDefault } from './settleOrders.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
 import { argumentTexts, TracePlan, type TraceRules } from './tracePlan.ts';
 import { specUsageError, vacuousText, verdictOf, type Judgement } from './verdict.ts';
+import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 
 /** Options for {@link validateTraces}. */
 export interface ValidateOptions {
@@ -42,6 +43,8 @@ export interface ValidateOptions {
   readonly orderStepsMax?: number;
   /** Set to false to skip the diagnosis of a rejected trace. */
   readonly explain?: boolean;
+  /** Adds `run` to each rejected trace. Default: false. */
+  readonly keepRuns?: boolean;
   /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
   readonly skipProperties?: boolean | readonly string[];
   /** The base directory for relative paths in reports. */
@@ -68,6 +71,8 @@ export interface ValidatedTrace {
   readonly matched: number;
   readonly notes: readonly string[];
   readonly rejection?: Rejection;
+  /** With `keepRuns`: the constants and steps that led to the rejection. */
+  readonly run?: RejectedRun;
   /** The evaluator that produced the verdict; absent if the trace was not checked. */
   readonly judgedBy?: 'engine' | 'tlc';
 }
@@ -183,7 +188,7 @@ export async function validateTraces(
     hashRooms('validate', 'recording', 'engine', 'spec'),
     model.key,
     JSON.stringify(rules),
-    `${o.explain}`,
+    `${o.explain} ${o.keepRuns}`,
     read.key,
   ]);
   const kept = (await o.cache?.getJson(key)) as ValidateOutcome | undefined;
@@ -231,7 +236,11 @@ async function validated(
   if (specErrors.length > 0 && !judgements.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
   const doubts = judgements.map((each) => doubtsAbout(plan, each));
-  const traces = judgements.map((each, i) => validatedTrace(each, doubts[i]!.length > 0));
+  const traces = judgements.map((each, i) => ({
+    ...validatedTrace(each, doubts[i]!.length > 0),
+    ...(o.keepRuns &&
+      each.rejection && { run: rejectedRun(each.trace.trace.constants, each.prefix) }),
+  }));
   const { rejected, total } = knownBadOf(tlc.runs);
   const knownBad = {
     rejected: rejected + engine.knownBad.rejected,

@@ -23,6 +23,8 @@ import {
   type ValidateOptions,
   type ValidateOutcome,
 } from './validateTraces.ts';
+import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
+import { rejectedSteps } from './rejectedRun.ts';
 
 export interface ValidateFlags {
   readonly config?: string;
@@ -65,6 +67,7 @@ export async function validateVerb(
   const bound = await heldTo(path, flags, cwd);
   const options: ValidateOptions = {
     merge,
+    keepRuns: true,
     from: cwd,
     ...(flags.map !== undefined && { map: flags.map }),
     ...(flags.skipProperty && { skipProperties: flags.skipProperty }),
@@ -129,7 +132,7 @@ async function heldTo(path: string, flags: ValidateFlags, from: string): Promise
 
 function verbOutcome(
   outcome: ValidateOutcome,
-  { binding }: HeldTo,
+  { binding, files }: HeldTo,
   exitCode = exits[outcome.verdict],
 ): Outcome {
   const report = reportOf(outcome, exitCode);
@@ -151,7 +154,7 @@ function verbOutcome(
     report,
     text: `${lines.join('\n')}\n`,
     cases: outcome.traces.map((trace) => caseOf(trace, name)),
-    page: pageOf(outcome, name),
+    page: pageOf(outcome, name, originOf(files)),
   };
 }
 
@@ -173,7 +176,7 @@ function reportOf(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport 
     hidden: [...rest.hidden],
     uncheckedProperties: [...(rest.uncheckedProperties ?? [])],
     properties: [...(rest.properties ?? [])],
-    traces: traces as ValidateReport['traces'],
+    traces: traces.map(({ run: _, ...trace }) => trace) as ValidateReport['traces'],
     matched: traces.reduce((sum, trace) => sum + trace.matched, 0),
     events: traces.reduce((sum, trace) => sum + trace.events, 0),
     actions: [...matched].sort().map(([action, count]) => ({ action, matched: count })),
@@ -222,7 +225,7 @@ function caseOf({ name, verdict, events, rejection }: ValidatedTrace, group: str
   };
 }
 
-function pageOf(outcome: ValidateOutcome, name: string): ReportPage {
+function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
   const { verdict, spec, cfg, traces, knownBad, problems, tlc } = outcome;
   const accepted = traces.filter((trace) => trace.verdict === 'accepted').length;
   return {
@@ -234,13 +237,16 @@ function pageOf(outcome: ValidateOutcome, name: string): ReportPage {
       ['Spoilt copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
       ['TLC', tlc],
     ],
-    counterexamples: traces.flatMap(shownRejection),
+    counterexamples: traces.flatMap((trace) => shownRejection(trace, model)),
     problems,
   };
 }
 
 /** The state before the event, and the event with what was recorded. */
-function shownRejection({ name, rejection }: ValidatedTrace): ShownBehaviour[] {
+function shownRejection(
+  { name, rejection, run }: ValidatedTrace,
+  model: FailureOrigin,
+): ShownBehaviour[] {
   if (rejection === undefined) return [];
   const { event, lastMatched, state, differences } = rejection;
   const named = (args: Readonly<Record<string, string>>): { name: string; value: string }[] =>
@@ -252,7 +258,10 @@ function shownRejection({ name, rejection }: ValidatedTrace): ShownBehaviour[] {
     state: { ...state, ...recorded },
     changed: Object.keys(recorded),
   };
-  return [{ title: name, reason: rejectionLines(rejection).join('\n'), steps: [...before, after] }];
+  const reason = rejectionLines(rejection).join('\n');
+  const origin = { ...model, constants: run?.constants, isUnconstrained: true };
+  const modelSteps = rejectedSteps(rejection, run?.prefix ?? []);
+  return [{ title: name, reason, steps: [...before, after], origin, modelSteps }];
 
   function place(of: typeof event): { action?: string; args: ReturnType<typeof named> } {
     if (of === undefined) return { args: [] };

@@ -6,6 +6,7 @@ import type { RecordedEvent } from '../recording/recording.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Rejection } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
+import type { RejectedRun } from './rejectedRun.ts';
 
 /** What the engine or TLC found out about one trace. */
 export interface Judgement {
@@ -16,6 +17,7 @@ export interface Judgement {
   readonly judgedBy?: 'engine' | 'tlc';
   readonly note?: string;
   readonly rejection?: Rejection;
+  readonly prefix?: RejectedRun['prefix'];
   /** Why there is no verdict. */
   readonly open?: string;
   /** The same, where the spec is at fault. */

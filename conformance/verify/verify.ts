@@ -31,6 +31,7 @@ import type { RunContext } from '../model/runContext.ts';
 import { directoryOf, nothing } from './task.ts';
 import { taskError } from '../model/taskError.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
+import { counterexamplesOf } from './failureOrigins.ts';
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
@@ -104,14 +105,15 @@ function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
 }
 
 /** In the project's order, whichever task ended first. */
-function picturesOf(answers: readonly TaskAnswer[], { models }: Project): VerifyPictures {
-  const names = models.map(({ name }) => name);
-  const place = ({ models: [report] }: TaskAnswer): number => names.indexOf(report?.name ?? '');
-  const all = [...answers].sort((a, b) => place(a) - place(b)).map(({ pictures }) => pictures);
+function picturesOf(answers: readonly TaskAnswer[], project: Project): VerifyPictures {
+  const names = [...project.models, ...project.proofs].map(({ name }) => name);
+  const place = ({ models, proofs }: TaskAnswer): number =>
+    names.indexOf((models[0] ?? proofs?.[0])?.name ?? '');
+  const all = [...answers].sort((a, b) => place(a) - place(b));
   return {
-    graphs: all.flatMap(({ graphs }) => graphs),
-    counterexamples: all.flatMap(({ counterexamples }) => counterexamples),
-    histories: all.flatMap(({ histories }) => histories),
+    graphs: all.flatMap(({ pictures }) => pictures.graphs),
+    counterexamples: all.flatMap((answer) => counterexamplesOf(answer, project)),
+    histories: all.flatMap(({ pictures }) => pictures.histories),
   };
 }
 

@@ -22,6 +22,7 @@ import { distributedSearch } from './distributedSearch.ts';
 import { keepCounterexamples } from './keepCounterexamples.ts';
 import { requireHost } from './workerVerb.ts';
 import { runChecks, worst, type Checked } from './runChecks.ts';
+import { originOf } from '../../report/failureOrigin.ts';
 
 export interface CheckFlags {
   readonly config?: readonly string[];
@@ -109,6 +110,8 @@ export async function checkVerb(
     return outcomeOf(
       spec,
       save === undefined ? found : await keepCounterexamples(found, { save, cwd: around.cwd }),
+      // The explorer cannot open a translation that exists only in a temporary copy.
+      flags.translate && !flags.writeTranslation ? [] : files,
     );
   } finally {
     await copies.remove();
@@ -225,7 +228,11 @@ function distributedRun(
   });
 }
 
-export function outcomeOf(spec: string, all: readonly Checked[]): Outcome {
+export function outcomeOf(
+  spec: string,
+  all: readonly Checked[],
+  files: readonly SpecFiles[] = [],
+): Outcome {
   const { run } = worst(all);
   const report: CheckReport = {
     schema: 'bisim.check.1',
@@ -237,7 +244,7 @@ export function outcomeOf(spec: string, all: readonly Checked[]): Outcome {
     report,
     text: all.map((each) => checkText(each.run, each.result)).join('\n'),
     cases: all.map((each) => caseOf(spec, each)),
-    page: pageOf(all, run.verdict),
+    page: pageOf(all, run.verdict, files),
   };
 }
 
@@ -277,7 +284,11 @@ const shown = ({ tlc, parameterNames }: CheckResult): ShownBehaviour =>
 const shownFurther = ({ tlc, parameterNames }: CheckResult): ShownBehaviour[] =>
   tlc.further.map((each) => shownBehaviour({ verdict: 'violation', ...each }, { parameterNames }));
 
-function pageOf(all: readonly Checked[], verdict: CheckReport['verdict']): ReportPage {
+function pageOf(
+  all: readonly Checked[],
+  verdict: CheckReport['verdict'],
+  files: readonly SpecFiles[],
+): ReportPage {
   const models = all.map(({ run }) => ({
     name: run.cfg,
     verdict: run.verdict,
@@ -287,13 +298,17 @@ function pageOf(all: readonly Checked[], verdict: CheckReport['verdict']): Repor
     replayed: 0,
     seconds: run.seconds,
   }));
-  const wrong = all.filter(({ run }) => run.verdict !== 'ok');
+  const counterexamples = all.flatMap(({ run, result }, i) => {
+    if (run.verdict === 'ok') return [];
+    const origin = files[i] && originOf(files[i]);
+    return [shown(result), ...shownFurther(result)].map((each) => ({ ...each, origin }));
+  });
   return {
     title: `check ${all[0]?.run.spec ?? ''}`,
     verdict,
     facts: factsOf(all),
     models,
-    counterexamples: wrong.flatMap(({ result }) => [shown(result), ...shownFurther(result)]),
+    counterexamples,
   };
 }
 

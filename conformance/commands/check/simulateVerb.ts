@@ -27,6 +27,8 @@ import { checkedSpec } from './checkedSpec.ts';
 import { exitCodeOf } from './checkRun.ts';
 import type { VerbSurroundings } from './checkVerb.ts';
 import { outFolder } from './outFolder.ts';
+import { originOf } from '../../report/failureOrigin.ts';
+import type { ReportPage } from '../../report/reportPage.ts';
 
 export interface SimulateFlags {
   readonly config?: string;
@@ -183,6 +185,7 @@ function outcomeOf(
     exitCode: empty ? exitCodes.violation : exitCodeOf(verdict, tlc.kind ?? null),
     report,
     text,
+    ...(tlc.trace && { page: counterexamplePage(found, files, report) }),
     cases: [
       {
         group: report.spec,
@@ -193,6 +196,23 @@ function outcomeOf(
         ...(tlc.warnings.length === 0 ? {} : { warnings: tlc.warnings }),
       },
     ],
+  };
+}
+
+function counterexamplePage(
+  found: SimulationResult,
+  files: SpecFiles,
+  { spec, cfg, seed, verdict }: SimulateReport,
+): ReportPage {
+  const shown = shownBehaviour(found.tlc, parametersOf(found));
+  return {
+    title: `simulate ${spec}`,
+    verdict,
+    facts: [
+      ['Model', cfg],
+      ['Seed', String(seed)],
+    ],
+    counterexamples: [{ ...shown, origin: originOf(files) }],
   };
 }
 

@@ -21,6 +21,7 @@ import { readCfgText } from '../../tlc/cfgText.ts';
 import { checkVerb, type CheckFlags, type VerbSurroundings } from './checkVerb.ts';
 import { differenceOf } from './differenceOf.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
+import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 
 /**
  * V8 compiles a function a second time, for speed, once it has run for so many bytes. At its own tenth of that most of a
@@ -88,7 +89,7 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
     said.set(basename(files.cfg), { files, safety });
     print(engineText(basename(files.cfg), safety, (performance.now() - begun) / 1_000));
   }
-  const { report, text } = await checkVerb(spec, flags, around);
+  const { report, text } = withExploreCommands(await checkVerb(spec, flags, around), around);
   signal.throwIfAborted();
   const { runs, ...only } = report as CheckReport;
   // The text itself says where the engine decided in TLC's place.

@@ -18,6 +18,7 @@ import { outFolder } from '../check/outFolder.ts';
 import type { JarHashFlag, VerbContext } from '../verb.ts';
 import { dumpQueries } from './dumpQueries.ts';
 import { proveProgress } from './proveProgress.ts';
+import { originOf } from '../../report/failureOrigin.ts';
 
 export interface ProveFlags extends JarHashFlag {
   readonly invariant: readonly string[];
@@ -111,7 +112,7 @@ export async function proveVerb(
         proof.report.suggestion = await suggest(request, proof, tools);
       }
       const files = { spec: relative(cwd, module), cfg: relative(cwd, cfg) };
-      return proveOutcome(files, proof.report);
+      return proveOutcome(files, proof.report, originOf({ module, cfg, libraryPaths }));
     } finally {
       progress.end();
       solver.close();

@@ -5,6 +5,7 @@
  */
 import { z } from 'zod';
 import { secondOpinionSchema } from './secondOpinion.ts';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 const location = z.object({ file: z.string(), line: count, column: count });
@@ -78,6 +79,7 @@ const checkRun = z.object({
 
 export const checkReportSchema = checkRun.extend({
   schema: z.literal('bisim.check.1'),
+  explore: exploreField,
   runs: z.array(checkRun).optional(),
 });
 

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { suggestionSchema } from './suggestion.ts';
 import type { ProofCounterexample } from './proofCounterexample.ts';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 const location = z.object({ file: z.string(), line: count, column: count });
@@ -100,6 +101,7 @@ export const proofSchema = z.object({
 
 export const proveReportSchema = z.object({
   schema: z.literal('bisim.prove.1'),
+  explore: exploreField,
   /** `result` in the terms that all reports share. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   exitCode: z.number().int(),

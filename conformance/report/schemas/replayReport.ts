@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 const state = z.record(z.string(), z.string());
@@ -80,6 +81,7 @@ const failure = z.object({
 
 export const replayReportSchema = z.object({
   schema: z.literal('bisim.replay.1'),
+  explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'unknown']),
   reason: z.string().nullable(),
   binding: z.string(),

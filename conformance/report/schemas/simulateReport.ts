@@ -1,5 +1,6 @@
 /** The one object that `bisim simulate --json` prints, as a schema. */
 import { z } from 'zod';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 
@@ -12,6 +13,7 @@ const step = z.object({
 
 export const simulateReportSchema = z.object({
   schema: z.literal('bisim.simulate.1'),
+  explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   kind: z.string().nullable(),
   property: z.string().nullable(),

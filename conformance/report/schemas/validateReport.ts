@@ -3,6 +3,7 @@
  * `schema`, a change of meaning raises it. Values are TLA+ text.
  */
 import { z } from 'zod';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 const values = z.record(z.string(), z.string());
@@ -89,6 +90,7 @@ const trace = z.object({
 
 export const validateReportSchema = z.object({
   schema: z.literal('bisim.validate.1'),
+  explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   exitCode: z.number().int(),
   spec: z.string(),

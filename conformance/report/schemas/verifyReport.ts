@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { proofSchema } from './proveReport.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
+import { exploreField } from './scenario.ts';
 
 const count = z.number().int().nonnegative();
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
@@ -81,6 +82,7 @@ const mutantReport = z.object({
 /** The zod schema of the output of `bisim verify --json`. */
 export const verifyReportSchema = z.object({
   schema: z.literal('bisim.verify.1'),
+  explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
   exitCode: z.number().int(),
   models: z.array(modelReport),

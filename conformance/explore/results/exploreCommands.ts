@@ -1,0 +1,87 @@
+// Saves the failures of an outcome, and adds the commands that open them to its text, JSON and HTML.
+
+import { relative } from 'node:path';
+import type { FailureOrigin } from '../../report/failureOrigin.ts';
+import type { Outcome } from '../../report/outcome.ts';
+import type { ShownBehaviour } from '../../report/reportPage.ts';
+import type { SavedScenario } from '../../report/schemas/scenario.ts';
+import { cacheFolder } from '../../sources/cacheFolder.ts';
+import { shellWord } from '../../sources/shellWord.ts';
+import { storeFailure } from './failureStore.ts';
+import { packSteps } from './savedSteps.ts';
+
+interface Context {
+  readonly cwd: string;
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+type Failure = SavedScenario & { readonly command?: string };
+
+/** Well below the size of the store, so that a run never evicts its own failures. */
+const savedMax = 50;
+const printedMax = 10;
+
+export function withExploreCommands(outcome: Outcome, context: Context): Outcome {
+  const { page } = outcome;
+  if (page?.counterexamples === undefined) return outcome;
+  const failures: Failure[] = [];
+  const counterexamples = page.counterexamples.map((behaviour): ShownBehaviour => {
+    const { origin, modelSteps, ...shown } = behaviour;
+    if (origin === undefined || (modelSteps ?? shown.steps).length === 0) return shown;
+    const scenario = scenarioOf(behaviour, origin, context.cwd);
+    const file = failures.length < savedMax ? tryToStore(scenario, context) : undefined;
+    const command = file && commandFor(file, origin, context.cwd);
+    failures.push({ ...scenario, ...(command && { command }) });
+    return { ...shown, ...(command && { explore: command }) };
+  });
+  const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
+  const text = outcome.text + commandsText(failures);
+  return { ...outcome, report, text, page: { ...page, counterexamples } };
+}
+
+function tryToStore(scenario: SavedScenario, { cwd, environment }: Context): string | undefined {
+  try {
+    return storeFailure(cacheFolder('failures', environment), scenario, cwd);
+  } catch {
+    // The verdict stands, and the JSON report still contains the failure.
+    return undefined;
+  }
+}
+
+function scenarioOf(shown: ShownBehaviour, origin: FailureOrigin, cwd: string): SavedScenario {
+  const { title, reason, lasso, modelSteps = shown.steps } = shown;
+  const { exec: _, execDirectory: __, spec, cfg, libraries, binding, ...settings } = origin;
+  const local = (path: string): string => relative(cwd, path) || '.';
+  const steps = packSteps(modelSteps);
+  steps.at(-1)!.problem ??= title;
+  const model = {
+    spec: local(spec),
+    cfg: local(cfg),
+    libraries: libraries?.map(local),
+    binding: binding && local(binding),
+    ...settings,
+  };
+  return { title, description: reason, model, steps, lasso };
+}
+
+/** Names the code to run, because the explorer does not take that from a file. */
+function commandFor(file: string, origin: FailureOrigin, cwd: string): string {
+  const { spec, binding = spec, exec, execDirectory = cwd } = origin;
+  const target = relative(execDirectory, binding).replace(/^-/, './-');
+  const words = ['bisim', 'explore', target, file, ...(exec === undefined ? [] : ['--exec', exec])];
+  const command = words.map(shellWord).join(' ');
+  return execDirectory === cwd ? command : `(cd ${shellWord(execDirectory)} && ${command})`;
+}
+
+function commandsText(failures: readonly Failure[]): string {
+  const printed = failures.filter(({ command }) => command !== undefined).slice(0, printedMax);
+  const lines = printed.flatMap(({ title, command }) =>
+    failures.length === 1 ? [`explore: ${command}`] : [title, `  explore: ${command}`],
+  );
+  const omitted = failures.length - printed.length;
+  if (omitted > 0) {
+    const which = printed.length > 0 ? `${omitted} more` : 'without a writable cache';
+    lines.push(`To explore ${which}, add --reporter json=FILE, then run bisim explore FILE.`);
+  }
+  return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
+}

@@ -1,0 +1,85 @@
+// Reads a scenario, a command's JSON report or an ITF trace. Nothing in the file is trusted.
+
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { z } from 'zod';
+import { requireFile } from '../../model/specFiles.ts';
+import {
+  exploreField,
+  scenarioFileSchema,
+  type SavedScenario,
+} from '../../report/schemas/scenario.ts';
+import { savedText, unpackedFile } from '../../sources/savedText.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { ValueTable } from '../../value/table.ts';
+import { ValueError } from '../../value/valueError.ts';
+
+export type ResultFile =
+  | { readonly itf: string }
+  | { readonly scenarios: readonly SavedScenario[]; readonly directory: string };
+
+const bytesMax = 128 << 20;
+/** Steps times variables, which bounds the memory of unpacked steps. */
+const valuesMax = 5_000_000;
+const expected =
+  'Pass a saved failure, an ITF trace, or the --json output of check, simulate, replay, validate, prove or verify.';
+
+function refuse(file: string, problem: string, next = expected): never {
+  throw new UsageError('bad-result', `${file} ${problem}`, next);
+}
+
+export function readResultFile(file: string, cwd: string): ResultFile {
+  const next = 'Correct the path. If the failure has left the cache, repeat the failing command.';
+  const path = requireFile(resolve(cwd, file), 'result', next);
+  if (statSync(path).size > bytesMax) refuse(file, `is larger than ${bytesMax >> 20} MB`);
+  const text = savedText(unpackedFile(path, file));
+  const json = parseObject(text, file);
+  const { schema } = json;
+  if (schema === undefined && 'states' in json) return { itf: text };
+  if (typeof schema !== 'string' || !schema.startsWith('bisim.'))
+    refuse(file, 'is not a bisim result');
+  if (schema.startsWith('bisim.scenario.')) {
+    const { directory = '.', ...scenario } = validated(scenarioFileSchema, json, file);
+    return { scenarios: [checked(scenario, file)], directory: resolve(dirname(path), directory) };
+  }
+  const { explore = [] } = validated(z.object({ explore: exploreField }), json, file);
+  if (explore.length === 0) {
+    const advice = 'Open the spec itself. If an older version wrote the file, repeat its command.';
+    refuse(file, 'contains no failure with steps to explore', advice);
+  }
+  return { scenarios: explore.map((each) => checked(each, file)), directory: cwd };
+}
+
+function parseObject(text: string, file: string): Record<string, unknown> {
+  try {
+    return z.looseObject({}).parse(JSON.parse(text));
+  } catch {
+    return refuse(file, 'is not a JSON object');
+  }
+}
+
+function validated<T>(schema: z.ZodType<T>, json: unknown, file: string): T {
+  const { success, data, error } = schema.safeParse(json);
+  if (success) return data;
+  const { path, message } = error.issues[0]!;
+  return refuse(file, `is invalid at ${JSON.stringify(path.join('.'))}: ${message}`);
+}
+
+function checked(scenario: SavedScenario, file: string): SavedScenario {
+  const { steps, lasso, model } = scenario;
+  if (!model.spec.endsWith('.tla')) refuse(file, 'names a spec that is not a .tla file');
+  if (typeof lasso === 'number' && lasso > steps.length)
+    refuse(file, `loops back to step ${lasso} of ${steps.length}`);
+  const variables = new Set(steps.flatMap((step) => Object.keys(step.state ?? step.changes ?? {})));
+  if (steps.length * variables.size > valuesMax) refuse(file, 'has too many steps and variables');
+  // Constants are written into a cfg, where other text could add entries.
+  for (const [name, value] of Object.entries(model.constants ?? {})) {
+    try {
+      new ValueTable().parse(value);
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+      refuse(file, `has an invalid value for ${name}: ${error.message}`);
+    }
+  }
+  return scenario;
+}

@@ -1,0 +1,35 @@
+// Saved steps hold only what changed, so that long paths stay small.
+
+import type { SavedStep } from '../../report/schemas/scenario.ts';
+import type { StateText } from '../api.ts';
+import type { GivenStep } from '../model/givenPath.ts';
+
+export function packSteps(steps: readonly GivenStep[]): SavedStep[] {
+  return steps.map(({ action, args = [], state, label, problem }, i) => {
+    const named = args.filter(({ name }) => name !== '');
+    return {
+      action,
+      ...(named.length > 0 && {
+        args: Object.fromEntries(named.map(({ name, value }) => [name, value])),
+      }),
+      ...(state && packState(state, steps[i - 1]?.state)),
+      label,
+      problem,
+    };
+  });
+}
+
+function packState(state: StateText, before: StateText | undefined): SavedStep {
+  if (before === undefined || Object.keys(before).some((name) => !Object.hasOwn(state, name)))
+    return { state };
+  const changed = Object.entries(state).filter(([name, value]) => before[name] !== value);
+  return { changes: Object.fromEntries(changed) };
+}
+
+export function unpackSteps(steps: readonly SavedStep[]): GivenStep[] {
+  let state: StateText | undefined;
+  return steps.map(({ args = {}, changes, ...step }) => {
+    state = step.state ?? (changes && { ...state, ...changes });
+    return { ...step, args: Object.entries(args).map(([name, value]) => ({ name, value })), state };
+  });
+}

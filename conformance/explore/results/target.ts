@@ -1,0 +1,16 @@
+import type { SavedModel } from '../../report/schemas/scenario.ts';
+import type { Scenario as ModelScenario } from '../model/givenPath.ts';
+
+/** What the explorer loads. */
+export interface Target extends Omit<SavedModel, 'spec' | 'cfg' | 'libraries' | 'binding'> {
+  /** A spec, or a binding that the command line or the project's config names. */
+  readonly path: string;
+  readonly cfg?: string | undefined;
+  readonly libraries: readonly string[];
+  readonly exec?: string | undefined;
+}
+
+export interface Scenario extends ModelScenario {
+  readonly target: Target;
+  readonly watches: readonly string[];
+}

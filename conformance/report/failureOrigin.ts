@@ -1,0 +1,20 @@
+import type { SavedModel } from './schemas/scenario.ts';
+
+/** The model and code in which a failure was found. Paths are absolute. */
+export interface FailureOrigin extends SavedModel {
+  readonly exec?: string | undefined;
+  /** Where the adapter runs, if not in the working directory. */
+  readonly execDirectory?: string | undefined;
+}
+
+interface ModelFiles {
+  readonly module: string;
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+}
+
+export const originOf = ({ module, cfg, libraryPaths }: ModelFiles): FailureOrigin => ({
+  spec: module,
+  cfg,
+  libraries: libraryPaths,
+});

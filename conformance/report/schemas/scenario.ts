@@ -1,0 +1,62 @@
+/** A path through a model that `bisim explore` opens: a saved failure, or one written by hand. */
+import { z } from 'zod';
+
+/** TLA+ text, by name. */
+const values = z.record(z.string(), z.string());
+const identifier = z.string().regex(/^\w+$/);
+const path = z.string().regex(/^[^\0]{1,4096}$/);
+
+const model = z.object({
+  spec: path,
+  cfg: path,
+  libraries: z.array(path).readonly().optional(),
+  /** Loaded only if the command line or the project's config names it too. */
+  binding: path.optional(),
+  seed: z.number().int().nonnegative().optional(),
+  /** These replace the cfg's. */
+  constants: z.record(identifier, z.string()).optional(),
+  invariants: z.array(identifier).readonly().optional(),
+  /** Constraints bound model checking, but not recorded runs or proofs. */
+  isUnconstrained: z.boolean().optional(),
+});
+
+/** Whatever a step omits, the spec chooses. */
+const step = z.object({
+  action: z.string().optional(),
+  args: values.optional(),
+  state: values.optional(),
+  /** In place of `state`: the variables that differ from the previous step's. */
+  changes: values.optional(),
+  /** Describes a first state that need not be an initial state. */
+  label: z.string().optional(),
+  problem: z.string().optional(),
+});
+
+const scenario = z.object({
+  title: z.string(),
+  description: z.string(),
+  model,
+  watches: z.array(z.string()).max(100).optional(),
+  steps: z.array(step).min(1),
+  lasso: z.union([z.literal('stuttering'), z.number().int().positive()]).optional(),
+});
+
+export const scenarioFileSchema = scenario.extend({
+  schema: z.literal('bisim.scenario.1'),
+  /** The base of the model's paths, relative to this file. */
+  directory: path.optional(),
+});
+
+/** A report's failures, with paths relative to the working directory. */
+export const exploreField = z
+  .array(
+    scenario.extend({
+      /** Opens the failure. Absent if it could not be saved. */
+      command: z.string().optional(),
+    }),
+  )
+  .optional();
+
+export type SavedScenario = z.output<typeof scenario>;
+export type SavedModel = z.output<typeof model>;
+export type SavedStep = z.output<typeof step>;
