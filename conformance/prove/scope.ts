@@ -19,6 +19,7 @@ export interface WidestScope {
   readonly obstacles: ReadonlyMap<string, Untranslatable>;
 }
 
+const instanceSize = 3;
 const modelSizes = [1, 2, 3, 4];
 
 export class Scopes {
@@ -76,8 +77,14 @@ export class Scopes {
   async *specialCases(scope: Scope): AsyncGenerator<Scope> {
     const seen = new Set<Scope>();
     const restored = this.restoredDefinitions(scope);
-    const cases: [readonly string[], number?][] = modelSizes.map((size) => [scope.open, size]);
-    for (const [open, maxSize] of [[restored] as const, ...cases, [scope.open] as const]) {
+    // Even with fixed constants, sequences leave quantifiers for which solvers rarely find models.
+    const cases: (readonly [readonly string[], number?])[] = [
+      [restored, instanceSize],
+      [restored],
+      ...modelSizes.map((size) => [scope.open, size] as const),
+      [scope.open],
+    ];
+    for (const [open, maxSize] of cases) {
       const special = await this.get(open, maxSize);
       if (special instanceof Untranslatable || seen.has(special)) continue;
       seen.add(special);
