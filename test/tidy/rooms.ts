@@ -105,6 +105,8 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
 
 function isDeclared(target: string, declared: readonly string[], room: string): boolean {
   if (target.startsWith('node:')) return true;
+  // An installed triad runs from bundles, which contain it: see rolldown.config.js.
+  if (['services', 'api'].includes(room) && target === 'prom-client') return true;
   if (room === 'main' && target === 'bisim/recorder') return true;
   if (room === 'recorded' && /^bisim(\/recorder)?$/.test(target)) return true;
   return declared.some((name) => target === name || target.startsWith(`${name}/`));
