@@ -1,11 +1,17 @@
+/** Mounts the explorer on the API that an earlier script of the page provides. */
 import { render } from 'preact';
 import type { ExplorerApi } from '../api.ts';
+import { Banner, ExplorerPage } from './explorerPage.tsx';
+import { messageOf } from './navigation.ts';
 
 declare const bisimExplorer: ExplorerApi | Promise<ExplorerApi>;
 
-async function start(): Promise<void> {
-  const { title } = await (await bisimExplorer).overview({});
-  render(<h1>{title}</h1>, document.body.appendChild(document.createElement('div')));
+async function mount(container: HTMLElement): Promise<void> {
+  try {
+    render(<ExplorerPage api={await bisimExplorer} />, container);
+  } catch (error) {
+    render(<Banner title="The model did not load." text={messageOf(error)} />, container);
+  }
 }
 
-void start();
+void mount(document.body.appendChild(document.createElement('div')));

@@ -3,10 +3,12 @@
  * enforces. What must hold: everything is escaped, and beyond its size whole pieces are left out,
  * the most telling last, with a note of how many.
  */
-import { createHash } from 'node:crypto';
+import { h } from 'preact';
+import { renderToString } from 'preact-render-to-string';
+import { browserScript } from '../../viewer/browserScript.ts';
+import { InlineScript, scriptHash } from '../../viewer/pageShell.tsx';
 import type { Outcome } from '../outcome.ts';
 import type { ReportPage } from '../reportPage.ts';
-import { behaviourSection } from './behaviourSection.ts';
 import { graphSection } from './graphSection.ts';
 import { historySection } from './historySection.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
@@ -24,6 +26,7 @@ import {
   problemSection,
   warningSection,
 } from './tables.ts';
+import { traceSection } from './traceSection.tsx';
 
 export const reportBytesMax = 8_000_000;
 
@@ -90,7 +93,7 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
     ...some(warned(cases), warningSection),
     ...some(models, modelSection),
     ...some(page.proofs, proofSection),
-    ...some(counterexamples, behaviourSection),
+    ...some(counterexamples, traceSection),
     ...(graphs === undefined || graphs.length === 0 ? [] : [await graphSection(graphs)]),
     ...some(coverage, coverageSection),
     ...some(histories, historySection),
@@ -100,12 +103,11 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
 }
 
 /** Allows what stands in the page itself, and no other thing whatever. */
-function policy(): string {
-  const hash = createHash('sha256').update(pageScript).digest('base64');
+function policy(scripts: readonly string[]): string {
   return [
     "default-src 'none'",
     "style-src 'unsafe-inline'",
-    `script-src 'sha256-${hash}'`,
+    `script-src ${scripts.map(scriptHash).join(' ')}`,
     'img-src data:',
     "base-uri 'none'",
     "form-action 'none'",
@@ -113,10 +115,12 @@ function policy(): string {
 }
 
 function document(
-  { title, verdict, facts }: ReportPage,
+  { title, verdict, facts, counterexamples = [] }: ReportPage,
   sections: readonly Section[],
   bodies: readonly Markup[],
 ): Markup {
+  const scripts =
+    counterexamples.length === 0 ? [pageScript] : [pageScript, browserScript('traces')];
   const links = sections.map(
     ({ id, title: name, count }) =>
       markup`<li><a href="#${id}">${name} <span class="count">${count}</span></a></li>`,
@@ -128,7 +132,7 @@ function document(
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${policy()}">
+<meta http-equiv="Content-Security-Policy" content="${policy(scripts)}">
 <meta name="viewport" content="width=device-width,initial-scale=1">
 <meta name="referrer" content="no-referrer">
 <title>${title}: ${verdict}</title>
@@ -141,7 +145,7 @@ function document(
 <main>
 ${bodies}</main>
 <footer>Made by bisim. This file is complete in itself and loads nothing.</footer>
-<script>${Markup.trusted(pageScript)}</script>
+${scripts.map((script) => Markup.trusted(renderToString(h(InlineScript, { script }))))}
 </body>
 </html>
 `;

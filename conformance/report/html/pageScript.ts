@@ -1,5 +1,5 @@
 /**
- * What the report does in the browser: stepping through behaviours, filters, the state picked in a
+ * What the report does in the browser: filters, and the state picked in a
  * graph. It reads what the page holds and writes text alone, never HTML; without it everything
  * stands on the page. Its hash is what the page's policy allows.
  */
@@ -7,45 +7,6 @@ export const pageScript = `'use strict';
 document.documentElement.classList.add('js');
 const all = (root, query) => [...root.querySelectorAll(query)];
 const make = (name, text) => { const made = document.createElement(name); made.textContent = text; return made; };
-
-for (const viewer of all(document, '.behaviour')) {
-  const details = all(viewer, '.detail');
-  const buttons = all(viewer, '.steps button');
-  const output = viewer.querySelector('output');
-  const run = viewer.querySelector('.run');
-  let now = 0;
-  const show = (step, scroll) => {
-    if (details.length === 0) return;
-    now = Math.max(0, Math.min(details.length - 1, step));
-    details.forEach((one, at) => one.classList.toggle('now', at === now));
-    buttons.forEach((one, at) => at === now ? one.setAttribute('aria-current', 'step') : one.removeAttribute('aria-current'));
-    for (const dot of all(viewer, '.dot')) dot.classList.toggle('now', Number(dot.dataset.step) === now);
-    for (const flight of all(viewer, '.flight')) {
-      const { from, to } = flight.dataset;
-      flight.classList.toggle('now', Number(from) === now || (to !== undefined && Number(to) === now));
-    }
-    output.textContent = 'Step ' + (now + 1) + ' of ' + details.length;
-    if (!scroll) return;
-    const row = buttons[now].parentElement;
-    const top = row.offsetTop - run.clientHeight / 2;
-    run.scrollTo({ top, behavior: 'auto' });
-  };
-  const moves = { first: () => 0, previous: () => now - 1, next: () => now + 1, last: () => details.length - 1 };
-  const keys = { ArrowLeft: 'previous', ArrowUp: 'previous', ArrowRight: 'next', ArrowDown: 'next', Home: 'first', End: 'last' };
-  viewer.addEventListener('click', (event) => {
-    const move = event.target.closest('[data-move]');
-    const step = event.target.closest('.steps button, .dot');
-    if (move) show(moves[move.dataset.move](), true);
-    else if (step) show(Number(step.dataset.step), false);
-  });
-  viewer.addEventListener('keydown', (event) => {
-    const move = keys[event.key];
-    if (!move || event.altKey || event.ctrlKey || event.metaKey || event.target.closest('pre')) return;
-    event.preventDefault();
-    show(moves[move](), true);
-  });
-  show(details.length > 1 ? details.length - 1 : 0, false);
-}
 
 for (const section of all(document, '#mutants')) {
   const rows = all(section, 'tr[data-verdict]');

@@ -11,7 +11,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import type { Outcome } from '../../../conformance/report/outcome.ts';
-import { executablePath, launchChromium, noBrowser } from './chromium.ts';
+import { executablePath, launchChromium, noBrowser, seriousFindings } from './chromium.ts';
 import { fullOutcome } from './pages.ts';
 
 const reports = fileURLToPath(new URL('../../../reports', import.meta.url));
@@ -85,22 +85,23 @@ describe.skipIf(executablePath === undefined)(
       const page = await opened(fullOutcome());
       const viewer = page.locator('.behaviour').first();
       const said = (): Promise<string> => viewer.locator('output').innerText();
-      const detail = (): Promise<string> => viewer.locator('.detail.now').innerText();
+      const detail = (): Promise<string> => viewer.locator('.detail').innerText();
       expect(await viewer.locator('.flight path.arrow').count()).toBe(3);
-      expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['TM', 'rm1', 'rm2']);
+      expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
       expect(await said()).toBe('Step 5 of 5');
-      await viewer.locator('[data-move=previous]').click();
+      await viewer.getByLabel('Previous step').click();
       expect(await said()).toBe('Step 4 of 5');
       expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
       expect(await viewer.locator('.flight.now').count()).toBe(3);
-      await viewer.press('Home');
+      await page.keyboard.press('Home');
       expect(await said()).toBe('Step 1 of 5');
-      await viewer.press('ArrowRight');
-      expect(await viewer.locator('.detail.now ins').first().innerText()).toBe('"prepared"');
-      await viewer.locator('.steps button').nth(2).click();
+      await page.keyboard.press('ArrowRight');
+      expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
+      await viewer.getByRole('option').nth(2).click();
       expect(await said()).toBe('Step 3 of 5');
       expect(await viewer.locator('.detail:visible').count()).toBe(1);
       expect(await page.locator('.behaviour .lasso').count()).toBe(1);
+      expect(await seriousFindings(page)).toEqual([]);
       expect(heard).toEqual([]);
       await page.close();
     });
@@ -151,7 +152,7 @@ describe.skipIf(executablePath === undefined)(
       const plain = await context.newPage();
       await plain.goto(pathToFileURL(join(folder, 'report.html')).href);
       expect(await plain.locator('.behaviour').first().locator('.detail:visible').count()).toBe(5);
-      expect(await plain.locator('.controls:visible').count()).toBe(0);
+      expect(await plain.locator('.controls:visible, .stepper').count()).toBe(0);
       await context.close();
     });
 

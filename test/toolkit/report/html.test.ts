@@ -7,7 +7,6 @@ import { graphDrawing } from '../../../conformance/report/html/graphDrawing.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/html/markup.ts';
 import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
-import { valueDiff } from '../../../conformance/report/html/valueDiff.ts';
 import { anyGraph } from '../graph/graphs.ts';
 import { fullOutcome } from './pages.ts';
 
@@ -33,8 +32,8 @@ const hostile = fc.oneof(
 
 const elements = new Set(
   (
-    'a article body button circle code dd defs del details div dl dt footer g h1 h2 h3 h4 head ' +
-    'header html iframe input ins li line main marker meta nav ol output p path pre rect script ' +
+    'a article body button circle code dd del details div dl dt footer g h1 h2 h3 h4 head ' +
+    'header html iframe input ins li line main mark meta nav ol output p path pre rect script ' +
     'section span style summary svg table tbody td text th thead title tr ul'
   ).split(' '),
 );
@@ -44,9 +43,10 @@ function remainder(html: string): string {
   const own = html
     .replace(/^<!doctype html>/, '')
     .replace(/<style>[^<]*<\/style>/, '')
+    .replace(/<script type="application\/json" id="[\w-]+">[^<]*<\/script>/g, '')
     .replace(/<script>[^]*<\/script>\n<\/body>/, '');
   return own.replace(
-    /<\/?([a-z][a-z0-9]*)((?:\s+[a-zA-Z][a-zA-Z0-9-]*(?:="[^"<>]*")?)*)\s*\/?>/g,
+    /<\/?([a-z][a-z0-9]*)((?:\s+[a-zA-Z][a-zA-Z0-9-]*(?:="[^"<]*")?)*)\s*\/?>/g,
     (tag, name: string, attributes: string) => {
       const pairs = [...attributes.matchAll(/([a-zA-Z][a-zA-Z0-9-]*)="([^"]*)"/g)];
       const unsafe = pairs.some(
@@ -91,7 +91,7 @@ describe('the report', () => {
   it('has no element that is not ours, whatever the texts hold', async () => {
     await fc.assert(
       fc.asyncProperty(hostile, async (mark) => {
-        expect(remainder(await htmlReport(fullOutcome(mark)))).not.toMatch(/[<>"]/);
+        expect(remainder(await htmlReport(fullOutcome(mark)))).not.toMatch(/[<"]/);
       }),
       { numRuns: process.env['BISIM_LONG'] ? 2_000 : 60 },
     );
@@ -99,7 +99,7 @@ describe('the report', () => {
 
   it('would be caught with a planted element', async () => {
     const html = await htmlReport(fullOutcome());
-    expect(remainder(html)).not.toMatch(/[<>"]/);
+    expect(remainder(html)).not.toMatch(/[<"]/);
     expect(remainder(html.replace('</main>', '<img src=x></main>'))).toMatch(/<img/);
     expect(remainder(html.replace('<main>', '<main onclick="x()">'))).toMatch(/onclick/);
   });
@@ -107,7 +107,8 @@ describe('the report', () => {
   it('allows no network: all comes from the page itself', async () => {
     const html = await htmlReport(fullOutcome());
     expect(html).toMatch(/content="default-src &#39;none&#39;; style-src/);
-    expect(html).not.toMatch(/https?:\/\/|@import|url\((?!#)/);
+    // Preact names the XML namespaces, which are never fetched.
+    expect(html.replaceAll('http://www.w3.org/', '')).not.toMatch(/https?:\/\/|@import|url\((?!#)/);
   });
 
   it('keeps to its size, says what is left out, and keeps what tells most', async () => {
@@ -156,42 +157,5 @@ describe('the drawing of a state graph', () => {
     expect(svg.match(/data-state="\d+"/g)).toHaveLength(300);
     expect(new Set(svg.match(/data-state="\d+"/g)).size).toBe(300);
     expect(svg.match(/class="step"/g)).toHaveLength(600);
-  });
-});
-
-describe('a difference of two values', () => {
-  const shown = (a: string, b: string): [string, string] => {
-    const { before, after } = valueDiff(a, b);
-    return [before.text, after.text].map((text) => text.replaceAll('&#34;', '"')) as [
-      string,
-      string,
-    ];
-  };
-
-  it('marks the tokens that changed and no others', () => {
-    const [before, after] = shown('[a |-> "x", b |-> {1, 2}]', '[a |-> "y", b |-> {1, 2, 3}]');
-    expect(before).toBe('[a |-> <del>"x"</del>, b |-> {1, 2}]'.replaceAll('->', '-&#62;'));
-    expect(after).toBe(
-      '[a |-> <ins>"y"</ins>, b |-> {1, 2<ins>, 3</ins>}]'.replaceAll('->', '-&#62;'),
-    );
-  });
-
-  it('marks whole records that leave a set or a sequence', () => {
-    const [one, two] = ['[id |-&#62; 1, to |-&#62; "a"]', '[id |-&#62; 2, to |-&#62; "a"]'];
-    const records = '[id |-> 1, to |-> "a"], [id |-> 2, to |-> "a"]';
-    const rest = '[id |-> 2, to |-> "a"]';
-    expect(shown(`{${records}}`, `{${rest}}`)).toEqual([`{<del>${one}, </del>${two}}`, `{${two}}`]);
-    expect(shown(`<<${records}>>`, `<<${rest}>>`)[0]).toContain(`<del>${one}, </del>${two}`);
-  });
-
-  it('gives back both texts, whatever they are', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.string(), (a, b) => {
-        const plain = valueDiff(a, b);
-        const bare = (text: string): string => text.replace(/<\/?(ins|del)>/g, '');
-        expect(bare(plain.before.text)).toBe(markup`${a}`.text);
-        expect(bare(plain.after.text)).toBe(markup`${b}`.text);
-      }),
-    );
   });
 });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { namedTrace } from '../../../conformance/model/namedTrace.ts';
-import { spaceTime } from '../../../conformance/report/html/spaceTime.ts';
+import { laneLayout } from '../../../conformance/report/trace/lanes.ts';
 import { shownBehaviour } from '../../../conformance/report/shownBehaviour.ts';
 import { shownSteps } from '../../../conformance/report/shownSteps.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
@@ -74,9 +74,8 @@ it('arrows lead to steps that read messages which stay in flight for ever', asyn
     ...[undefined, undefined, undefined, [two], undefined],
     ['[type |-> "abort"]'],
   ]);
-  const { lanes, flights } = spaceTime(
-    shownBehaviour(tlc, { parameterNames: parameterNames ?? {} }),
-    'b',
+  const { lanes, flights } = laneLayout(
+    shownBehaviour(tlc, { parameterNames: parameterNames ?? {} }).steps,
   );
   expect(lanes).toEqual(['rm1', 'rm2', 'other']);
   expect(flights).toEqual([

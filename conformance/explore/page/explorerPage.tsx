@@ -1,0 +1,121 @@
+import type { VNode } from 'preact';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import type { ExplorerApi } from '../api.ts';
+import { ActionsPanel } from './actionsPanel.tsx';
+import type { NavigationState } from './navigation.ts';
+import { Navigation } from './navigation.ts';
+import type { PanelProps } from './panel.tsx';
+import { fragmentOf } from './route.ts';
+import { SearchPanel } from './searchPanel.tsx';
+import type { Subject } from './sourcePanel.tsx';
+import { SourcePanel } from './sourcePanel.tsx';
+import { sourceLines } from './sourceText.ts';
+import { InvariantsPanel, StatePanel } from './statePanel.tsx';
+import { Toolbar } from './toolbar.tsx';
+import { TracePanel } from './tracePanel.tsx';
+
+/** Browsers limit how often a page may change its URL, and a held key would exceed that. */
+const urlDelayMs = 100;
+
+function Workspace(props: PanelProps): VNode {
+  const { snapshot } = props;
+  const { overview, branch, current, node, view } = snapshot;
+  const modules = useMemo(
+    () =>
+      new Map(Object.entries(overview.sources).map(([name, text]) => [name, sourceLines(text)])),
+    [overview.revision],
+  );
+  const [inspected, setInspected] = useState<{ subject: Subject; node: number }>();
+  const inspect = (subject: Subject): void => setInspected({ subject, node });
+  // A guard stays selected along the trace. Otherwise the source follows the current step.
+  const subject =
+    inspected?.node === node || inspected?.subject.guard ? inspected.subject : undefined;
+  useLayoutEffect(() => {
+    document.title = `${overview.title} · bisim explore`;
+    const timer = setTimeout(
+      () => window.history.replaceState(null, '', fragmentOf(branch.route, current)),
+      urlDelayMs,
+    );
+    return () => clearTimeout(timer);
+  }, [branch, current]);
+  // Moving the focus changes only the source, so the other panels are not rendered again.
+  const { actions, trace, state } = useMemo(
+    () => ({
+      actions: <ActionsPanel {...props} modules={modules} onInspect={inspect} />,
+      trace: <TracePanel {...props} />,
+      state: <StatePanel snapshot={snapshot} />,
+    }),
+    [snapshot],
+  );
+  return (
+    <main>
+      <div class="column">{actions}</div>
+      <div class="column">
+        {trace}
+        <SourcePanel modules={modules} view={view} subject={subject} />
+      </div>
+      <div class="column">
+        {state}
+        <InvariantsPanel invariants={view.invariants} onInspect={inspect} />
+        <SearchPanel {...props} />
+      </div>
+      <datalist id="definitions">
+        {overview.definitions.map((name) => (
+          <option value={name} />
+        ))}
+      </datalist>
+    </main>
+  );
+}
+
+export function Banner({ title, text }: { readonly title: string; readonly text: string }): VNode {
+  return (
+    <div class="banner bad" role="alert" tabIndex={0}>
+      <strong>{title}</strong>
+      <pre>{text}</pre>
+    </div>
+  );
+}
+
+export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
+  const [{ snapshot, error, isBusy, isDisconnected }, setState] = useState<NavigationState>({});
+  const navigation = useMemo(() => new Navigation(api, setState), [api]);
+  useEffect(() => {
+    const openUrl = (): void => navigation.open(window.location.hash);
+    openUrl();
+    void navigation.watch();
+    window.addEventListener('hashchange', openUrl);
+    return () => window.removeEventListener('hashchange', openUrl);
+  }, [navigation]);
+  const workspace = useMemo(
+    () => snapshot && <Workspace navigation={navigation} snapshot={snapshot} />,
+    [snapshot],
+  );
+  const description =
+    snapshot?.overview.scenarios[snapshot.branch.route.scenario ?? -1]?.description;
+  return (
+    <div class="explorer">
+      <div class="busy" hidden={!isBusy} />
+      {snapshot && <Toolbar navigation={navigation} snapshot={snapshot} />}
+      {isDisconnected && (
+        <Banner
+          title="The server does not answer."
+          text="Run bisim explore again. To keep this path, append this URL's #fragment to the new one."
+        />
+      )}
+      {snapshot?.overview.error !== undefined && (
+        <Banner
+          title="Reload failed. Showing the last version that loaded."
+          text={snapshot.overview.error}
+        />
+      )}
+      {error !== undefined && <Banner title="The request failed." text={error} />}
+      {description && (
+        <p class="banner muted" tabIndex={0}>
+          {description}
+        </p>
+      )}
+      {workspace ?? (error === undefined && <p class="muted">Loading…</p>)}
+    </div>
+  );
+}

@@ -1,0 +1,325 @@
+/**
+ * Where the user is: the branches, the current step and what the model says about it. Operations run
+ * one at a time, and each publishes a whole snapshot, so the page never mixes two states or revisions.
+ */
+import type {
+  ExplorerApi,
+  NodeId,
+  NodeView,
+  Overview,
+  Path,
+  PathStep,
+  StepKey,
+  Successor,
+} from '../api.ts';
+import type { Route } from './route.ts';
+import { parseFragment } from './route.ts';
+
+export interface Branch extends Path {
+  /** Retains steps that an edit made impossible, so that undoing the edit restores them. */
+  readonly route: Route;
+  /** How many leading steps come from the route's scenario. */
+  readonly scenarioSteps: number;
+  /** The index of the first step that differs from the branch it was made from. */
+  readonly fork: number;
+}
+
+export interface SuccessorPage {
+  readonly items: readonly Successor[];
+  readonly offset: number;
+  readonly hasMore: boolean;
+  readonly error?: string;
+}
+
+interface Position {
+  readonly overview: Overview;
+  readonly branches: readonly Branch[];
+  readonly branch: Branch;
+  /** An index into the branch's steps, or -1 before the initial state. */
+  readonly current: number;
+}
+
+export interface Snapshot extends Position {
+  readonly node: NodeId;
+  readonly view: NodeView;
+  readonly previous: NodeView | undefined;
+  readonly successors: ReadonlyMap<string, SuccessorPage>;
+}
+
+export interface NavigationState {
+  readonly snapshot?: Snapshot | undefined;
+  readonly error?: string | undefined;
+  readonly isBusy?: boolean;
+  readonly isDisconnected?: boolean;
+}
+
+const root = 0;
+const firstPageSize = 5;
+export const pageSize = 25;
+const retryMs = 2_000;
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);
+
+export const pause = (ms: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, ms));
+
+const startsWith = (steps: readonly PathStep[], prefix: readonly PathStep[]): boolean =>
+  prefix.every(({ key }, index) => steps[index]?.key === key);
+
+export class Navigation {
+  readonly api: ExplorerApi;
+  private readonly onChange: (state: NavigationState) => void;
+  private state: NavigationState = {};
+  private queue = Promise.resolve();
+  /** The step that queued moves lead to, so that a held key skips the states between. */
+  private target: number | undefined;
+
+  constructor(api: ExplorerApi, onChange: (state: NavigationState) => void) {
+    this.api = api;
+    this.onChange = onChange;
+  }
+
+  /** Opens the path of a URL's fragment, or else the first scenario, or else the start. */
+  open(fragment: string): void {
+    this.enqueue(async () => {
+      const { scenarios } = await this.api.overview({});
+      const { route, current } = parseFragment(fragment) ?? {
+        route: { scenario: scenarios.length > 0 ? 0 : undefined, keys: [] },
+        current: Infinity,
+      };
+      try {
+        await this.load(route, current);
+      } catch (error) {
+        if (this.state.snapshot === undefined) await this.load({ keys: [] }, Infinity);
+        throw error;
+      }
+    });
+  }
+
+  /** Follows the server's reloads for as long as the page is open. */
+  async watch(): Promise<void> {
+    let seen: Overview | undefined;
+    while (seen?.isOffline !== true) {
+      try {
+        seen = await this.api.overview(
+          seen ? { wait: { revision: seen.revision, error: seen.error } } : {},
+        );
+        if (this.state.isDisconnected) this.update({ isDisconnected: false });
+        await this.queue;
+        const shown = this.state.snapshot?.overview;
+        if (seen.revision !== shown?.revision || seen.error !== shown.error) this.reload();
+      } catch {
+        seen = undefined;
+        this.update({ isDisconnected: true });
+        await pause(retryMs);
+      }
+    }
+  }
+
+  readonly move = (distance: number): void => {
+    const from = this.target ?? this.state.snapshot?.current ?? 0;
+    this.goTo(distance === -1 ? from - 1 : Math.max(0, from + distance));
+  };
+
+  readonly goTo = (step: number): void => {
+    const last = (this.state.snapshot?.branch.steps.length ?? 0) - 1;
+    const current = Math.max(-1, Math.min(last, step));
+    this.target = current;
+    this.withSnapshot(async (snapshot) => {
+      if (this.target !== current) return;
+      try {
+        if (current !== snapshot.current) await this.show({ ...snapshot, current });
+      } finally {
+        if (this.target === current) this.target = undefined;
+      }
+    });
+  };
+
+  /** Ignored if the user has left `from` meanwhile, as after a double click. */
+  take(from: NodeId, key: StepKey): void {
+    this.withSnapshot(async (snapshot) => {
+      if (snapshot.node === from) await this.takeStep(snapshot, key);
+    });
+  }
+
+  /** Opens the result of a search that began at `start`. */
+  append(start: Snapshot, path: Path): void {
+    this.withSnapshot(async (snapshot) => {
+      if (snapshot.overview.revision === start.overview.revision)
+        await this.extend(
+          { ...start, overview: snapshot.overview, branches: snapshot.branches },
+          path,
+        );
+    });
+  }
+
+  switchBranch(index: number): void {
+    this.withSnapshot(async ({ branches }) => {
+      const branch = branches[index];
+      if (branch) await this.load(branch.route, Infinity, branch);
+    });
+  }
+
+  turnPage(action: string, offset: number): void {
+    this.withSnapshot(async (snapshot) => {
+      const page = await this.page(snapshot.node, action, offset, pageSize);
+      this.update({
+        snapshot: { ...snapshot, successors: new Map(snapshot.successors).set(action, page) },
+      });
+    });
+  }
+
+  private update(change: NavigationState): void {
+    this.state = { ...this.state, ...change };
+    this.onChange(this.state);
+  }
+
+  private enqueue(operation: () => Promise<void>): void {
+    this.queue = this.queue.then(async () => {
+      this.update({ isBusy: true });
+      const error = await operation().then(() => undefined, messageOf);
+      this.update({ isBusy: false, error });
+    });
+  }
+
+  private withSnapshot(operation: (snapshot: Snapshot) => Promise<void>): void {
+    this.enqueue(async () => {
+      if (this.state.snapshot) await operation(this.state.snapshot);
+    });
+  }
+
+  private reload(): void {
+    if (this.state.snapshot === undefined) return this.open(window.location.hash);
+    this.withSnapshot(async (snapshot) => {
+      const { branch, current } = snapshot;
+      const overview = await this.api.overview({});
+      if (overview.revision === snapshot.overview.revision)
+        this.update({ snapshot: { ...snapshot, overview } });
+      else
+        await this.load(
+          branch.route,
+          current === branch.steps.length - 1 ? Infinity : current,
+          branch,
+        );
+    });
+  }
+
+  /** Resolves a route in the current model. The result replaces `outdated`, or is a new branch. */
+  private async load(route: Route, current: number, outdated?: Branch): Promise<void> {
+    const { scenario: index, from, keys } = route;
+    const scenario = index === undefined ? { steps: [] } : await this.api.scenario({ index });
+    const overview = await this.api.overview({});
+    const start = scenario.steps.slice(0, from);
+    const rest =
+      keys.length === 0
+        ? undefined
+        : await this.api.follow({ from: start.at(-1)?.node ?? root, keys });
+    const steps = [...start, ...(rest?.steps ?? [])];
+    const ending = rest ?? (start.length === scenario.steps.length ? scenario : {});
+    const branch: Branch = {
+      ...ending,
+      steps,
+      route,
+      scenarioSteps: start.length,
+      fork: outdated?.fork ?? 0,
+    };
+    const known = this.state.snapshot?.branches ?? [];
+    const replaced =
+      outdated ??
+      known.find((other) => other.route.scenario === index && startsWith(steps, other.steps));
+    const branches = replaced ? known.with(known.indexOf(replaced), branch) : [...known, branch];
+    const snapshot = await this.show({ overview, branches, branch, current });
+    if (index !== undefined || keys.length > 0) return;
+    const [only, second] = [...snapshot.successors.values()].flatMap(({ items }) => items);
+    if (only && !second) await this.takeStep(snapshot, only.key);
+  }
+
+  private async takeStep(snapshot: Snapshot, key: StepKey): Promise<void> {
+    const path = await this.api.follow({ from: snapshot.node, keys: [key] });
+    if (path.steps.length === 0) throw new Error(path.note ?? 'This step is no longer possible.');
+    await this.extend(snapshot, path);
+  }
+
+  /** Continues after the current step: along a known branch, at this one's end, or on a new one. */
+  private async extend(position: Position, path: Path): Promise<void> {
+    const { overview, branches, branch: old } = position;
+    const kept = position.current + 1;
+    const steps = [...old.steps.slice(0, kept), ...path.steps];
+    const current = steps.length - 1;
+    const { scenario } = old.route;
+    const index = branches.indexOf(old);
+    if (index >= 0 && startsWith(old.steps, steps)) {
+      await this.show({ ...position, current });
+      return;
+    }
+    const known = branches.find(
+      (other) => other.route.scenario === scenario && startsWith(other.steps, steps),
+    );
+    if (known) return this.load(known.route, current, known);
+
+    const scenarioSteps = Math.min(kept, old.scenarioSteps);
+    const keys = steps.slice(scenarioSteps).map(({ key }) => key);
+    const route = scenario === undefined ? { keys } : { scenario, from: scenarioSteps, keys };
+    const isAtEnd = index >= 0 && kept === old.steps.length;
+    const branch: Branch = {
+      steps,
+      note: path.note,
+      route,
+      scenarioSteps,
+      fork: isAtEnd ? old.fork : kept,
+    };
+    await this.show({
+      overview,
+      branches: isAtEnd ? branches.with(index, branch) : [...branches, branch],
+      branch,
+      current,
+    });
+  }
+
+  private async show(position: Position): Promise<Snapshot> {
+    const { overview, branch } = position;
+    const current = Math.min(position.current, branch.steps.length - 1);
+    const node = branch.steps[current]?.node ?? root;
+    const parent = branch.steps[current - 1]?.node;
+    // The parent comes first: running code only moves forwards.
+    const previous = parent === undefined ? undefined : await this.view(parent, overview);
+    const view = await this.view(node, overview);
+    const pages = view.actions
+      .filter(({ isEnabled }) => isEnabled)
+      .map(async ({ name }) => [name, await this.page(node, name, 0, firstPageSize)] as const);
+    const snapshot = {
+      ...position,
+      current,
+      node,
+      view,
+      previous,
+      successors: new Map(await Promise.all(pages)),
+    };
+    this.update({ snapshot });
+    return snapshot;
+  }
+
+  private async view(node: NodeId, { revision }: Overview): Promise<NodeView> {
+    const shown = this.state.snapshot;
+    if (shown?.overview.revision === revision) {
+      if (shown.node === node) return shown.view;
+      if (shown.previous && shown.branch.steps[shown.current - 1]?.node === node)
+        return shown.previous;
+    }
+    return this.api.view({ node });
+  }
+
+  private async page(
+    node: NodeId,
+    action: string,
+    offset: number,
+    limit: number,
+  ): Promise<SuccessorPage> {
+    try {
+      return { ...(await this.api.successors({ node, action, offset, limit })), offset };
+    } catch (error) {
+      return { items: [], hasMore: false, offset, error: messageOf(error) };
+    }
+  }
+}

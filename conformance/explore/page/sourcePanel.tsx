@@ -1,0 +1,150 @@
+/** The spec's text, at the selected action or invariant, with its false guards marked. */
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Span } from '../../spec/syntax.ts';
+import type { NodeView } from '../api.ts';
+import { Panel } from './panel.tsx';
+import type { Token } from './sourceText.ts';
+import { columnsOn, tokenize } from './sourceText.ts';
+
+export type Modules = ReadonlyMap<string, readonly string[]>;
+
+export interface Subject {
+  /** An action or an invariant. */
+  readonly name: string;
+  /** The false guard to scroll to. */
+  readonly guard?: Span;
+}
+
+export const lineHeight = 18;
+
+export const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
+  [module, line, column, endLine, endColumn].join();
+
+interface Highlight {
+  readonly definition?: Span | undefined;
+  readonly target?: Span | undefined;
+  readonly marks: readonly Span[];
+  readonly tone?: 'bad' | 'warn';
+  readonly legend?: string;
+}
+
+function highlightOf(
+  { actions, invariants, step }: NodeView,
+  subject: Subject | undefined,
+): Highlight {
+  const invariant = invariants.find(({ name }) => name === subject?.name);
+  if (invariant) {
+    const { name, span, result } = invariant;
+    const marks = 'value' in result && result.value === 'FALSE' ? [span] : [];
+    return { definition: span, target: span, marks, tone: 'bad', legend: `${name} is violated` };
+  }
+  const action = actions.find(({ name }) => name === (subject?.name ?? step?.action)) ?? actions[0];
+  if (action === undefined || action.name !== subject?.name)
+    return { definition: action?.span, target: action?.span, marks: [] };
+  const { name, span: definition, isEnabled, falseGuards } = action;
+  const guards = new Map(falseGuards.map(({ span }) => [spanKey(span), span]));
+  const marks = [...guards.values()];
+  if (isEnabled)
+    return {
+      definition,
+      target: definition,
+      marks,
+      tone: 'warn',
+      legend: `${name}: false for other arguments`,
+    };
+  const target = (subject.guard && guards.get(spanKey(subject.guard))) ?? marks[0] ?? definition;
+  return { definition, target, marks, tone: 'bad', legend: `${name}: false guard` };
+}
+
+function highlighted(tokens: readonly Token[], from = 0, to = Infinity): ComponentChildren[] {
+  let offset = 0;
+  return tokens.map(({ text, kind }) => {
+    const part = text.slice(Math.max(0, from - offset), Math.max(0, to - offset));
+    offset += text.length;
+    return kind === undefined || part === '' ? part : <span class={kind}>{part}</span>;
+  });
+}
+
+function withMarks(
+  tokens: readonly Token[],
+  ranges: [number, number][],
+  tone: Highlight['tone'],
+): ComponentChildren[] {
+  const parts: ComponentChildren[] = [];
+  let done = 0;
+  for (const [from, to] of ranges.sort(([a], [b]) => a - b)) {
+    if (to <= done) continue;
+    parts.push(
+      highlighted(tokens, done, from),
+      <mark class={tone}>{highlighted(tokens, Math.max(from, done), to)}</mark>,
+    );
+    done = to;
+  }
+  return [...parts, highlighted(tokens, done)];
+}
+
+interface SourcePanelProps {
+  readonly modules: Modules;
+  readonly view: NodeView;
+  readonly subject: Subject | undefined;
+}
+
+export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode {
+  const highlight = useMemo(() => highlightOf(view, subject), [view, subject]);
+  const { definition, target, marks, tone, legend } = highlight;
+  const [chosen, setChosen] = useState<{ module: string; during: Highlight }>();
+  const names = [...modules.keys()];
+  const module = chosen?.during === highlight ? chosen.module : (target?.module ?? names[0] ?? '');
+  const lines = useMemo(() => tokenize(modules.get(module) ?? []), [modules, module]);
+  // Preact skips elements that it has rendered before, so a step redraws only the marked lines.
+  const plain = useMemo(
+    () =>
+      lines.map((tokens, index) => (
+        <span key={index} data-line={index + 1}>
+          {highlighted(tokens)}
+        </span>
+      )),
+    [lines],
+  );
+  const scroller = useRef<HTMLPreElement>(null);
+  const targetLine = target?.module === module ? target.line : 0;
+  useLayoutEffect(() => {
+    scroller.current!.scrollTop = (targetLine - 5) * lineHeight;
+  }, [module, targetLine, subject]);
+
+  const line = (tokens: readonly Token[], index: number): VNode | undefined => {
+    const covers = (span: Span | undefined): boolean =>
+      span?.module === module && span.line <= index + 1 && index < span.endLine;
+    const ranges = marks.filter(covers).map((span) => columnsOn(span, index + 1));
+    if (ranges.length === 0 && !covers(definition)) return plain[index];
+    return (
+      <span key={index} data-line={index + 1} class="selected">
+        {withMarks(tokens, ranges, tone)}
+      </span>
+    );
+  };
+  const tools = (
+    <>
+      {marks.length > 0 && <span class={`badge ${tone}`}>{legend}</span>}
+      <select
+        aria-label="Module"
+        value={module}
+        onChange={({ currentTarget }) =>
+          setChosen({ module: currentTarget.value, during: highlight })
+        }
+      >
+        {names.map((name) => (
+          <option value={name}>{name}.tla</option>
+        ))}
+      </select>
+    </>
+  );
+  return (
+    <Panel title="Source" tools={tools}>
+      <pre class="panel-body" tabIndex={0} ref={scroller}>
+        <code>{lines.map(line)}</code>
+      </pre>
+    </Panel>
+  );
+}

@@ -1,0 +1,75 @@
+/** The current state of model and code, and the invariants in it. */
+import type { VNode } from 'preact';
+import { StepDetail } from '../../report/trace/stepDetail.tsx';
+import { noFilter, VariableFilter } from '../../report/trace/variableFilter.tsx';
+import { useStored } from '../../viewer/useStored.ts';
+import type { NodeView } from '../api.ts';
+import type { Snapshot } from './navigation.ts';
+import { Panel } from './panel.tsx';
+import type { Subject } from './sourcePanel.tsx';
+
+export function StatePanel({ snapshot }: { readonly snapshot: Snapshot }): VNode {
+  const {
+    overview,
+    branch,
+    current,
+    view: { step, code },
+    previous,
+  } = snapshot;
+  const [filter, setFilter] = useStored(`filter:${overview.title}`, noFilter);
+  const problems = new Set([branch.steps[current]?.problem, code?.error].filter(Boolean));
+  return (
+    <Panel title="State" tools={<VariableFilter filter={filter} onChange={setFilter} />}>
+      <div class="panel-body" tabIndex={0}>
+        <div role="status">
+          {[...problems].map((text) => (
+            <p class="bad">{text}</p>
+          ))}
+        </div>
+        {step === undefined ? (
+          <p class="muted">Choose an initial state under Actions.</p>
+        ) : (
+          <StepDetail
+            step={step}
+            index={current}
+            before={previous?.step?.state}
+            code={code?.state}
+            codeBefore={previous?.code?.state}
+            filter={filter}
+          />
+        )}
+      </div>
+    </Panel>
+  );
+}
+
+interface InvariantsProps {
+  readonly invariants: NodeView['invariants'];
+  readonly onInspect: (subject: Subject) => void;
+}
+
+export function InvariantsPanel({ invariants, onInspect }: InvariantsProps): VNode {
+  const holding = invariants.filter(({ result }) => 'value' in result && result.value === 'TRUE');
+  const others = invariants.filter((invariant) => !holding.includes(invariant));
+  const badge = (name: string, tone: string, text: string): VNode => (
+    <button type="button" key={name} class={`badge ${tone}`} onClick={() => onInspect({ name })}>
+      {text}
+    </button>
+  );
+  const summary =
+    invariants.length === 0
+      ? 'none to check'
+      : `${holding.length} of ${invariants.length} hold in this state`;
+  return (
+    <Panel title="Invariants" tools={<span class="muted">{summary}</span>}>
+      <div class="badges">
+        {others.map(({ name, result }) =>
+          'error' in result
+            ? badge(name, 'warn', `? ${name}: ${result.error}`)
+            : badge(name, 'bad', `✗ ${name} is ${result.value}`),
+        )}
+        {holding.map(({ name }) => badge(name, 'good', `✓ ${name}`))}
+      </div>
+    </Panel>
+  );
+}

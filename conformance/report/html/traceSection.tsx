@@ -1,0 +1,66 @@
+/** Counterexamples, failing replays and rejected traces, in the explorer's trace components. */
+import type { VNode } from 'preact';
+import { renderToString } from 'preact-render-to-string';
+import { JsonData } from '../../viewer/pageShell.tsx';
+import { stepTitle } from '../behaviourText.ts';
+import type { ShownBehaviour, ShownStep } from '../reportPage.ts';
+import { Ending } from '../trace/stepper.tsx';
+import type { TraceData } from '../trace/traceViewer.tsx';
+import { StaticTrace } from '../trace/traceViewer.tsx';
+import { Markup, markup, shortened } from './markup.ts';
+import type { Section } from './section.ts';
+
+const valueMax = 4_000;
+const changesMax = 20;
+
+export function traceSection(behaviours: readonly ShownBehaviour[]): Section {
+  return {
+    id: 'counterexamples',
+    title: 'Counterexamples',
+    count: behaviours.length,
+    pieces: behaviours.map((behaviour, index) =>
+      Markup.trusted(renderToString(article(behaviour, `b${index}`))),
+    ),
+    frame: (pieces) => markup`${pieces}`,
+    unit: 'counterexamples',
+  };
+}
+
+/** Shortens every text. A shortened variable may hide its changes, so those are kept. */
+function abridged(step: ShownStep): ShownStep {
+  const changes = step.changes
+    ?.filter(({ variable }) => (step.state[variable] ?? '').length > valueMax)
+    .slice(0, changesMax);
+  const shorten = (_: string, value: unknown): unknown =>
+    typeof value === 'string' ? shortened(value, valueMax) : value;
+  return JSON.parse(JSON.stringify({ ...step, changes }, shorten)) as ShownStep;
+}
+
+function article(behaviour: ShownBehaviour, id: string): VNode {
+  const { title, reason, steps, lasso, back, repeat } = behaviour;
+  const data: TraceData = { id, steps: steps.map(abridged), lasso };
+  const [summary = '', ...rest] = shortened(reason, valueMax).split('\n');
+  const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
+  return (
+    <article class="behaviour" aria-label={title}>
+      <h3>{title}</h3>
+      {!isInTitle && <p class="reason">{summary}</p>}
+      {rest.length > 0 && (
+        <details class="more">
+          <summary>In full</summary>
+          <pre>{rest.join('\n')}</pre>
+        </details>
+      )}
+      <div class="trace" id={id}>
+        <StaticTrace {...data} />
+      </div>
+      <JsonData id={`${id}-data`} value={data} />
+      <Ending lasso={lasso} by={back?.action && shortened(stepTitle(back), valueMax)} />
+      {repeat !== undefined && (
+        <p class="repeat">
+          Repeat: <code>{repeat}</code>
+        </p>
+      )}
+    </article>
+  );
+}

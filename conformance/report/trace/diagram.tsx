@@ -1,0 +1,84 @@
+/** Draws the visible rows of a space-time diagram. Time runs downwards. */
+import type { VNode } from 'preact';
+import { shortened } from '../html/markup.ts';
+import type { ShownBehaviour } from '../reportPage.ts';
+import type { Flight, LaneLayout } from './lanes.ts';
+
+export const rowHeight = 26;
+export const lassoWidth = 14;
+const flightsMax = 500;
+
+/** Rows `from` up to, but excluding, `to`. */
+export interface RowRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+interface DiagramProps {
+  readonly layout: LaneLayout;
+  readonly laneWidth: number;
+  readonly range: RowRange;
+  readonly current: number;
+  readonly lasso: ShownBehaviour['lasso'];
+}
+
+type Point = readonly [x: number, y: number];
+
+function arrow([x1, y1]: Point, [x2, y2]: Point): VNode {
+  // A message to the sender itself curves away from the lane.
+  const [viaX, viaY] = x1 === x2 ? [x1 + 26, (y1 + y2) / 2] : [x1, y1];
+  const degrees = Math.round((Math.atan2(y2 - viaY, x2 - viaX) * 180) / Math.PI);
+  return (
+    <>
+      <path class="arrow" d={`M${x1} ${y1}Q${viaX} ${viaY} ${x2} ${y2}`} />
+      <path
+        class="tip"
+        d="M-5 0l-7 -3.5v7z"
+        transform={`translate(${x2} ${y2}) rotate(${degrees})`}
+      />
+    </>
+  );
+}
+
+export function Diagram({ layout, laneWidth, range, current, lasso }: DiagramProps): VNode {
+  const { lanes, laneOfStep, flights } = layout;
+  const width = lanes.length * laneWidth;
+  const height = (range.to - range.from) * rowHeight;
+  const x = (step: number): number => laneWidth * ((laneOfStep[step] ?? 0) + 0.5);
+  const y = (step: number): number => rowHeight * (step - range.from + 0.5);
+  const flight = ({ message, from, to }: Flight): VNode => (
+    <g class={from === current || to === current ? 'flight now' : 'flight'}>
+      <title>{shortened(message, 500)}</title>
+      {to === undefined ? (
+        <path class="undelivered" d={`M${x(from)} ${y(from)}l17 11`} />
+      ) : (
+        arrow([x(from), y(from)], [x(to), y(to)])
+      )}
+    </g>
+  );
+  const dot = (step: number): VNode =>
+    laneOfStep[step] === undefined ? (
+      <path class="start" d={`M10 ${y(step)}H${width - 10}`} />
+    ) : (
+      <circle class={step === current ? 'dot now' : 'dot'} cx={x(step)} cy={y(step)} r="4" />
+    );
+  return (
+    <svg class="spacetime" width={width + lassoWidth} height={height} aria-hidden="true">
+      <path
+        class="lane"
+        d={lanes.map((_, lane) => `M${laneWidth * (lane + 0.5)} 0V${height}`).join('')}
+      />
+      {flights
+        .filter(({ from, to = from }) => from < range.to && to >= range.from)
+        .slice(-flightsMax)
+        .map(flight)}
+      {Array.from({ length: range.to - range.from }, (_, offset) => dot(range.from + offset))}
+      {typeof lasso === 'number' && (
+        <path
+          class="lasso"
+          d={`M${width - 4} ${y(laneOfStep.length - 1)}h12V${y(lasso - 1)}h-12l5 -4m-5 4l5 4`}
+        />
+      )}
+    </svg>
+  );
+}

@@ -1,0 +1,86 @@
+/** Moving through a trace, by button and by key. */
+import type { VNode } from 'preact';
+import type { ShownBehaviour } from '../reportPage.ts';
+
+const horizontalKeys: Readonly<Record<string, number>> = {
+  ArrowLeft: -1,
+  ArrowRight: 1,
+  Home: -Infinity,
+  End: Infinity,
+};
+const verticalKeys: Readonly<Record<string, number>> = {
+  ArrowUp: -1,
+  ArrowDown: 1,
+  PageUp: -20,
+  PageDown: 20,
+};
+
+/** False for keys that belong to the browser, a text field or a dialog. */
+export function isShortcut({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+  return (
+    !altKey &&
+    !ctrlKey &&
+    !metaKey &&
+    !(target as Element).closest('input:not([type=checkbox]), select, dialog')
+  );
+}
+
+export function moveByKey(event: KeyboardEvent, onMove: (distance: number) => void): void {
+  const target = event.target as Element;
+  const distance =
+    horizontalKeys[event.key] ?? (target.closest('.run') ? verticalKeys[event.key] : undefined);
+  if (distance === undefined || !isShortcut(event) || target.closest('pre')) return;
+  event.preventDefault();
+  onMove(distance);
+}
+
+interface StepperProps {
+  readonly current: number;
+  /** -1 where one can go back to the choice of an initial state. */
+  readonly first: number;
+  readonly count: number;
+  readonly onMove: (distance: number) => void;
+}
+
+export function Stepper({ current, first, count, onMove }: StepperProps): VNode {
+  // `disabled` would drop the focus at either end of the trace.
+  const button = (label: string, icon: string, distance: number): VNode => (
+    <button
+      type="button"
+      aria-label={label}
+      title={label}
+      aria-disabled={distance < 0 ? current <= first : current >= count - 1}
+      onClick={() => onMove(distance)}
+    >
+      <svg width="12" height="12" aria-hidden="true">
+        <path d={icon} />
+      </svg>
+    </button>
+  );
+  return (
+    <div class="stepper">
+      {button('First step', 'M2 1v10M10 1L5 6l5 5', -Infinity)}
+      {button('Previous step', 'M8 1L3 6l5 5', -1)}
+      <output>
+        Step {current + 1} of {count}
+      </output>
+      {button('Next step', 'M4 1l5 5l-5 5', 1)}
+      {button('Last step', 'M10 1v10M2 1l5 5l-5 5', Infinity)}
+    </div>
+  );
+}
+
+export function Ending({
+  lasso,
+  by,
+}: {
+  readonly lasso: ShownBehaviour['lasso'];
+  readonly by?: string | undefined;
+}): VNode | null {
+  if (lasso === undefined) return null;
+  const ending =
+    lasso === 'stuttering'
+      ? 'stutters: the state repeats'
+      : `goes back to step ${lasso}${by === undefined ? '' : ` by ${by}`} and repeats`;
+  return <p class="ending">After the last step the behaviour {ending} for ever.</p>;
+}

@@ -1,0 +1,109 @@
+/** The structural difference of two values in TLA+ text: records by field, sets by element. */
+
+export interface Entry<T> {
+  /** The key with its arrow, or '' in a set or sequence. */
+  readonly label: string;
+  readonly value: T;
+}
+
+export interface Composite<T> {
+  readonly open: string;
+  readonly close: string;
+  readonly separator: string;
+  readonly entries: readonly Entry<T>[];
+}
+
+export type Diff =
+  | { readonly kind: 'same' | 'added' | 'removed'; readonly text: string }
+  | { readonly kind: 'replaced'; readonly before: string; readonly after: string }
+  | ({ readonly kind: 'nested' } & Composite<Diff>);
+
+const punctuation = /"(?:\\.|[^"\\])*"?|\|->|:>|@@|<<|>>|[{}[\](),]/g;
+const brackets = new Map([
+  ['{', '}'],
+  ['[', ']'],
+  ['(', ')'],
+  ['<<', '>>'],
+]);
+const closers = new Set(brackets.values());
+/** Each level scans its text again, so deeper values are compared whole. */
+const depthMax = 16;
+
+/** Splits one level of a value. Undefined for a scalar, and for text that is cut off. */
+export function splitValue(text: string): Composite<string> | undefined {
+  const open = text.startsWith('<<') ? '<<' : text.charAt(0);
+  const close = brackets.get(open);
+  if (close === undefined) return undefined;
+  const separator = open === '(' ? ' @@' : ',';
+  const entries: Entry<string>[] = [];
+  let depth = 0;
+  let start = open.length;
+  let label = '';
+  for (const { 0: token, index } of text.matchAll(punctuation)) {
+    if (brackets.has(token)) depth += 1;
+    else if (closers.has(token)) depth -= 1;
+    const end = index + token.length;
+    if (depth === 1 && (token === '|->' || token === ':>')) {
+      label += `${text.slice(start, index).trim()} ${token} `;
+      start = end;
+    } else if (depth === 0 || (depth === 1 && token === separator.trim())) {
+      const value = text.slice(start, index).trim();
+      if (value !== '' || label !== '') entries.push({ label, value });
+      label = '';
+      start = end;
+    }
+    if (depth === 0)
+      return token === close && end === text.length
+        ? { open, close, separator, entries }
+        : undefined;
+  }
+  return undefined;
+}
+
+export function valueDiff(before: string, after: string, depth = 0): Diff {
+  if (before === after) return { kind: 'same', text: after };
+  const [old, now] = depth < depthMax ? [splitValue(before), splitValue(after)] : [];
+  if (old === undefined || old.open !== now?.open) return { kind: 'replaced', before, after };
+  const match = now.open === '<<' ? byPosition : byKey;
+  return { ...now, kind: 'nested', entries: match(old.entries, now.entries, depth + 1) };
+}
+
+type Entries = readonly Entry<string>[];
+
+function whole(kind: 'same' | 'added' | 'removed', { label, value }: Entry<string>): Entry<Diff> {
+  return { label, value: { kind, text: value } };
+}
+
+function paired(old: Entry<string> | undefined, now: Entry<string>, depth: number): Entry<Diff> {
+  if (old === undefined) return whole('added', now);
+  return { label: now.label, value: valueDiff(old.value, now.value, depth) };
+}
+
+function byKey(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
+  const keyOf = ({ label, value }: Entry<string>): string => label || value;
+  const old = new Map(before.map((entry) => [keyOf(entry), entry]));
+  const remaining = new Set(after.map(keyOf));
+  return [
+    ...before
+      .filter((entry) => !remaining.has(keyOf(entry)))
+      .map((entry) => whole('removed', entry)),
+    ...after.map((entry) => paired(old.get(keyOf(entry)), entry, depth)),
+  ];
+}
+
+/** Aligns the common end, so that removing a queue's head does not mark every element. */
+function byPosition(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
+  const shorter = Math.min(before.length, after.length);
+  let head = 0;
+  while (head < shorter && before[head]?.value === after[head]?.value) head += 1;
+  let tail = 0;
+  while (head + tail < shorter && before.at(-1 - tail)?.value === after.at(-1 - tail)?.value)
+    tail += 1;
+  const old = before.slice(0, before.length - tail);
+  const now = after.slice(0, after.length - tail);
+  return [
+    ...now.map((entry, index) => paired(old[index], entry, depth)),
+    ...old.slice(now.length).map((entry) => whole('removed', entry)),
+    ...after.slice(now.length).map((entry) => whole('same', entry)),
+  ];
+}

@@ -1,0 +1,30 @@
+import { useMemo, useState } from 'preact/hooks';
+
+function read(key: string): object {
+  try {
+    return { ...(JSON.parse(localStorage.getItem(key) ?? '{}') as object) };
+  } catch {
+    return {};
+  }
+}
+
+/** Settings that persist in the browser. The setter takes the fields to change. */
+export function useStored<T extends object>(
+  name: string,
+  defaults: T,
+): [T, (change: Partial<T>) => void] {
+  const key = `bisim:${name}`;
+  const stored = useMemo(() => read(key), [key]);
+  const [edited, setEdited] = useState<Readonly<Record<string, object>>>({});
+  const own = edited[key] ?? stored;
+  const update = (change: Partial<T>): void => {
+    const next = { ...own, ...change };
+    setEdited({ ...edited, [key]: next });
+    try {
+      localStorage.setItem(key, JSON.stringify(next));
+    } catch {
+      // Where storage is blocked or full, the settings last until the page closes.
+    }
+  };
+  return [{ ...defaults, ...own }, update];
+}
