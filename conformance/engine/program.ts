@@ -3,16 +3,8 @@
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
+import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
-import * as arithmetic from './value/arithmetic.ts';
-import * as bags from './value/bags.ts';
-import * as folds from './value/folds.ts';
-import * as functions from './value/functions.ts';
-import * as given from './value/given.ts';
-import { Moved } from './value/moved.ts';
-import { Recent } from './value/recent.ts';
-import * as sets from './value/sets.ts';
-import * as values from './value/value.ts';
 import type { TlcOrder, Value } from './value/value.ts';
 import type { Asked, ClaimKind, Leaf, Written } from './written.ts';
 
@@ -88,18 +80,6 @@ export interface Program {
   compiled(): Buffer;
 }
 
-const runtime = {
-  ...arithmetic,
-  ...bags,
-  ...folds,
-  ...functions,
-  ...sets,
-  ...values,
-  ...given,
-  Moved,
-  Recent,
-};
-
 /** What the text of a program may call. */
 export const runtimeNames: readonly string[] = Object.keys(runtime);
 
@@ -168,9 +148,7 @@ export function started(
   { text: body, literals, objects }: Parts,
   { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
 ): { readonly made: Made; readonly script: Script } {
-  // The text is made of numbers, and of names that stand in this room: nothing of the spec's.
-  const text = `(function (runtime, literals, objects, next, tlcOrder, host) {\n${body}\n})`;
-  const script = new Script(text, { ...(compiled && { cachedData: compiled }) });
+  const script = new Script(factoryText(body), { ...(compiled && { cachedData: compiled }) });
   const make = script.runInThisContext() as Make;
   return { made: make(runtime, literals, objects, next, order, host), script };
 }

@@ -49,7 +49,7 @@ export async function readProperties(
 }
 
 /** TLC takes an AXIOM for granted, and SANY exports it like an ASSUME: the text tells them apart. */
-function assumedIn(
+export function assumedIn(
   syntax: SpecSyntax,
   texts: ModuleTexts,
   isVariant: boolean,

@@ -12,7 +12,7 @@ import {
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { Guards } from './compile/guards.ts';
 import { Judge } from './compile/judge.ts';
-import type { Probes } from './compile/probes.ts';
+import type { Instrumentation, Probes } from './compile/probes.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { composed, enabled, Steps } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
@@ -71,7 +71,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   };
 }
 
-class Writer {
+export class Writer {
   readonly c: Compiler;
   readonly #count: number;
 
@@ -136,7 +136,11 @@ class Writer {
   }
 
   /** One function for each action, of the sets that hold its arguments. */
-  actions(all: readonly ActionSteps[], guards?: Guards, probes?: Probes): readonly string[] {
+  actions(
+    all: readonly ActionSteps[],
+    guards?: Guards,
+    probes?: Instrumentation,
+  ): readonly string[] {
     const { c } = this;
     const steps = new Steps(c, undefined, guards, probes);
     return all.map(({ given, term }, number) => {
@@ -223,7 +227,7 @@ export function writeConstants(
   return { text: writer.text(runtime, exported), literals: c.literals, objects: c.objects };
 }
 
-function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
+export function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   const c = new Compiler(declared);
   c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
   c.composed = (actions, scope) => composed(c, actions, scope);

@@ -3,9 +3,8 @@
 
 import { deserialize, serialize } from 'node:v8';
 import type { Span } from '../spec/syntax.ts';
-import { fromPairs } from './value/functions.ts';
-import { elements } from './value/sets.ts';
-import { Atom, FcnLike, model, setOf, string, type Domain, type Value } from './value/value.ts';
+import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
+import type { Domain, Value } from './value/value.ts';
 
 /** Kinds of claims, by the letterings of their functions in the module. */
 export type ClaimKind =
@@ -66,46 +65,11 @@ export interface Written {
   readonly guards: readonly Span[];
 }
 
-type Plain =
-  | number
-  | boolean
-  | string
-  | { readonly model: string }
-  | { readonly set: readonly Plain[] }
-  | { readonly pairs: readonly (readonly [Plain, Plain])[] };
-
-function plain(value: Value): Plain {
-  if (typeof value !== 'object') return value;
-  if (value instanceof Atom) return value.isModel ? { model: value.text } : value.text;
-  if (!(value instanceof FcnLike)) return { set: elements(value).map(plain) };
-  const { domain, values } = value.made();
-  return { pairs: domain.keys.map((key, i) => [plain(key), plain(values[i]!)]) };
-}
-
-function valueOf(made: Plain): Value {
-  if (typeof made === 'string') return string(made);
-  if (typeof made !== 'object') return made;
-  if ('model' in made) return model(made.model);
-  if ('set' in made) return setOf(made.set.map(valueOf));
-  return fromPairs(made.pairs.map(([key, to]) => [valueOf(key), valueOf(to)]));
-}
-
-type Form = Omit<Written, 'literals' | 'objects'> & {
-  readonly literals: readonly Plain[];
-  readonly objects: readonly (readonly Plain[])[];
-};
-
-export function toBytes({ literals, objects, ...rest }: Written): Buffer {
-  const domains = objects.map(({ keys }) => keys.map(plain));
-  const form: Form = { ...rest, literals: literals.map(plain), objects: domains };
-  return serialize(form);
+export function toBytes(written: Written): Buffer {
+  return serialize({ ...written, ...encodeLiterals(written) });
 }
 
 export function fromBytes(bytes: Uint8Array): Written {
-  const { literals, objects, ...rest } = deserialize(bytes) as Form;
-  return {
-    ...rest,
-    literals: literals.map(valueOf),
-    objects: objects.map((keys) => setOf(keys.map(valueOf)).domain),
-  };
+  const form = deserialize(bytes) as Omit<Written, keyof PlainLiterals> & PlainLiterals;
+  return { ...form, ...decodeLiterals(form) };
 }

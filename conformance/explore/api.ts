@@ -85,6 +85,8 @@ export interface SearchResult {
   /** `exhausted` only if every state reachable from the start was examined. */
   readonly status: 'running' | 'found' | 'exhausted' | 'limit';
   readonly states: number;
+  /** What was found, which limit applied, or what the search did not check. */
+  readonly note?: string | undefined;
   /** The steps after the start. */
   readonly path?: Path | undefined;
 }

@@ -28,7 +28,7 @@ export function shownSteps(steps: readonly PlainStep[]): ShownStep[] {
 }
 
 /** TLA+ text to values; undefined for what is no finite value, such as `Nat` or `[Nat -> Nat]`. */
-class TextReader {
+export class TextReader {
   readonly values = new ValueTable();
   private readonly known = new Map<string, TlaValue | undefined>();
 
@@ -62,7 +62,7 @@ class TextReader {
 }
 
 const kinds = ['model value', 'string', 'integer'] as const;
-type Lane = (typeof kinds)[number];
+export type Lane = (typeof kinds)[number];
 
 function kindOf(value: TlaValue | undefined): Lane | undefined {
   if (isModelValue(value)) return 'model value';
@@ -71,13 +71,16 @@ function kindOf(value: TlaValue | undefined): Lane | undefined {
 }
 
 /** What processes are in this behaviour: model values where any step has one, else strings, else numbers. */
-function laneOf(steps: readonly PlainStep[], reader: TextReader): Lane | undefined {
+export function laneOf(
+  steps: readonly Pick<PlainStep, 'args'>[],
+  reader: TextReader,
+): Lane | undefined {
   const args = steps.flatMap((step) => step.args ?? []);
   const found = new Set(args.map(({ value }) => kindOf(reader.value(value))));
   return kinds.find((kind) => found.has(kind));
 }
 
-function shownStep(
+export function shownStep(
   step: PlainStep,
   before: PlainStep | undefined,
   reader: TextReader,

@@ -116,7 +116,7 @@ export function checkConstants(declarations: SpecDeclarations, cfg: Cfg): void {
   throw new SpecError('missing-constant', message, valueNext(missing));
 }
 
-function checkOperators(declarations: SpecDeclarations, cfg: Cfg): void {
+export function checkOperators(declarations: SpecDeclarations, cfg: Cfg): void {
   const known = new Set(declarations.operators.map((each) => each.name));
   const sections = {
     INVARIANT: cfg.invariants,
@@ -157,7 +157,7 @@ export function leavesOf(syntax: SpecSyntax, { cfg, bound }: BehaviourSource): r
   return nextLeaves(syntax, standIn(syntax, next, cfg), namesOf(cfg, bound));
 }
 
-const namesOf = (cfg: Cfg, bound: readonly string[] | undefined): Names => ({
+export const namesOf = (cfg: Cfg, bound: readonly string[] | undefined): Names => ({
   replaced: new Set(cfg.constants.map(({ name }) => name)),
   bound: new Set(bound),
 });

@@ -39,7 +39,10 @@ export async function readSources(o: {
   return textAt;
 }
 
-async function firstOf(folders: readonly string[], name: string): Promise<string | undefined> {
+export async function firstOf(
+  folders: readonly string[],
+  name: string,
+): Promise<string | undefined> {
   for (const folder of folders) {
     try {
       return await readFile(join(folder, `${name}.tla`), 'utf8');

@@ -284,10 +284,10 @@ export class ValueParser {
   }
 
   private fail(code: ValueErrorCode, what: string): never {
-    const near = Buffer.from(this.bytes.subarray(Math.max(0, this.at - 20), this.at + 20));
+    const near = this.bytes.subarray(Math.max(0, this.at - 20), this.at + 20);
     throw new ValueError(
       code,
-      `not a TLA+ value as TLC prints it: ${what}, at byte ${this.at}, near ${JSON.stringify(near.toString('utf8'))}`,
+      `not a TLA+ value as TLC prints it: ${what}, at byte ${this.at}, near ${JSON.stringify(new TextDecoder().decode(near))}`,
       'give the value as TLC prints it: {1, 2}, <<1, "a">>, [k |-> v], (a :> 1 @@ b :> 2)',
     );
   }

@@ -26,8 +26,9 @@ export interface ProbeListener {
 }
 
 type Then = () => void;
-type Search = (term: Term, scope: Scope, then: Then) => void;
-type Operand = readonly [Term, Scope];
+export type Search = (term: Term, scope: Scope, then: Then) => void;
+export type Operand = readonly [Term, Scope];
+export type Instrumentation = Pick<Probes, 'around'>;
 
 const conjunctions = new Set(['$ConjList', '\\land']);
 const branching = new Set(['=>', '$IfThenElse', '$Case', '$BoundedForall']);
@@ -38,7 +39,7 @@ const shownMax = 10;
 const nameOf = (term: Term): string =>
   term.kind === 'builtin' || term.kind === 'binding' ? term.name : '';
 
-function hasDefinition(c: Compiler, term: Term): boolean {
+export function hasDefinition(c: Compiler, term: Term): boolean {
   if (term.kind !== 'call') return false;
   return !c.calls.isStandard(term.operator) && !c.analysis.isRecursive(term.operator);
 }

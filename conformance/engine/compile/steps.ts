@@ -10,7 +10,7 @@ import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
 import type { Guards } from './guards.ts';
 import { levelOf, speaksOfNext } from './level.ts';
-import type { Probes } from './probes.ts';
+import type { Instrumentation } from './probes.ts';
 import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
 
@@ -87,13 +87,13 @@ export class Steps {
   readonly #isInner: boolean;
   readonly #isInOrder: boolean;
   readonly #guards: Guards | undefined;
-  readonly #probes: Probes | undefined;
+  readonly #probes: Instrumentation | undefined;
 
   /** Variables that have no next value yet, for certain. */
   #open: ReadonlySet<number>;
 
   /** Steps within an expression end in a line of their own there. */
-  constructor(c: Compiler, inner?: string, guards?: Guards, probes?: Probes) {
+  constructor(c: Compiler, inner?: string, guards?: Guards, probes?: Instrumentation) {
     this.#probes = probes;
     this.#c = c;
     this.#guards = guards;
@@ -382,7 +382,7 @@ export class Steps {
       });
       const items = (this.#isInOrder ? inTlcOrder : inAnyOrder)(this.#c, term.args[1]!, set);
       code.block(`else for (const each of ${items})`, () => {
-        code.add(`n${variable} = each;`);
+        code.add(`spend(1); n${variable} = each;`);
         next();
         code.add(`n${variable} = undefined;`);
       });

@@ -1,7 +1,6 @@
 // What evaluations may take, looked at now and then from within them: one expression may go on for ever. One at a time
 // runs in a thread, so that there is one budget.
 
-import { getHeapStatistics } from 'node:v8';
 import { LimitReached } from '../refused.ts';
 
 export interface Budget {
@@ -18,12 +17,15 @@ export interface Allowance {
 /** Of what V8 allows: at its own limit it ends the process, with all that goes on beside. */
 const heapPart = 0.7;
 
+/** Undefined in a browser, where only time is limited. */
+const node = globalThis.process as Partial<NodeJS.Process> | undefined;
+const heapUsed = (): number => node?.memoryUsage?.().heapUsed ?? 0;
+const heapLimit = (): number =>
+  node?.getBuiltinModule?.('node:v8').getHeapStatistics().heap_size_limit ?? Infinity;
+
 /** From now on. */
 export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
-  const heapMax = Math.min(
-    process.memoryUsage().heapUsed + memoryMb * 2 ** 20,
-    getHeapStatistics().heap_size_limit * heapPart,
-  );
+  const heapMax = Math.min(heapUsed() + memoryMb * 2 ** 20, heapLimit() * heapPart);
   return { until: performance.now() + timeoutMs, heapMax };
 }
 
@@ -54,7 +56,7 @@ function look(): void {
   }
   if (performance.now() > current.until)
     throw new LimitReached('the search takes more time than it has');
-  if (process.memoryUsage().heapUsed > current.heapMax)
+  if (heapUsed() > current.heapMax)
     throw new LimitReached('the search takes more memory than it has');
 }
 

@@ -1,0 +1,27 @@
+// What compiled specs call. It imports no Node module, so that they also run in a browser.
+
+import * as arithmetic from './value/arithmetic.ts';
+import * as bags from './value/bags.ts';
+import * as folds from './value/folds.ts';
+import * as functions from './value/functions.ts';
+import * as given from './value/given.ts';
+import { Moved } from './value/moved.ts';
+import { Recent } from './value/recent.ts';
+import * as sets from './value/sets.ts';
+import * as values from './value/value.ts';
+
+export const runtime: Readonly<Record<string, unknown>> = {
+  ...arithmetic,
+  ...bags,
+  ...folds,
+  ...functions,
+  ...sets,
+  ...values,
+  ...given,
+  Moved,
+  Recent,
+};
+
+/** A function expression for a compiled spec. `body` holds only numbers and generated names. */
+export const factoryText = (body: string): string =>
+  `(function (runtime, literals, objects, next, tlcOrder, host) {\n${body}\n})`;

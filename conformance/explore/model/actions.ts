@@ -1,0 +1,98 @@
+// What each action can do in one state. Nothing here enumerates more successors than it needs.
+
+import type { ActionStatus, FalseGuard } from '../api.ts';
+import type { Call, OfferedCall } from './codeSide.ts';
+import type { Entry, State } from './compiled.ts';
+import { outcomeOf } from './limits.ts';
+import type { Model, Step } from './model.ts';
+import type { Presenter } from './presenter.ts';
+import { resultHash } from './stepKey.ts';
+import { Trail } from './trail.ts';
+
+export interface Survey {
+  readonly status: ActionStatus;
+  /** The arguments that were tried, enabled or not. */
+  readonly calls: readonly OfferedCall[];
+}
+
+/** Of an action's argument lists, and of its successors. */
+const surveyedMax = 1_000;
+const falseGuardsMax = 100;
+/** Longer lists keep the engine's order, since sorting them would need all of their steps. */
+const sortedMax = 200;
+
+const collator = new Intl.Collator('en', { numeric: true });
+const labelOf = (args: Call['args']): string => args.map(({ value }) => value).join(', ');
+
+export function initialStatus(model: Model): ActionStatus {
+  const { value, error } = outcomeOf(() => !model.eachState(undefined, () => false));
+  return { name: 'Init', span: model.data.init, isEnabled: value === true, falseGuards: [], error };
+}
+
+export function survey(
+  model: Model,
+  presenter: Presenter,
+  from: State,
+  { name, span }: Entry,
+): Survey {
+  const trail = new Trail(surveyedMax);
+  const enabled = new Set<string>();
+  let successors = 0;
+  const { error } = outcomeOf(() =>
+    model.eachStep(from, { actions: [name], trail }, ({ args }) => {
+      enabled.add(labelOf(presenter.named(args)));
+      return ++successors < surveyedMax;
+    }),
+  );
+  const calls = new Map<string, OfferedCall>();
+  const guards = new Map<string, FalseGuard>();
+  const blame = (conjuncts: readonly number[], args: Call['args']): void => {
+    for (const each of conjuncts)
+      guards.set(`${labelOf(args)} ${each}`, { span: model.data.conjuncts[each]!, args });
+  };
+  for (const attempt of trail.attempts) {
+    const args = presenter.named(attempt.args);
+    const isEnabled = enabled.has(labelOf(args));
+    calls.set(labelOf(args), { action: name, args, isEnabled });
+    if (!isEnabled) blame(attempt.falseConjuncts, args);
+  }
+  blame(trail.outer.neverHeld, []);
+  // A conjunct that could not be evaluated is not false.
+  const falseGuards = (error === undefined ? [...guards] : [])
+    .sort(([a], [b]) => collator.compare(a, b))
+    .slice(0, falseGuardsMax)
+    .map(([, guard]) => guard);
+  return {
+    status: { name, span, isEnabled: successors > 0, falseGuards, error },
+    calls: [...calls.values()],
+  };
+}
+
+export function successorPage(
+  model: Model,
+  presenter: Presenter,
+  from: State | undefined,
+  { action, offset, limit }: { action: string; offset: number; limit: number },
+): { readonly steps: readonly Step[]; readonly hasMore: boolean } {
+  const end = offset + limit;
+  const seen = new Set<string>();
+  const [first, page]: [Step[], Step[]] = [[], []];
+  const { error } = outcomeOf(() =>
+    model.eachStep(from, { actions: [action] }, (step) => {
+      const index = seen.size;
+      if (seen.add(resultHash(step)).size === index) return true;
+      if (index < sortedMax) first.push(step);
+      if (index >= offset && index < end) page.push(step);
+      return index < Math.max(end, sortedMax);
+    }),
+  );
+  if (error !== undefined && seen.size <= offset) throw new Error(`${action}: ${error}`);
+  // After an error the list is incomplete, and the next page reports why.
+  const hasMore = seen.size > end || error !== undefined;
+  if (seen.size > sortedMax) return { steps: page, hasMore };
+  const steps = first
+    .map((step) => ({ step, label: labelOf(presenter.named([...step.args, ...step.picked])) }))
+    .sort((a, b) => collator.compare(a.label, b.label))
+    .map(({ step }) => step);
+  return { steps: steps.slice(offset, end), hasMore };
+}

@@ -1,0 +1,98 @@
+// Compares the code with the model along the tree, calling the code once per node and never concurrently.
+
+import type { ShownStep } from '../../report/reportPage.ts';
+import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
+import { foreignStep, matchingSteps, patternOf, type MatchedStep } from './matchPath.ts';
+import type { Model } from './model.ts';
+import type { Presenter } from './presenter.ts';
+import { treeKey, type TreeNode } from './tree.ts';
+
+export interface Compared {
+  readonly code: CodeResult;
+  readonly apart?: ShownStep['apart'];
+}
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);
+
+export class Comparison {
+  readonly #results = new Map<TreeNode, Compared>();
+  readonly #forbidden = new Map<TreeNode, readonly MatchedStep[]>();
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly code: CodeSide,
+    private readonly model: Model,
+    private readonly presenter: Presenter,
+  ) {}
+
+  at(node: TreeNode): Promise<Compared> {
+    return this.#inTurn(async () => {
+      const missing: TreeNode[] = [];
+      for (let at: TreeNode | undefined = node; at && !this.#results.has(at); at = at.parent)
+        missing.push(at);
+      for (const each of missing.reverse()) this.#results.set(each, await this.#compare(each));
+      return this.#results.get(node)!;
+    });
+  }
+
+  /** The steps that only the code takes. Once it differs from the model, these would say nothing new. */
+  async forbiddenSteps(
+    node: TreeNode,
+    calls: readonly OfferedCall[],
+  ): Promise<readonly MatchedStep[]> {
+    const { code, apart } = await this.at(node);
+    if (code.error !== undefined || apart !== undefined) return [];
+    return this.#inTurn(async () => {
+      if (!this.#forbidden.has(node))
+        this.#forbidden.set(node, await this.#findForbidden(node, calls));
+      return this.#forbidden.get(node)!;
+    });
+  }
+
+  async #findForbidden(node: TreeNode, calls: readonly OfferedCall[]): Promise<MatchedStep[]> {
+    const from = node.step.state;
+    const forbidden = new Map<string, MatchedStep>();
+    for (const taken of (await this.code.steps?.(node, this.#boundCalls(calls))) ?? []) {
+      const pattern = patternOf(this.presenter, taken);
+      const { steps, doubt } = matchingSteps(this.model, from, pattern);
+      if (taken.error === undefined && (steps.length > 0 || doubt !== undefined)) continue;
+      const step = foreignStep(
+        from,
+        pattern,
+        taken.error ?? 'The code takes this step, but the spec does not allow it.',
+      );
+      forbidden.set(treeKey(step), step);
+    }
+    return [...forbidden.values()];
+  }
+
+  /** The distinct calls, with only the arguments that a binding receives. */
+  #boundCalls(calls: readonly OfferedCall[]): OfferedCall[] {
+    const bare = this.model.actions.map(({ name }): OfferedCall => ({ action: name, args: [] }));
+    const distinct = new Map<string, OfferedCall>();
+    for (const { action, args, isEnabled = false } of [...calls, ...bare]) {
+      const names = this.model.data.parameterNames[action]!;
+      const call = { action, args: args.filter(({ name }) => names.includes(name)) };
+      const key = JSON.stringify(call);
+      if (call.args.length === names.length && !distinct.get(key)?.isEnabled)
+        distinct.set(key, { ...call, isEnabled });
+    }
+    return [...distinct.values()];
+  }
+
+  async #compare(node: TreeNode): Promise<Compared> {
+    try {
+      const code = await this.code.at(node);
+      return { code, apart: code.state && this.presenter.apart(code.state, node.step.state) };
+    } catch (error) {
+      return { code: { error: messageOf(error) } };
+    }
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(work);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+}

@@ -1,0 +1,325 @@
+// The explorer's API for one model. It imports no Node module: the server and the offline page both run it.
+
+import type {
+  Evaluation,
+  ExplorerApi,
+  NodeId,
+  NodeView,
+  Overview,
+  Path,
+  PathStep,
+  SearchResult,
+  StepKey,
+  Successor,
+} from '../api.ts';
+import { initialStatus, successorPage, survey, type Survey } from './actions.ts';
+import type { CodeSide, PathNode } from './codeSide.ts';
+import { Comparison, messageOf } from './comparison.ts';
+import type { Compiled, ModelData, State } from './compiled.ts';
+import { Expressions, type Compile } from './expressions.ts';
+import type { GivenPath, Scenario } from './givenPath.ts';
+import { limitMessage, outcomeOf } from './limits.ts';
+import { matchingSteps, matchPath, patternOf, type MatchedStep } from './matchPath.ts';
+import { Model } from './model.ts';
+import { pathItf } from './pathItf.ts';
+import { Presenter } from './presenter.ts';
+import { Search } from './search.ts';
+import { findStep, isForeignKey } from './stepKey.ts';
+import { Tree, treeKey, type TreeNode } from './tree.ts';
+
+export interface ExplorerOptions {
+  readonly model: Compiled<ModelData>;
+  readonly title: string;
+  readonly sources: Overview['sources'];
+  readonly watches?: readonly string[] | undefined;
+  /** Absent in an offline page, which has `precompiled` expressions instead. */
+  readonly compile?: Compile | undefined;
+  readonly precompiled?: readonly Compiled[];
+  readonly code?: CodeSide | undefined;
+  readonly scenarios?: readonly Scenario[] | undefined;
+  /** For one search. Default: a million. */
+  readonly statesMax?: number;
+}
+
+type Request<Method extends keyof ExplorerApi> = Parameters<ExplorerApi[Method]>[0];
+
+const pageMax = 1_000;
+
+export class Explorer implements ExplorerApi {
+  readonly #model: Model;
+  readonly #presenter: Presenter;
+  readonly #tree: Tree;
+  readonly #expressions: Expressions;
+  readonly #comparison: Comparison | undefined;
+  /** The properties that exceeded the limit once. A long path would otherwise wait at every step. */
+  readonly #tooSlow = new Set<string>();
+  #search: { readonly request: string; readonly run: Search } | undefined;
+
+  constructor(private readonly options: ExplorerOptions) {
+    this.#model = new Model(options.model);
+    this.#presenter = new Presenter(this.#model.data.variables);
+    this.#tree = new Tree(this.#presenter);
+    this.#expressions = new Expressions(this.#model, options.compile);
+    for (const unit of options.precompiled ?? []) this.#expressions.add(unit);
+    this.#comparison = options.code && new Comparison(options.code, this.#model, this.#presenter);
+    const [first] = matchingSteps(this.#model, undefined, { args: [], state: [] }).steps;
+    if (first) this.#presenter.chooseLanes(this.#survey(first.state).flatMap(({ calls }) => calls));
+  }
+
+  async overview(_request?: Request<'overview'>): Promise<Overview> {
+    const { title, sources, watches = [], scenarios = [], code, compile } = this.options;
+    const { variables, expressions } = this.#model.data;
+    return {
+      title,
+      revision: 0,
+      variables,
+      sources,
+      hasCode: code !== undefined,
+      watches,
+      definitions: expressions.map(({ name }) => name),
+      isOffline: compile === undefined,
+      scenarios: scenarios.map((each) => ({ title: each.title, description: each.description })),
+    };
+  }
+
+  async scenario({ index }: Request<'scenario'>): Promise<Path> {
+    const scenario = this.options.scenarios?.[index];
+    if (scenario === undefined) throw new Error(`There is no scenario ${index}.`);
+    return this.importPath(scenario);
+  }
+
+  /** Steps that the spec does not allow are kept, and marked with a problem. */
+  async importPath(path: GivenPath): Promise<Path> {
+    return { steps: await this.#describe(this.#import(path)), lasso: path.lasso, note: path.note };
+  }
+
+  async follow({ from, keys }: Request<'follow'>): Promise<Path> {
+    const start = this.#tree.node(from);
+    const nodes: TreeNode[] = [];
+    let note: string | undefined;
+    for (const key of keys) {
+      const child = await this.#child(nodes.at(-1) ?? start, key);
+      if (typeof child === 'string') {
+        note = `The path ends after ${nodes.length} of its ${keys.length} states: ${child}.`;
+        break;
+      }
+      if (child.key !== key)
+        note = 'The spec has changed: the same actions now lead to other states.';
+      nodes.push(child);
+    }
+    return { steps: await this.#describe(nodes), note };
+  }
+
+  async view(request: Request<'view'>): Promise<NodeView> {
+    const node = this.#tree.node(request.node);
+    if (node === undefined)
+      return { invariants: [], actions: [initialStatus(this.#model)], codeOnly: [] };
+    const { step, parent, label } = node;
+    const surveys = this.#survey(step.state);
+    const compared = await this.#comparison?.at(node);
+    const view = {
+      step: {
+        ...this.#presenter.step(parent?.step.state, step),
+        ...(label !== undefined && { label }),
+        ...(compared?.apart && { apart: compared.apart }),
+      },
+      code: compared && {
+        ...(compared.code.note && { error: compared.code.note }),
+        ...compared.code,
+      },
+      invariants: this.#properties(node),
+      actions: surveys.map(({ status }) => status),
+    };
+    try {
+      const forbidden = await this.#forbiddenSteps(node, surveys);
+      return { ...view, codeOnly: forbidden.map((each) => this.#successor(step.state, each)) };
+    } catch (error) {
+      return { ...view, code: { ...view.code, error: messageOf(error) }, codeOnly: [] };
+    }
+  }
+
+  async successors({
+    node,
+    action,
+    offset,
+    limit,
+  }: Request<'successors'>): ReturnType<ExplorerApi['successors']> {
+    const from = this.#tree.node(node)?.step.state;
+    if (from !== undefined && !this.#model.hasAction(action))
+      throw new Error(`The spec has no action ${action}.`);
+    if (![offset, limit].every((count) => Number.isInteger(count) && count >= 0))
+      throw new Error('The offset and the limit must be non-negative integers.');
+    const page = { action, offset, limit: Math.min(limit, pageMax) };
+    const { steps, hasMore } = successorPage(this.#model, this.#presenter, from, page);
+    return { items: steps.map((step) => this.#successor(from, step)), hasMore };
+  }
+
+  async evaluate(request: Request<'evaluate'>): Promise<readonly Evaluation[]> {
+    const nodes = request.nodes.map((id) => this.#tree.node(id));
+    const expression = await this.#expressions.get(request.expression);
+    let isTooSlow = false;
+    return nodes.map((node): Evaluation => {
+      if (node === undefined) return { error: 'no state is selected' };
+      if (expression.isAction && !node.parent) return { error: 'no step leads to the first state' };
+      if (isTooSlow) return { error: limitMessage };
+      const result = outcomeOf(() =>
+        this.#presenter.text(expression.value(node.parent?.step.state, node.step.state)),
+      );
+      isTooSlow = result.error === limitMessage;
+      return result;
+    });
+  }
+
+  async search({ from, goal: text }: Request<'search'>): Promise<SearchResult> {
+    const node = this.#tree.node(from);
+    const start = node?.step.state;
+    const goal = text === undefined ? undefined : await this.#expressions.get(text);
+    const request = JSON.stringify([from, text]);
+    const { statesMax = 1_000_000, code } = this.options;
+    if (this.#search?.request !== request)
+      this.#search = { request, run: new Search(this.#model, { start, goal, statesMax }) };
+    const end = this.#search.run.resume();
+    const { states } = this.#search.run;
+    if (end === undefined) return { status: 'running', states };
+    this.#search = undefined;
+    const { status, note, path } = end;
+    if (path === undefined) {
+      const caveat =
+        code && !goal ? ' Only the model was searched; bisim replay checks the code.' : '';
+      return { status, states, note: (note + caveat).trim() || undefined };
+    }
+    const steps = matchPath(
+      this.#model,
+      start,
+      path.map((state) => ({ args: [], state })),
+    );
+    return {
+      status,
+      states,
+      note,
+      path: { steps: await this.#describe(this.#tree.addPath(node, steps)) },
+    };
+  }
+
+  async save({ node, format, file }: Request<'save'>): ReturnType<ExplorerApi['save']> {
+    if (format !== 'itf')
+      throw new Error('An offline page saves only ITF. Run bisim explore to save a test.');
+    return { file, text: this.itf(node) };
+  }
+
+  pathTo(node: NodeId): PathNode[] {
+    return this.#tree.pathTo(node);
+  }
+
+  itf(node: NodeId): string {
+    return pathItf(
+      this.#model.data,
+      this.#tree.pathTo(node).map(({ step }) => step),
+    );
+  }
+
+  #import({ steps }: GivenPath): TreeNode[] {
+    const patterns = steps.map((step, i) => {
+      const { value, error } = outcomeOf(() => patternOf(this.#presenter, step));
+      if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
+      return value;
+    });
+    const nodes = this.#tree.addPath(undefined, matchPath(this.#model, undefined, patterns));
+    for (const [i, node] of nodes.entries()) {
+      node.label = steps[i]!.label ?? node.label;
+      node.givenProblem = steps[i]!.problem ?? node.givenProblem;
+    }
+    return nodes;
+  }
+
+  /** The child with this key, or why there is none. */
+  async #child(parent: TreeNode | undefined, key: StepKey): Promise<TreeNode | string> {
+    const known = this.#tree.child(parent, key);
+    if (known !== undefined) return known;
+    const missing = 'the spec does not offer the next step';
+    if (!isForeignKey(key)) {
+      const { value: step, error } = outcomeOf(() =>
+        findStep(this.#model, parent?.step.state, key),
+      );
+      return step ? this.#tree.add(parent, step) : (error ?? missing);
+    }
+    for (const scenario of this.options.scenarios ?? []) this.#import(scenario);
+    const imported = this.#tree.child(parent, key);
+    if (imported !== undefined || parent === undefined) return imported ?? missing;
+    const forbidden = await this.#forbiddenSteps(parent, this.#survey(parent.step.state));
+    const step = forbidden.find((each) => treeKey(each) === key);
+    return step ? this.#tree.add(parent, step) : missing;
+  }
+
+  #survey(state: State): Survey[] {
+    return this.#model.actions.map((action) => survey(this.#model, this.#presenter, state, action));
+  }
+
+  async #forbiddenSteps(
+    node: TreeNode,
+    surveys: readonly Survey[],
+  ): Promise<readonly MatchedStep[]> {
+    return (
+      this.#comparison?.forbiddenSteps(
+        node,
+        surveys.flatMap(({ calls }) => calls),
+      ) ?? []
+    );
+  }
+
+  #successor(from: State | undefined, step: MatchedStep): Successor {
+    return { ...this.#presenter.successor(from, step), key: treeKey(step) };
+  }
+
+  /** One result per name in the cfg: that of its first part that does not hold. */
+  #properties({ parent, step }: TreeNode): NodeView['invariants'] {
+    const model = this.#model;
+    const from = parent?.step.state;
+    const properties = from === undefined && step.isForeign ? [] : model.propertiesAfter(from);
+    const results = new Map<string, NodeView['invariants'][number]>();
+    const failed = new Set<string>();
+    for (const formula of [...model.data.invariants, ...properties]) {
+      const { name, span } = formula;
+      if (failed.has(name)) continue;
+      const result = this.#tooSlow.has(name)
+        ? { error: limitMessage }
+        : outcomeOf(() => (model.holds(formula, from, step.state) ? 'TRUE' : 'FALSE'));
+      if (result.error === limitMessage) this.#tooSlow.add(name);
+      if (result.value !== 'TRUE') failed.add(name);
+      results.set(name, { name, span, result });
+    }
+    return [...results.values()];
+  }
+
+  async #problem(node: TreeNode): Promise<string | undefined> {
+    const compared = await this.#comparison?.at(node);
+    const problems = [
+      // A label already says that a first state is arbitrary.
+      node.givenProblem ?? (node.label && !node.parent ? undefined : node.step.problem),
+      ...this.#properties(node).map(({ name, result }) => {
+        if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
+        const isNews = result.value === 'FALSE' && !node.givenProblem?.split(/\W/).includes(name);
+        return isNews ? `${name} is violated.` : undefined;
+      }),
+      compared?.code.error,
+      compared?.apart &&
+        `The code differs from the model at ${compared.apart.parts[0]!.at.replace(/ has$/, '')}.`,
+    ];
+    return [...new Set(problems)].filter((each) => each !== undefined).join(' ') || undefined;
+  }
+
+  async #describe(nodes: readonly TreeNode[]): Promise<PathStep[]> {
+    const steps: PathStep[] = [];
+    for (const node of nodes) {
+      const { id, key, label, parent, step } = node;
+      steps.push({
+        ...this.#presenter.summary(parent?.step.state, step),
+        ...(label !== undefined && { label }),
+        node: id,
+        key,
+        problem: await this.#problem(node),
+      });
+    }
+    return steps;
+  }
+}

@@ -1,0 +1,61 @@
+// The expressions that can be watched or searched for, compiled on first use.
+
+import type { Value } from '../../engine/value/value.ts';
+import { instantiate, type Compiled, type State } from './compiled.ts';
+import type { Model } from './model.ts';
+
+export interface Expression {
+  /** It has primes, and so has no value in a first state. */
+  readonly isAction: boolean;
+  value(previous: State | undefined, state: State): Value;
+}
+
+export type Compile = (expressions: readonly string[]) => Promise<Compiled>;
+
+export class Expressions {
+  readonly #ready = new Map<string, Expression>();
+  /** Failures stay too, because the page asks again at every step and each attempt starts Java. */
+  readonly #compiling = new Map<string, Promise<void>>();
+
+  constructor(
+    private readonly model: Model,
+    private readonly compile: Compile | undefined,
+  ) {
+    for (const entry of model.data.expressions)
+      this.#ready.set(entry.name, {
+        isAction: entry.isAction,
+        value: (previous, state) => model.value(entry, previous, state),
+      });
+  }
+
+  add(unit: Compiled): void {
+    const functions = instantiate(unit);
+    // SANY may number the variables differently in each run.
+    const columns = unit.data.variables.map((name) => this.model.data.variables.indexOf(name));
+    const reordered = (state: State): State => columns.map((column) => state[column]!);
+    for (const { name, entry, isAction } of unit.data.expressions)
+      this.#ready.set(name.trim(), {
+        isAction,
+        value: (previous, state) => {
+          functions['setStates']!(reordered(previous ?? state), reordered(state));
+          return functions[entry]!() as Value;
+        },
+      });
+  }
+
+  async get(text: string): Promise<Expression> {
+    const ready = this.#ready.get(text.trim());
+    if (ready !== undefined) return ready;
+    if (this.compile === undefined)
+      throw new Error(
+        'An offline page evaluates only variables and state definitions, by name. Run bisim explore for other expressions.',
+      );
+    if (!this.#compiling.has(text))
+      this.#compiling.set(
+        text,
+        this.compile([text]).then((unit) => this.add(unit)),
+      );
+    await this.#compiling.get(text);
+    return this.#ready.get(text.trim())!;
+  }
+}

@@ -1,0 +1,167 @@
+// Finds the steps of the spec that fit a list of partly known steps.
+
+import type { PartialState, State } from './compiled.ts';
+import type { GivenStep } from './givenPath.ts';
+import { outcomeOf } from './limits.ts';
+import { isSameValue, type Model, type Step } from './model.ts';
+import type { Presenter } from './presenter.ts';
+import { resultHash } from './stepKey.ts';
+import type { NamedValue } from './trail.ts';
+
+export interface Pattern {
+  readonly action?: string | undefined;
+  readonly args: readonly NamedValue[];
+  readonly state: PartialState;
+}
+
+export interface MatchedStep extends Step {
+  /** Neither Init nor Next produces it. */
+  readonly isForeign?: boolean;
+  readonly problem?: string | undefined;
+}
+
+interface Matches {
+  readonly steps: MatchedStep[];
+  /** Why there may be others. */
+  readonly doubt: string | undefined;
+}
+
+const alternativesMax = 1_000;
+const deadEndsMax = 20_000;
+const tooMany = 'too many paths fit the earlier steps';
+
+export function patternOf(
+  presenter: Presenter,
+  { action, args = [], state = {} }: GivenStep,
+): Pattern {
+  return {
+    action,
+    args: args.map(({ name, value }) => ({ name, value: presenter.parse(value) })),
+    state: presenter.parseState(state),
+  };
+}
+
+const hasValues = (state: State, known: PartialState): boolean =>
+  known.every((value, i) => value === undefined || isSameValue(value, state[i]!));
+
+function fits(step: Step, pattern: Pattern): boolean {
+  if (!hasValues(step.state, pattern.state)) return false;
+  if (step.action !== pattern.action) return true;
+  return pattern.args.every(({ name, value }) => {
+    const own = [...step.args, ...step.picked].find((each) => each.name === name);
+    return own === undefined || isSameValue(own.value, value);
+  });
+}
+
+export function matchingSteps(model: Model, from: State | undefined, pattern: Pattern): Matches {
+  const { action, state: known } = pattern;
+  const isNamed = model.hasAction(action);
+  // Other tools may name a step differently, so its state decides if it has one.
+  if (from && action !== undefined && !isNamed && known.every((value) => value === undefined))
+    return { steps: [], doubt: undefined };
+  const wanted = known.includes(undefined) ? alternativesMax : 1;
+  const found = new Map<string, Step>();
+  const { error } = outcomeOf(() =>
+    model.eachStep(from, { actions: isNamed ? [action!] : undefined, known }, (step) => {
+      if (fits(step, pattern) && !found.has(resultHash(step))) found.set(resultHash(step), step);
+      return found.size < wanted;
+    }),
+  );
+  const steps: MatchedStep[] = [...found.values()];
+  if (from !== undefined && !isNamed && hasValues(from, known))
+    steps.push({ action: 'Stuttering', args: [], picked: [], state: from, isForeign: true });
+  return { steps, doubt: error ?? (found.size === alternativesMax ? tooMany : undefined) };
+}
+
+/** Variables that the pattern omits keep their values from `base`. */
+export function foreignStep(
+  base: PartialState,
+  { action, args, state }: Pattern,
+  problem: string,
+): MatchedStep {
+  return {
+    action,
+    args,
+    picked: [],
+    state: state.map((value, i) => value ?? base[i]!),
+    isForeign: true,
+    problem,
+  };
+}
+
+interface Prefix {
+  readonly length: number;
+  readonly last?: { readonly step: MatchedStep; readonly before: Prefix };
+}
+
+/** Depth-first, since a choice of hidden values may turn out to be wrong many steps later. */
+function longestMatch(
+  model: Model,
+  from: State | undefined,
+  patterns: readonly Pattern[],
+): Matches {
+  let longest: Prefix = { length: 0 };
+  let doubt: string | undefined;
+  const open = [longest];
+  const visited = new Set<string>();
+  for (let prefix = open.pop(); prefix !== undefined; prefix = open.pop()) {
+    const { length, last } = prefix;
+    if (length > longest.length) longest = prefix;
+    if (length === patterns.length) break;
+    const place = `${length} ${last ? resultHash(last.step) : ''}`;
+    if (visited.has(place)) continue;
+    if (visited.add(place).size > longest.length + deadEndsMax) {
+      doubt = tooMany;
+      break;
+    }
+    const matches = matchingSteps(model, last?.step.state ?? from, patterns[length]!);
+    doubt ??= matches.doubt;
+    for (const step of matches.steps.reverse())
+      open.push({ length: length + 1, last: { step, before: prefix } });
+  }
+  const steps: MatchedStep[] = [];
+  for (let { last } = longest; last !== undefined; { last } = last.before) steps.push(last.step);
+  return { steps: steps.reverse(), doubt };
+}
+
+function rejectedStep(
+  model: Model,
+  from: State | undefined,
+  pattern: Pattern,
+  doubt: string | undefined,
+): MatchedStep {
+  const undecided = doubt && `Cannot decide whether the spec allows this step: ${doubt}.`;
+  if (from !== undefined) {
+    const named = { ...pattern, action: pattern.action ?? 'Next' };
+    return foreignStep(from, named, undecided ?? 'The spec does not allow this step.');
+  }
+  const base = pattern.state.includes(undefined)
+    ? matchingSteps(model, undefined, { args: [], state: [] }).steps[0]?.state
+    : [];
+  if (base === undefined)
+    throw new Error(
+      'the first state omits variables, and the spec has no initial state to supply them',
+    );
+  return foreignStep(
+    base,
+    { args: [], state: pattern.state },
+    undecided ?? 'This is not an initial state.',
+  );
+}
+
+/** Returns one step for each pattern. A pattern that nothing fits becomes a foreign step. */
+export function matchPath(
+  model: Model,
+  from: State | undefined,
+  patterns: readonly Pattern[],
+): MatchedStep[] {
+  const path: MatchedStep[] = [];
+  const end = (): State | undefined => path.at(-1)?.state ?? from;
+  while (path.length < patterns.length) {
+    const { steps, doubt } = longestMatch(model, end(), patterns.slice(path.length));
+    for (const step of steps) path.push(step);
+    const rejected = patterns[path.length];
+    if (rejected !== undefined) path.push(rejectedStep(model, end(), rejected, doubt));
+  }
+  return path;
+}

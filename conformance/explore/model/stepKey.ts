@@ -1,0 +1,72 @@
+// A key has three hashes: of the action's name, of its arguments and choices, and of the result.
+// The first two still find a step after an edit of the spec has changed the states.
+
+import { hashText, mix } from '../../engine/value/hash.ts';
+import { elements } from '../../engine/value/sets.ts';
+import { Atom, FcnLike, hashOf, type Composite, type Value } from '../../engine/value/value.ts';
+import type { StepKey } from '../api.ts';
+import type { State } from './compiled.ts';
+import type { Model, Step } from './model.ts';
+import type { NamedValue } from './trail.ts';
+
+const digests = new WeakMap<Composite, number>();
+
+/** A second hash: among a million successors, the engine's 32 bits collide. */
+function digest(value: Value): number {
+  if (typeof value === 'number') return value;
+  if (typeof value === 'boolean') return mix(1, Number(value));
+  if (value instanceof Atom) return hashText(`${Number(value.isModel)}${value.text}`);
+  let hash = digests.get(value);
+  if (hash !== undefined) return hash;
+  if (value instanceof FcnLike) {
+    const { domain, values } = value.made();
+    hash = combined(values, digest, domain.isSequence ? 2 : digest(domain.set));
+  } else hash = combined(elements(value), digest, 3);
+  digests.set(value, hash);
+  return hash;
+}
+
+function combined(values: readonly Value[], hash: (value: Value) => number, seed: number): number {
+  let result = seed;
+  for (const value of values) result = mix(result, hash(value));
+  return result;
+}
+
+const digits = (hash: number, count: number): string =>
+  ((hash >>> 0) % 36 ** count).toString(36).padStart(count, '0');
+
+const valuesOf = (named: readonly NamedValue[]): Value[] => named.map(({ value }) => value);
+const actionHash = (action = ''): string => digits(hashText(action), 2);
+const choiceHash = ({ action = '', args, picked }: Step): string =>
+  digits(combined(valuesOf([...args, ...picked]), hashOf, hashText(action)), 4);
+
+/** Equal for steps with the same action, arguments and state, whatever `\E` chose. */
+export function resultHash({ action = '', args, state }: Step): string {
+  const [values, seed] = [[...valuesOf(args), ...state], hashText(action)];
+  return digits(combined(values, hashOf, seed), 5) + digits(combined(values, digest, seed), 5);
+}
+
+export const keyOf = (step: Step): StepKey =>
+  actionHash(step.action) + choiceHash(step) + resultHash(step);
+
+/** For a step that the spec does not produce. */
+export const foreignKeyOf = (step: Step): StepKey => `_${resultHash(step)}`;
+export const isForeignKey = (key: StepKey): boolean => key.startsWith('_');
+
+/** The step with this key, or else the only one with the same action, arguments and choices. */
+export function findStep(model: Model, from: State | undefined, key: StepKey): Step | undefined {
+  const [, action, choice, result] = /^(\w{2})(\w{4})(\w{10})$/.exec(key) ?? [];
+  if (action === undefined) return undefined;
+  const actions = model.actions
+    .map(({ name }) => name)
+    .filter((name) => actionHash(name) === action);
+  const similar = new Map<string, Step>();
+  let exact: Step | undefined;
+  model.eachStep(from, { actions }, (step) => {
+    const hash = resultHash(step);
+    if (hash === result) exact = step;
+    else if (similar.size < 2 && choiceHash(step) === choice) similar.set(hash, step);
+    return exact === undefined;
+  });
+  return exact ?? (similar.size === 1 ? [...similar.values()][0] : undefined);
+}

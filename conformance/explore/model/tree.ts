@@ -1,0 +1,83 @@
+// The tree of visited paths. Nodes share the engine's values, and produce text only on request.
+
+import type { ShownStep } from '../../report/reportPage.ts';
+import type { NodeId, StateText, StepKey } from '../api.ts';
+import type { PathNode } from './codeSide.ts';
+import type { MatchedStep } from './matchPath.ts';
+import type { Presenter } from './presenter.ts';
+import { foreignKeyOf, keyOf } from './stepKey.ts';
+
+export const treeKey = (step: MatchedStep): StepKey =>
+  step.isForeign ? foreignKeyOf(step) : keyOf(step);
+
+export class TreeNode implements PathNode {
+  /** From the imported path that this node is part of. */
+  label: string | undefined;
+  givenProblem: string | undefined;
+  readonly key: StepKey;
+  readonly #presenter: Presenter;
+
+  constructor(
+    readonly id: NodeId,
+    readonly parent: TreeNode | undefined,
+    readonly step: MatchedStep,
+    presenter: Presenter,
+  ) {
+    this.key = treeKey(step);
+    this.#presenter = presenter;
+  }
+
+  get action(): string | undefined {
+    return this.step.action;
+  }
+
+  get args(): ShownStep['args'] {
+    return this.#presenter.named(this.step.args);
+  }
+
+  get picked(): ShownStep['args'] {
+    return this.#presenter.named(this.step.picked);
+  }
+
+  get state(): StateText {
+    return this.#presenter.state(this.step.state);
+  }
+}
+
+/** The root has no state, and is represented by undefined. */
+export class Tree {
+  readonly #nodes: TreeNode[] = [];
+  readonly #children = new Map<string, TreeNode>();
+
+  constructor(private readonly presenter: Presenter) {}
+
+  node(id: NodeId): TreeNode | undefined {
+    const node = this.#nodes[id - 1];
+    if (node === undefined && id !== 0) throw new Error(`There is no node ${id}. Reload the page.`);
+    return node;
+  }
+
+  child(parent: TreeNode | undefined, key: StepKey): TreeNode | undefined {
+    return this.#children.get(`${parent?.id ?? 0} ${key}`);
+  }
+
+  add(parent: TreeNode | undefined, step: MatchedStep): TreeNode {
+    const node = new TreeNode(this.#nodes.length + 1, parent, step, this.presenter);
+    const known = this.child(parent, node.key);
+    if (known !== undefined) return known;
+    this.#nodes.push(node);
+    this.#children.set(`${parent?.id ?? 0} ${node.key}`, node);
+    return node;
+  }
+
+  addPath(from: TreeNode | undefined, steps: readonly MatchedStep[]): TreeNode[] {
+    let last = from;
+    return steps.map((step) => (last = this.add(last, step)));
+  }
+
+  pathTo(id: NodeId): TreeNode[] {
+    const path: TreeNode[] = [];
+    for (let node = this.node(id); node !== undefined; node = node.parent) path.push(node);
+    return path.reverse();
+  }
+}

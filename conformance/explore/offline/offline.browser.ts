@@ -1,0 +1,30 @@
+// Starts the explorer of an offline page.
+
+import { readPageData } from '../../viewer/pageData.ts';
+import type { CodeSide } from '../model/codeSide.ts';
+import { messageOf } from '../model/comparison.ts';
+import { Explorer } from '../model/explorer.ts';
+import type { OfflineData, OfflineGlobals } from './pageContent.ts';
+
+const { model, expressions, order, signature, hasCode, ...options } =
+  readPageData<OfflineData>('offline');
+const { bisimFactories, bisimCode } = globalThis as unknown as OfflineGlobals;
+const [factory, ...factories] = bisimFactories;
+
+/** A binding that fails to load must not look like code that agrees with the model. */
+function startCode(): CodeSide {
+  try {
+    return bisimCode(signature);
+  } catch (cause) {
+    const error = `The binding does not load in a browser: ${messageOf(cause)}. Run bisim explore without --out.`;
+    return { at: () => Promise.resolve({ error }) };
+  }
+}
+
+const bisimExplorer = new Explorer({
+  ...options,
+  model: { data: model, order, factory },
+  precompiled: expressions.map((data, i) => ({ data, order, factory: factories[i]! })),
+  code: hasCode ? startCode() : undefined,
+});
+Object.assign(globalThis, { bisimExplorer });

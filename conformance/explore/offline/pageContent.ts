@@ -1,0 +1,22 @@
+import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
+import type { Compiled, Factory, ModelData, UnitData } from '../model/compiled.ts';
+import type { ExplorerOptions } from '../model/explorer.ts';
+
+/** Embedded as JSON. All text of the spec is here, and none is in a script. */
+export interface OfflineData extends Pick<
+  ExplorerOptions,
+  'title' | 'sources' | 'watches' | 'scenarios'
+> {
+  readonly model: ModelData;
+  readonly expressions: readonly UnitData[];
+  readonly order: Compiled['order'];
+  readonly signature: ModelSignature;
+  readonly hasCode: boolean;
+}
+
+/** Set by the page's earlier scripts. */
+export interface OfflineGlobals {
+  /** The model's, followed by those of `expressions`. */
+  readonly bisimFactories: readonly [Factory, ...Factory[]];
+  readonly bisimCode: (signature: ModelSignature) => CodeSide;
+}
