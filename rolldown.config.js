@@ -78,6 +78,7 @@ const packagesExcept = (inlined) => (id, importer) =>
 const toolkitEntries = [
   'commands/runCommandLine',
   'commands/linearize/worker',
+  'explore/code/bindingHost',
   'mutate/codeWorker',
   'replay/shares/shareWorker',
   'validate/watchWorker',

@@ -39,12 +39,20 @@ export async function loadAnyBinding(
   path: string,
   cacheFolder?: string,
 ): Promise<AnyBinding | AnyRunningBinding> {
+  return (await loadExportedBinding(path, cacheFolder)).binding;
+}
+
+/** The same, with the name under which it is exported. */
+export async function loadExportedBinding(
+  path: string,
+  cacheFolder?: string,
+): Promise<{ readonly name: string; readonly binding: AnyBinding | AnyRunningBinding }> {
   const module = await loadModule(path, cacheFolder === undefined ? {} : { cacheFolder });
   const found = Object.values(module).filter((value) => isPure(value) || isRunning(value));
   const [binding] = found;
   if (binding !== undefined && found.every((other) => other === binding)) {
     if (isRunning(binding)) checkSubjects(binding);
-    return binding;
+    return { name: Object.keys(module).find((name) => module[name] === binding)!, binding };
   }
   throw new UsageError(
     'no-binding',

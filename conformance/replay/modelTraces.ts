@@ -18,7 +18,7 @@ import { type GraphSettings, type ModelFacts, modelGraph, tlcIfAny } from '../mo
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { keyOf, packTraces, type PackedTraces } from './shares/packedTraces.ts';
 import type { PackedProbe } from './shares/share.ts';
-import { readTraceFiles } from './traceFiles.ts';
+import { readTraceFiles, type TraceSource } from './traceFiles.ts';
 
 export interface ModelTraces {
   readonly traces: PackedTraces;
@@ -136,7 +136,7 @@ async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
 
 export async function fileTraces(
   files: SpecFiles,
-  paths: readonly string[],
+  paths: readonly TraceSource[],
   o: GraphSettings & { readonly from: string },
 ): Promise<ModelTraces> {
   const spec = await specOf(files, o);
@@ -168,7 +168,7 @@ export function modelValuesIn({
   facts,
   values,
   labels,
-}: Pick<Spec, 'facts' | 'values' | 'labels'>): string[] {
+}: Pick<Spec, 'values' | 'labels'> & { readonly facts: Pick<ModelFacts, 'constants'> }): string[] {
   const found = new Set<string>();
   const visit = (value: TlaValue): void => {
     if (isModelValue(value)) found.add(value.name);

@@ -15,6 +15,9 @@ import { UsageError } from '../sources/usageError.ts';
 import type { ValueTable } from '../value/table.ts';
 import { type KeptFacts, keptFacts } from './keptTrace.ts';
 
+/** The path of a trace file, or the text of an ITF trace. */
+export type TraceSource = string | { readonly itf: string };
+
 interface TraceFile {
   readonly path: string;
   readonly trace: Trace;
@@ -34,8 +37,8 @@ interface TraceFilesOptions {
 const bytesMax = 256 << 20;
 const next = 'Pass a trace in ITF, NDJSON or TLC’s simulation format.';
 
-export function readTraceFiles(paths: readonly string[], o: TraceFilesOptions): TraceFile[] {
-  return paths.map((given) => readTraceFile(given, o));
+export function readTraceFiles(paths: readonly TraceSource[], o: TraceFilesOptions): TraceFile[] {
+  return paths.map((given) => typeof given === 'string' ? readTraceFile(given, o) : { path: '', ...readJsonTrace(given.itf, 'the trace', o) });
 }
 
 function simulated(
@@ -67,16 +70,19 @@ function readTraceFile(given: string, o: TraceFilesOptions): TraceFile {
     throw new UsageError('too-large', what, next);
   }
   const bytes = unpackedFile(path, given);
-  const { values, variables, parameterNames, modelValues } = o;
-  const named = { file: given, values, variables, parameterNames, modelValues };
   const head = savedText(bytes.subarray(0, 4096)).trimStart();
   if (!head.startsWith('{')) {
     return { path, trace: simulated(bytes, o, given) };
   }
-  const text = savedText(bytes);
-  const isLines = /\.(ndjson|jsonl)$/.test(path);
+  return { path, ...readJsonTrace(savedText(bytes), given, o) };
+}
+
+function readJsonTrace(text: string, given: string, o: TraceFilesOptions): Omit<TraceFile, 'path'> {
+  const { values, variables, parameterNames, modelValues } = o;
+  const named = { file: given, values, variables, parameterNames, modelValues };
+  const isLines = /\.(ndjson|jsonl)$/.test(given);
   const trace = isLines ? readNdjsonTrace(text, named) : readItf(text, named);
   for (const text of unfitArguments(trace, parameterNames)) o.onWarning?.(`${given}: ${text}`);
   const kept = keptFacts(trace.facts);
-  return { path, trace, ...(kept !== undefined && { kept }) };
+  return { trace, ...(kept !== undefined && { kept }) };
 }

@@ -4,8 +4,10 @@ import { dirname, join, resolve } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { fileTraces } from '../replay/modelTraces.ts';
+import { remoteOf } from '../replay/running/remote.ts';
+import type { TraceSource } from '../replay/traceFiles.ts';
 import { runShare } from '../replay/shares/runShare.ts';
-import type { ShareSettings } from '../replay/shares/share.ts';
+import type { ShareAnswer, ShareSettings } from '../replay/shares/share.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { ConformanceError } from './conformanceError.ts';
@@ -44,12 +46,14 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
   });
 }
 
-export async function checkTraceFile(path: string, o: TraceCheck): Promise<void> {
+export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ShareAnswer> {
   const { binding, files, from, seed = settings.seed, timeoutMs } = o;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
   const given = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
-  const { traces, facts, probes } = await fileTraces(files, [path], given);
+  const read = await fileTraces(files, [path], given);
+  const prepared = await remoteOf(binding)?.prepare({ ...read, traces: read }, signal);
+  const { traces, facts, probes } = prepared?.traces ?? read;
   const job = {
     path: from,
     transpiled: '',
@@ -63,4 +67,5 @@ export async function checkTraceFile(path: string, o: TraceCheck): Promise<void>
   const [failed] = answer.failures;
   if (failed !== undefined) throw new ConformanceError(failed.failure.text);
   if (answer.verdict !== 'ok') throw new ConformanceError(answer.reason ?? 'undecided');
+  return answer;
 }

@@ -11,6 +11,7 @@ import type { AdapterPool } from './adapterPool.ts';
 import { type ExecStep, ExecSubject } from './execSubject.ts';
 import { type Prepared, prepare } from './prepare.ts';
 import { type Greeting, startRequest, stepText } from './protocol.ts';
+import type { Replies } from './replies.ts';
 
 export interface AdapterOptions {
   readonly command: string;
@@ -33,7 +34,7 @@ export class Adapter implements Remote<ExecSubject> {
   private readonly outcomes = new Map<string, readonly string[]>();
   /** Replay uses one object of arguments for each label. */
   private readonly steps = new WeakMap<ActionArguments, ExecStep>();
-  private prepared: Prepared | undefined;
+  private prepared: Omit<Prepared, 'replayable'> | undefined;
 
   constructor(private readonly o: AdapterOptions) {
     const { command, spec, greeting } = o;
@@ -70,8 +71,18 @@ export class Adapter implements Remote<ExecSubject> {
 
   async prepare(given: Replayable, signal: AbortSignal): Promise<Replayable> {
     const { picks } = this.o;
-    this.prepared = await prepare(given, { picks, hidden: this.binding.hidden ?? [], signal });
-    return this.prepared.replayable;
+    const prepared = await prepare(given, { picks, hidden: this.binding.hidden ?? [], signal });
+    this.prepared = prepared;
+    return prepared.replayable;
+  }
+
+  get picks(): Picks | undefined {
+    return this.o.picks;
+  }
+
+  /** Replaces `prepare` where the model's states are found one at a time. */
+  decodeWith(replies: Replies): void {
+    this.prepared = { replies };
   }
 
   offerable(node: number): Int32Array | undefined {

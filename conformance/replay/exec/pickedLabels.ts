@@ -105,6 +105,14 @@ export class PickedLabels {
     return Object.hasOwn(this.picks.names, action);
   }
 
+  /** Every completion of a picking label in one state, and the states to which it leads. */
+  completions(base: EdgeLabel, row: Int32Array): { label: EdgeLabel; rows: Int32Array[] }[] {
+    return this.choices(base, row).map(({ label, successors }) => ({
+      label: this.labels[label]!,
+      rows: successors(),
+    }));
+  }
+
   /** Distributes the targets of one label among the values that its action picks. */
   private edgesOf(
     { states }: StateGraph,

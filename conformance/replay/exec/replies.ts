@@ -37,6 +37,13 @@ export class Replies {
     return result;
   }
 
+  /** Adds a value of the model that was not known in advance. */
+  learn(variable: string, value: TlaValue): void {
+    this.shape.addEntry(variable, value);
+    this.known.clear();
+    this.cachedChars = 0;
+  }
+
   private decode(line: string): Result {
     try {
       const { state, ...rest } = parseReply(line);

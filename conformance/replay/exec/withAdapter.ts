@@ -29,10 +29,27 @@ export async function withAdapter<T>(
   o: ExecOptions,
   use: (bound: BoundModel<AnyRunningBinding>) => Promise<T>,
 ): Promise<T> {
+  const { bound, close } = await openAdapter(o);
+  try {
+    return await use(bound);
+  } finally {
+    await close();
+  }
+}
+
+export interface OpenAdapter {
+  readonly adapter: Adapter;
+  readonly bound: BoundModel<AnyRunningBinding>;
+  readonly close: () => Promise<void>;
+}
+
+export async function openAdapter(o: ExecOptions): Promise<OpenAdapter> {
   const { command, cwd, files, onOutput, processes = 1 } = o;
   const { module } = files;
   const words = commandWords(command);
   const pool = new AdapterPool({ words, cwd, onOutput }, basename(module, '.tla'));
+  // Replay has already judged how the processes that it used ended.
+  const close = (): Promise<void> => pool.close().catch(() => undefined);
   try {
     const greeting = await greet(pool, o);
     const bound = [...greeting.actions.flat(), ...(greeting.ignored ?? [])].sort();
@@ -42,18 +59,19 @@ export async function withAdapter<T>(
     const picks = await loadPicks(source, withoutPicks(greeting)).catch((error: unknown) => {
       throw explained(error);
     });
-    const { binding } = new Adapter({ command, spec: module, pool, greeting, picks, processes });
-    return await use({
-      binding,
+    const adapter = new Adapter({ command, spec: module, pool, greeting, picks, processes });
+    const model = {
+      binding: adapter.binding,
       path: module,
       files: { ...files, bound, ...(picks && { picked: picks.names }) },
       // Nothing is known of the adapter's sources, so its results are never cached.
       closure: { entry: module, files: [], packages: [], opaque: `it runs ${command}` },
       hash: '',
-    });
-  } finally {
-    // Replay has already judged how the processes that it used ended.
-    await pool.close().catch(() => undefined);
+    };
+    return { adapter, bound: model, close };
+  } catch (error) {
+    await close();
+    throw error;
   }
 }
 

@@ -11,7 +11,7 @@ import type { During } from '../offers.ts';
 
 export type Awaitable<T> = T | PromiseLike<T>;
 
-const defaultStepMs = 5_000;
+export const defaultStepMs = 5_000;
 const ticksALimit = 10;
 
 /** A subject gave no answer in time. */

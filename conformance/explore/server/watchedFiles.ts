@@ -1,0 +1,44 @@
+// Detects edits by polling. Unlike file system events, this survives an editor's save by renaming, a
+// replaced directory, symbolic links and container mounts, and a model has few files.
+
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+
+function stampOf(path: string): string {
+  try {
+    const { ino, size, mtimeMs } = statSync(path);
+    return `${ino} ${size} ${mtimeMs}`;
+  } catch {
+    return 'missing';
+  }
+}
+
+export class WatchedFiles {
+  readonly #stamps = new Map<string, string>();
+  readonly #files = new Set<string>();
+  #hasChanged = false;
+
+  /** Call this before reading the files, so that an edit during the load is seen. */
+  add(files: Iterable<string>): void {
+    for (const file of files) {
+      this.#files.add(file);
+      if (!this.#stamps.has(file)) this.#stamps.set(file, stampOf(file));
+    }
+  }
+
+  /** A failed load has not found all of its files, and may need one that does not exist yet. */
+  addFailed(load: WatchedFiles): void {
+    for (const [file, stamp] of load.#stamps) this.#stamps.set(file, stamp);
+    this.add(load.#files);
+    for (const file of this.#files) this.#stamps.set(dirname(file), stampOf(dirname(file)));
+  }
+
+  /** True once files have changed and then stayed the same for one poll: editors save in steps. */
+  poll(): boolean {
+    const hadChanged = this.#hasChanged;
+    const changed = [...this.#stamps].filter(([path, stamp]) => stampOf(path) !== stamp);
+    for (const [path] of changed) this.#stamps.set(path, stampOf(path));
+    this.#hasChanged = changed.length > 0;
+    return hadChanged && !this.#hasChanged;
+  }
+}

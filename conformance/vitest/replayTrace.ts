@@ -1,0 +1,63 @@
+import { dirname, resolve } from 'node:path';
+import type { Binding } from '../binding/binding.ts';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
+import type { RunningBinding } from '../binding/runningBinding.ts';
+import { type BoundModel, boundModel } from '../model/bindingFiles.ts';
+import { specFiles } from '../model/specFiles.ts';
+import { closing } from '../replay/running/closing.ts';
+import { ConformanceError } from './conformanceError.ts';
+import { testFile } from './testFile.ts';
+import { checkTraceFile } from './traceChecks.ts';
+
+/** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
+export interface ExecProgram {
+  /** The root module. */
+  readonly spec: string;
+  /** The command, which runs without a shell. */
+  readonly exec: string;
+  /** The command's working directory. Default: that of the test file. */
+  readonly cwd?: string;
+}
+
+/** Options for {@link replayTrace}. Paths are relative to the test file. */
+export interface ReplayTraceOptions {
+  /** A model configuration (.cfg). Default: the binding's or the spec's own. */
+  readonly model?: string;
+  /** Additional directories to search for TLA+ modules. */
+  readonly libraries?: readonly string[];
+  /** Seeds the runtime of a deterministic binding. Default: 1. */
+  readonly seed?: number;
+}
+
+const timeoutMs = 120_000;
+
+/**
+ * Runs one trace on the code, like `bisim replay --trace`, and rejects unless the code conforms at
+ * every step. `trace` is an ITF object, or a path relative to the test file.
+ */
+export async function replayTrace<S>(
+  code: Binding<S> | RunningBinding<S> | ExecProgram,
+  trace: object | string,
+  { model, libraries = [], seed = 1 }: ReplayTraceOptions = {},
+): Promise<void> {
+  const path = testFile();
+  const from = dirname(path);
+  const where = { from, ...(model !== undefined && { cfg: model }) };
+  const source = typeof trace === 'string' ? trace : { itf: JSON.stringify(trace) };
+  const replay = async ({ binding, files }: BoundModel): Promise<void> => {
+    const check = { binding, files, from: path, seed, timeoutMs };
+    const { dropped = 0 } = await checkTraceFile(source, check);
+    if (dropped > 0)
+      throw new ConformanceError('the trace was not run to its end: it has an ignored action');
+  };
+  if ('exec' in code) {
+    const { withAdapter } = await import('../replay/exec/withAdapter.ts');
+    const files = await specFiles({ ...where, spec: code.spec, libraries });
+    const cwd = resolve(from, code.cwd ?? '.');
+    const { signal } = new AbortController();
+    return withAdapter({ command: code.exec, cwd, files, signal }, replay);
+  }
+  const bound = await boundModel(code as AnyBinding | AnyRunningBinding, { ...where, path });
+  const libraryPaths = [...libraries.map((each) => resolve(from, each)), ...bound.files.libraryPaths];
+  await closing(bound.binding, () => replay({ ...bound, files: { ...bound.files, libraryPaths } }));
+}
