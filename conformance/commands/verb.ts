@@ -30,6 +30,11 @@ export interface VerbContext {
   readonly progress: NodeJS.WriteStream;
 }
 
+export interface VerbOutcome extends Outcome {
+  /** A server reports its address first, and then runs until it is interrupted. */
+  readonly keepRunning?: () => Promise<void>;
+}
+
 /** The flags that every verb has. */
 export const verbFlags = {
   json: {
@@ -65,7 +70,7 @@ function untilSignal(): { signal: AbortSignal; release: () => void } {
 export async function runVerb(
   verb: string,
   { json, debug, reporter = [], jarSha256 }: VerbFlags & JarHashFlag,
-  body: (context: VerbContext) => Promise<Outcome>,
+  body: (context: VerbContext) => Promise<VerbOutcome>,
 ): Promise<void> {
   const { signal, release } = untilSignal();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
@@ -77,9 +82,12 @@ export async function runVerb(
       process.env[jarHashVariable] = jarSha256;
     }
     const { env: environment, stderr: progress } = process;
-    const run = (): Promise<Outcome> => body({ signal, cwd: process.cwd(), environment, progress });
+    const run = (): Promise<VerbOutcome> => body({ signal, cwd: process.cwd(), environment, progress });
     const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
     process.exitCode = await printOutcome(await explorable(outcome), reporters, sinks());
+    if (outcome.keepRunning === undefined) return;
+    await outcome.keepRunning();
+    process.exitCode = exitCodes.interrupted;
   } catch (error) {
     process.exitCode = await failed(verb, error, { debug, reporters, signal });
   } finally {

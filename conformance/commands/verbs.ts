@@ -18,6 +18,7 @@ const verbs: Readonly<Record<string, () => Promise<Verb>>> = {
   validate: async () => (await import('./validate.ts')).validateCommand,
   verify: async () => (await import('./verify.ts')).verifyCommand,
   replay: async () => (await import('./replay.ts')).replayCommand,
+  explore: async () => (await import('./explore.ts')).exploreCommand,
   coverage: async () => (await import('./coverage.ts')).coverageCommand,
   linearize: async () => (await import('./linearize.ts')).linearizeCommand,
   explain: async () => (await import('./explain.ts')).explainCommand,

@@ -257,6 +257,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
     ['graph', [spec], 0],
     ['types', [spec, '--out', 'types.ts'], 0],
     ['replay', [binding], 0],
+    ['explore', [spec, '--out', 'explorer.html'], 0],
     ['coverage', [binding], 0],
     ['mutate', [binding, '--spec', '--max', '1', '--seed', '1'], 0],
     ['validate', [spec, 'early-commit.ndjson'], 1],

@@ -7,11 +7,11 @@ import { Replies } from '../../replay/exec/replies.ts';
 import { StateShape } from '../../replay/exec/stateShape.ts';
 import { modelValuesIn } from '../../replay/modelTraces.ts';
 import { withPicked } from '../../spec/parameterNames.ts';
-import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
+import type { ModelSignature } from '../model/codeSide.ts';
 import { Comparison } from './comparison.ts';
 import { type Picker, RunningCode } from './runningCode.ts';
 
-export function execCode(adapter: Adapter, signature: ModelSignature): Required<CodeSide> {
+export function execCode(adapter: Adapter, signature: ModelSignature): Pick<RunningCode, 'at' | 'steps' | 'close'> {
   const { binding, picks } = adapter;
   const comparison = new Comparison(binding, signature);
   const modelValues = modelValuesIn({ facts: signature, values: comparison.values, labels: [] });
@@ -27,6 +27,7 @@ export function execCode(adapter: Adapter, signature: ModelSignature): Required<
       return code.at(node);
     },
     steps: (node, calls) => code.steps(node, calls),
+ close: () => code.close(),
   };
 }
 

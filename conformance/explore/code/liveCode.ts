@@ -33,6 +33,7 @@ export class LiveCode {
   #live: LiveSubject<unknown> | undefined;
   /** Undefined after a call has failed. */
   #position: Position | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly housing: Housing<unknown>,
@@ -40,14 +41,26 @@ export class LiveCode {
   ) {}
 
   async start(initial: ModelState): Promise<Position> {
-    await this.stop();
+    await this.#stop();
+    this.#requireOpen();
     this.#live = await LiveSubject.start(this.housing, initial);
     const view = await this.#live.observe();
     this.comparison.checkView(view);
     return (this.#position = { initial, row: this.comparison.codeRow(view) });
   }
 
-  async stop(): Promise<void> {
+  /** Also ends a path that is under way. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.housing.limit.end();
+    return this.#stop();
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new Error('the code was stopped');
+  }
+
+  async #stop(): Promise<void> {
     const [live, hasFailed] = [this.#live, this.#position === undefined];
     this.#live = this.#position = undefined;
     try {
@@ -93,6 +106,7 @@ export class LiveCode {
     const live = this.#live!;
     // Lets timers and signals through on a long path.
     await setImmediate();
+    this.#requireOpen();
     const choices = await this.#choices(call);
     if (!choices.has(choice)) return undefined;
     this.#position = undefined;

@@ -40,7 +40,6 @@ interface RunningCodeOptions {
 }
 
 export class RunningCode implements CodeSide {
-  readonly #limit: AnswerLimit;
   readonly #live: LiveCode;
   readonly #calls: Calls<unknown>;
   readonly #parameterNames: ParameterNames;
@@ -52,7 +51,7 @@ export class RunningCode implements CodeSide {
     private readonly options: RunningCodeOptions,
   ) {
     const { constants, signature } = comparison;
-    const limit = (this.#limit = new AnswerLimit(binding.stepMs));
+    const limit = (new AnswerLimit(binding.stepMs));
     this.#parameterNames = (options.picker ?? signature).parameterNames;
     this.#live = new LiveCode({ binding, constants, limit, seed: options.seed }, comparison);
     this.#calls = new Calls({ binding, constants, parameterNames: this.#parameterNames });
@@ -82,8 +81,7 @@ export class RunningCode implements CodeSide {
   }
 
   close(): Promise<void> {
-    this.#limit.end();
-    return closing(this.binding, () => this.#live.stop());
+    return closing(this.binding, () => this.#live.close());
   }
 
   /**

@@ -10,10 +10,10 @@ function realPath(path: string): string {
   return dirname(path) === path ? path : join(realPath(dirname(path)), basename(path));
 }
 
-/** The real path of `file`, which is relative to `root`. */
-export function projectPath(root: string, file: string): string {
+/** The real path of `file`, which is relative to `cwd` and must be inside `root`. */
+export function projectPath(file: string, { cwd, root }: { readonly cwd: string; readonly root: string }): string {
   if (/\p{Cc}/u.test(file)) throw new Error('A file name cannot contain control characters.');
-  const given = resolve(root, file);
+  const given = resolve(cwd, file);
   const path = join(realPath(dirname(given)), basename(given));
   const inner = relative(realpathSync(root), path);
   if (inner.split(sep)[0] === '..' || isAbsolute(inner))

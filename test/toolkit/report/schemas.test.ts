@@ -37,6 +37,7 @@ const lines: [name: string, args: string[], exitCodes: number[]][] = [
   ['simulate', ['simulate', register, '--num', '2'], [0]],
   // This TypeOK omits a variable. prove/verdict.test.ts checks the schema of the other results.
   ['prove', ['prove', register, '--invariant=TypeOK'], [4]],
+  ['explore', ['explore', register, '--out', 'explorer.html'], [0]],
   ['graph', ['graph', register], [0]],
   ['types', ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg'], [0]],
   ['replay', ['replay', 'test/running.ts'], [0]],

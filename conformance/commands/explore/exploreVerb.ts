@@ -1,0 +1,104 @@
+/** The body of `bisim explore`: serves the explorer, or writes its offline page. */
+import { once } from 'node:events';
+import { resolve } from 'node:path';
+import { openTargets } from '../../explore/results/openTargets.ts';
+import { serveExplorer } from '../../explore/server/httpServer.ts';
+import { openModel } from '../../explore/server/openModel.ts';
+import { haveSameModel, Session, type SessionOptions } from '../../explore/server/session.ts';
+import { exitCodes } from '../../report/exitCodes.ts';
+import { makeProgress } from '../../report/progress.ts';
+import { writeReport } from '../../report/reportFile.ts';
+import type { ExploreReport } from '../../report/schemas/exploreReport.ts';
+import { showError } from '../../report/showError.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import type { VerbContext, VerbOutcome } from '../verb.ts';
+import { openBrowser } from './openBrowser.ts';
+
+export interface ExploreFlags {
+  readonly json: boolean;
+  readonly debug: boolean;
+  readonly config?: string;
+  readonly exec?: string;
+  readonly watch?: readonly string[];
+  readonly out?: string;
+  readonly port?: number;
+  readonly open: boolean;
+  readonly seed?: number;
+  readonly library?: readonly string[];
+  readonly community?: boolean;
+  readonly jar?: string;
+}
+
+export async function exploreVerb(paths: readonly string[], flags: ExploreFlags, context: VerbContext): Promise<VerbOutcome> {
+  const { cwd, signal, environment, progress: sink } = context;
+  const { out, jar, community, seed, watch: watches = [] } = flags;
+  checkOut(flags);
+  const log = (text: string): void => void sink.write(text);
+  const next = 'Correct it and save; the previous model stays open.';
+  const progress = makeProgress({ sink, environment, total: 1 });
+  progress.started('loading the model');
+  try {
+    const options: SessionOptions = {
+      ...(await openTargets(paths, { ...flags, cwd })),
+      cwd, signal, jar, community, seed, watches,
+      onOutput: flags.debug ? log : undefined,
+      onReload: (message) => log(message ? showError({ message, next }, false) : 'reloaded\n'),
+    };
+    return await (out === undefined ? serve(options, flags, context) : writePage(out, options));
+  } finally {
+    progress.end();
+  }
+}
+
+function checkOut({ out, exec, port }: ExploreFlags): void {
+  if (out === undefined) return;
+  if (exec !== undefined || port !== undefined) {
+    const flag = exec === undefined ? '--port' : '--exec';
+    throw new UsageError('out', `${flag} needs a server, but --out writes an offline page`, 'Omit one of them.');
+  }
+  // `--out Spec.tla result.json` must not replace the spec.
+  if (!/\.html?$/i.test(out))
+    throw new UsageError('out', `--out ${out} is not an HTML file`, 'End its name in .html.');
+}
+
+async function serve(options: SessionOptions, { port = 0, open, json }: ExploreFlags, { signal, environment }: VerbContext): Promise<VerbOutcome> {
+  const session = await Session.open(options);
+  try {
+    signal.throwIfAborted();
+    const { title } = await session.overview({});
+    const server = await serveExplorer(session, { port });
+    const { url } = server;
+    if (open && !json && process.stdout.isTTY) openBrowser(url, environment);
+    const keepRunning = async (): Promise<void> => {
+      if (!signal.aborted) await once(signal, 'abort');
+      await server.close();
+      await session.close();
+    };
+    const text = `Exploring ${title} at ${url}\nPress Ctrl-C to stop.\n`;
+    return { ...outcomeOf({ model: title, url, file: null }, text), keepRunning };
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
+}
+
+async function writePage(out: string, options: SessionOptions): Promise<VerbOutcome> {
+  const { target, scenarios, cwd } = options;
+  if (scenarios.some((each) => !haveSameModel(each, scenarios[0]))) {
+    const message = 'the results are of several models, but an offline page holds one';
+    throw new UsageError('out', message, 'Write one page for each result.');
+  }
+  const watches = [...new Set([options, ...scenarios].flatMap((each) => each.watches))];
+  const { loaded, title, binding, close } = await openModel(target, { ...options, watches });
+  await close();
+  const { offlinePage } = await import('../../explore/offline/offlinePage.ts');
+  const file = resolve(cwd, out);
+  writeReport(file, await offlinePage({ loaded, title, scenarios, ...(binding && { binding: target.path }) }));
+  return outcomeOf({ model: title, url: null, file }, `Wrote ${out}\n`);
+}
+
+function outcomeOf(fields: Omit<ExploreReport, 'schema' | 'verdict'>, text: string): VerbOutcome {
+  const report: ExploreReport = { schema: 'bisim.explore.1', verdict: 'ok', ...fields };
+  const cases = [{ group: 'explore', name: `${fields.model} opens`, verdict: 'passed' }] as const;
+  return { exitCode: exitCodes.ok, report, text, cases };
+}

@@ -1,0 +1,131 @@
+// Loads one revision of a model, with its code.
+
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type SpecFiles, requireFile, specFiles } from '../../model/specFiles.ts';
+import { commandWords } from '../../replay/exec/commandWords.ts';
+import { codeClosure } from '../../sources/codeClosure.ts';
+import { specClosure } from '../../sources/specClosure.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { readCfgText } from '../../tlc/cfgText.ts';
+import { BindingProcess } from '../code/bindingProcess.ts';
+import type { BindingFacts } from '../code/hostProtocol.ts';
+import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
+import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
+import type { Target } from '../results/target.ts';
+import { targetCfg } from '../results/targetCfg.ts';
+
+export interface ModelOptions {
+  readonly cwd: string;
+  readonly signal: AbortSignal;
+  readonly watches: readonly string[];
+  readonly jar?: string | undefined;
+  readonly community?: boolean | undefined;
+  /** Overrides the target's. */
+  readonly seed?: number | undefined;
+  /** Receives what an adapter prints. */
+  readonly onOutput?: ((text: string) => void) | undefined;
+  /** Receives the source files before they are read, even if the load then fails. */
+  readonly onFiles?: (files: readonly string[]) => void;
+}
+
+export interface OpenModel {
+  readonly title: string;
+  readonly target: Target;
+  readonly files: SpecFiles;
+  readonly loaded: LoadedModel;
+  readonly code: CodeSide | undefined;
+  readonly binding: BindingFacts | undefined;
+  /** Ends the code's processes. */
+  readonly close: () => Promise<void>;
+}
+
+interface Sources {
+  readonly files: SpecFiles;
+  readonly binding?: BindingFacts;
+  readonly bind?: (signature: ModelSignature) => CodeSide | Promise<CodeSide>;
+  readonly close: () => Promise<void>;
+}
+
+export async function openModel(given: Target, options: ModelOptions): Promise<OpenModel> {
+  const { jar, signal, watches, seed } = options;
+  const target = { ...given, ...(seed !== undefined && { seed }) };
+  const open = target.path.endsWith('.tla') ? openSpec : openBinding;
+  const { files, binding, bind, close } = await open(target, options);
+  try {
+    const cfgText = targetCfg(readCfgText(files.cfg), target);
+    const loaded = await loadExplorerModel({ ...files, cfgText, signal, ...(jar && { jar: { jar } }), ...(watches.length > 0 && { watches }) });
+    const code = await bind?.(loaded.signature);
+    return { title: files.name, target, files, loaded, code, binding, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function findFiles(
+  { path, cfg, libraries }: Pick<Target, 'path' | 'cfg' | 'libraries'>,
+  { cwd, community, onFiles }: ModelOptions,
+): Promise<SpecFiles> {
+  const files = await specFiles({ spec: path, from: cwd, libraries, community, ...(cfg && { cfg }) });
+  onFiles?.([files.cfg, ...specClosure(files.module, files.libraryPaths).files]);
+  return { ...files, libraryPaths: [...new Set(files.libraryPaths)] };
+}
+
+async function openSpec(target: Target, options: ModelOptions): Promise<Sources> {
+  const files = await findFiles(target, options);
+  const { exec: command } = target;
+  if (command === undefined) return { files, close: () => Promise.resolve() };
+  // All that is known of an adapter's sources is the files that its command names.
+  options.onFiles?.(commandWords(command).map((word) => resolve(options.cwd, word)).filter(isFile));
+  const { openAdapter } = await import('../../replay/exec/withAdapter.ts');
+  const { execCode } = await import('../code/execCode.ts');
+  const { adapter, bound, close } = await openAdapter({ ...options, command, files });
+  let code: ReturnType<typeof execCode> | undefined;
+  return {
+    files: bound.files,
+    bind: (signature) => (code = execCode(adapter, signature)),
+    close: async () => {
+      await code?.close().catch(() => undefined);
+      await close();
+    },
+  };
+}
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+async function openBinding(target: Target, options: ModelOptions): Promise<Sources> {
+  const { path, cfg, seed = 1 } = target;
+  const { cwd, signal } = options;
+  if (target.exec !== undefined)
+    throw new UsageError('exec-spec', '--exec replaces a binding', 'Give the root .tla file instead.');
+  requireFile(path, 'binding', 'Give the file that exports what defineBinding returns.');
+  options.onFiles?.(codeClosure(path).files);
+  signal.throwIfAborted();
+  const code = new BindingProcess({ path, from: cwd, seed, ...(cfg && { cfg }) });
+  const interrupt = (): void => void code.close();
+  signal.addEventListener('abort', interrupt);
+  try {
+    const binding = await code.load();
+    const own = binding.files;
+    const libraries = [...own.libraryPaths, ...target.libraries];
+    const found = await findFiles({ path: own.module, cfg: own.cfg, libraries }, options);
+    return {
+      files: { ...own, ...found },
+      binding,
+      bind: (signature) => code.bind(signature).then(() => code),
+      close: () => code.close(),
+    };
+  } catch (error) {
+    await code.close();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', interrupt);
+  }
+}

@@ -1,0 +1,203 @@
+// The explorer that the server presents: one model at a time, replaced when its files change or a
+// scenario needs another. A model that fails to load never replaces the one in use.
+
+import type { Evaluation, ExplorerApi, NodeId, NodeView, Overview, Path, SearchResult } from '../api.ts';
+import { Explorer } from '../model/explorer.ts';
+import type { Scenario, Target } from '../results/target.ts';
+import { errorText } from './errorText.ts';
+import { type ModelOptions, type OpenModel, openModel } from './openModel.ts';
+import { savePath } from './savePath.ts';
+import { WatchedFiles } from './watchedFiles.ts';
+
+type Request<M extends keyof ExplorerApi> = Parameters<ExplorerApi[M]>[0];
+
+export interface SessionOptions extends Omit<ModelOptions, 'onFiles'> {
+  readonly target: Target;
+  readonly scenarios: readonly Scenario[];
+  /** Called after each reload, with the error if it failed. */
+  readonly onReload?: (error: string | undefined) => void;
+}
+
+interface Revision {
+  readonly number: number;
+  readonly model: OpenModel;
+  readonly explorer: Explorer;
+  readonly watched: WatchedFiles;
+  /** Settles once the previous revision has released its resources, and this one can be used. */
+  ready: Promise<unknown>;
+}
+
+/** A node id includes its revision, so that an old one can never name a node of a newer model. */
+const idsPerRevision = 1e9;
+const pollMs = 150;
+const waitMsMax = 20_000;
+const staleText = 'The model was reloaded, so this step must be taken again.';
+
+export const haveSameModel = (a: Scenario, b: Scenario | undefined): boolean => JSON.stringify(a.target) === JSON.stringify(b?.target);
+
+export class Session implements ExplorerApi {
+  #current!: Revision;
+  #scenario: Scenario | undefined;
+  #error: string | undefined;
+  /** Loads run one at a time. */
+  #loads: Promise<unknown> = Promise.resolve();
+  #timer: NodeJS.Timeout | undefined;
+  readonly #waiting = new Set<() => void>();
+  readonly #closed = new AbortController();
+
+  private constructor(private readonly options: SessionOptions) {
+    this.#scenario = options.scenarios[0];
+  }
+
+  static async open(options: SessionOptions): Promise<Session> {
+    const session = new Session(options);
+    session.#current = await session.#load(0, session.#scenario, new WatchedFiles());
+    session.#watch();
+    return session;
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    clearTimeout(this.#timer);
+    this.#wake();
+    const { model } = this.#current;
+    await model.close();
+    await this.#loads;
+    if (this.#current.model !== model) await this.#current.model.close();
+  }
+
+  async overview({ wait }: Request<'overview'>): Promise<Overview> {
+    if (wait?.revision === this.#current.number && wait.error === this.#error) await this.#change();
+    const [{ explorer, number }, error] = [this.#current, this.#error];
+    const scenarios = this.options.scenarios.map(({ title, description }) => ({ title, description }));
+    const overview = await explorer.overview();
+    const watches = [...new Set([...overview.watches, ...(this.#scenario?.watches ?? [])])];
+    return { ...overview, revision: number, error, scenarios, watches };
+  }
+
+  async scenario({ index }: Request<'scenario'>): Promise<Path> {
+    const scenario = this.options.scenarios[index];
+    if (scenario === undefined) throw new Error(`There is no scenario ${index + 1}.`);
+    return this.#inTurn(async () => {
+      if (!haveSameModel(scenario, this.#scenario))
+        await this.#replace(scenario, new WatchedFiles());
+      this.#scenario = scenario;
+      return this.#ask(async ({ explorer }) => this.#publicPath(await explorer.importPath(scenario)));
+    });
+  }
+
+  follow({ from, keys }: Request<'follow'>): Promise<Path> {
+    return this.#ask(async ({ explorer }) => this.#publicPath(await explorer.follow({ from: this.#localId(from), keys })));
+  }
+
+  view({ node }: Request<'view'>): Promise<NodeView> {
+    return this.#ask(({ explorer }) => explorer.view({ node: this.#localId(node) }));
+  }
+
+  successors(request: Request<'successors'>): ReturnType<ExplorerApi['successors']> {
+    return this.#ask(({ explorer }) => explorer.successors({ ...request, node: this.#localId(request.node) }));
+  }
+
+  evaluate({ expression, nodes }: Request<'evaluate'>): Promise<readonly Evaluation[]> {
+    return this.#ask(({ explorer }) => explorer.evaluate({ expression, nodes: nodes.map((node) => this.#localId(node)) }));
+  }
+
+  search(request: Request<'search'>): Promise<SearchResult> {
+    return this.#ask(async ({ explorer }) => {
+      const result = await explorer.search({ ...request, from: this.#localId(request.from) });
+      return { ...result, path: result.path && this.#publicPath(result.path) };
+    });
+  }
+
+  save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
+    const { cwd } = this.options;
+    return this.#ask(({ explorer, model }) => savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }));
+  }
+
+  /** Discards the answer if a reload came between, because that stops the code in mid-step. */
+  async #ask<T>(work: (revision: Revision) => Promise<T>): Promise<T> {
+    const revision = this.#current;
+    const requireCurrent = (): void => {
+      if (revision !== this.#current) throw new Error(staleText);
+    };
+    await revision.ready;
+    requireCurrent();
+    return work(revision).finally(requireCurrent);
+  }
+
+  #localId(node: NodeId): NodeId {
+    if (node !== 0 && Math.floor(node / idsPerRevision) !== this.#current.number)
+      throw new Error(staleText);
+    return node % idsPerRevision;
+  }
+
+  #publicPath(path: Path): Path {
+    const base = this.#current.number * idsPerRevision;
+    return { ...path, steps: path.steps.map((step) => ({ ...step, node: base + step.node })) };
+  }
+
+  async #load(number: number, scenario: Scenario | undefined, watched: WatchedFiles): Promise<Revision> {
+    const model = await openModel((scenario ?? this.options).target, {
+      ...this.options,
+      signal: AbortSignal.any([this.options.signal, this.#closed.signal]),
+      onFiles: (files) => watched.add(files),
+    });
+    const scenarios = this.options.scenarios.filter((each) => haveSameModel(each, scenario));
+    const explorer = new Explorer({ ...model.loaded, title: model.title, code: model.code, scenarios });
+    return { number, model, explorer, watched, ready: Promise.resolve() };
+  }
+
+  async #replace(scenario: Scenario | undefined, watched: WatchedFiles): Promise<void> {
+    const old = this.#current;
+    this.#current = await this.#load(old.number + 1, scenario, watched);
+    this.#scenario = scenario;
+    this.#error = undefined;
+    this.#current.ready = old.model.close();
+    this.#wake();
+    await this.#current.ready;
+  }
+
+  #watch(): void {
+    if (this.#closed.signal.aborted) return;
+    const check = async (): Promise<void> => {
+      if (this.#current.watched.poll()) await this.#reload();
+      this.#watch();
+    };
+    this.#timer = setTimeout(() => void this.#inTurn(check), pollMs);
+  }
+
+  async #reload(): Promise<void> {
+    const watched = new WatchedFiles();
+    try {
+      await this.#replace(this.#scenario, watched);
+    } catch (error) {
+      this.#current.watched.addFailed(watched);
+      if (this.#error === errorText(error)) return;
+      this.#error = errorText(error);
+      this.#wake();
+    }
+    if (!this.#closed.signal.aborted) this.options.onReload?.(this.#error);
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#loads.then(work);
+    this.#loads = result.catch(() => undefined);
+    return result;
+  }
+
+  #change(): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        clearTimeout(timer);
+        this.#waiting.delete(wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, waitMsMax).unref();
+      this.#waiting.add(wake);
+    });
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting) wake();
+  }
+}

@@ -1,0 +1,28 @@
+import { dirname } from 'node:path';
+import type { ExplorerApi } from '../../../conformance/explore/api.ts';
+import { type OpenOptions, openTargets } from '../../../conformance/explore/results/openTargets.ts';
+import { httpClient } from '../../../conformance/explore/server/httpClient.ts';
+import { serveExplorer } from '../../../conformance/explore/server/httpServer.ts';
+import { Session } from '../../../conformance/explore/server/session.ts';
+
+export interface StartedExplorer {
+  readonly url: string;
+  /** Calls the server over HTTP. */
+  readonly api: ExplorerApi;
+  readonly close: () => Promise<void>;
+}
+
+/** `bisim explore` in this process. By default it runs in the directory of the first path. */
+export async function startExplorer(
+  given: string | readonly string[],
+  options: Partial<OpenOptions> & { readonly watch?: readonly string[] } = {},
+): Promise<StartedExplorer> {
+  const paths = [given].flat();
+  const { cwd = dirname(paths[0]!), watch: watches = [] } = options;
+  const { signal } = new AbortController();
+  const targets = await openTargets(paths, { ...options, cwd });
+  const session = await Session.open({ ...targets, cwd, signal, watches });
+  const server = await serveExplorer(session, { port: 0 });
+  const close = (): Promise<void> => server.close().then(() => session.close());
+  return { url: server.url, api: httpClient(server.url), close };
+}
