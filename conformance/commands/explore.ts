@@ -6,7 +6,8 @@ import { verbFlags, type VerbFlags } from './verb.ts';
 
 type Flags = VerbFlags & ExploreFlags;
 
-const text = (brief: string) => ({ kind: 'parsed', parse: plainText, brief, optional: true }) as const;
+const text = (brief: string) =>
+  ({ kind: 'parsed', parse: plainText, brief, optional: true }) as const;
 
 export const exploreCommand = buildCommand<Flags, string[], CommandContext>({
   docs: {
@@ -30,7 +31,9 @@ export const exploreCommand = buildCommand<Flags, string[], CommandContext>({
     },
     flags: {
       ...verbFlags,
-      config: text('TLC model configuration (.cfg) file (default: that of the spec, binding or result)'),
+      config: text(
+        'TLC model configuration (.cfg) file (default: that of the spec, binding or result)',
+      ),
       exec: text(
         'Command that starts an adapter in any language, run without a shell. It replaces the ' +
           'binding. --debug shows what the adapter prints',

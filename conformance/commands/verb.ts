@@ -82,7 +82,8 @@ export async function runVerb(
       process.env[jarHashVariable] = jarSha256;
     }
     const { env: environment, stderr: progress } = process;
-    const run = (): Promise<VerbOutcome> => body({ signal, cwd: process.cwd(), environment, progress });
+    const run = (): Promise<VerbOutcome> =>
+      body({ signal, cwd: process.cwd(), environment, progress });
     const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
     process.exitCode = await printOutcome(await explorable(outcome), reporters, sinks());
     if (outcome.keepRunning === undefined) return;

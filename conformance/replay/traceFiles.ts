@@ -38,7 +38,11 @@ const bytesMax = 256 << 20;
 const next = 'Pass a trace in ITF, NDJSON or TLC’s simulation format.';
 
 export function readTraceFiles(paths: readonly TraceSource[], o: TraceFilesOptions): TraceFile[] {
-  return paths.map((given) => typeof given === 'string' ? readTraceFile(given, o) : { path: '', ...readJsonTrace(given.itf, 'the trace', o) });
+  return paths.map((given) =>
+    typeof given === 'string'
+      ? readTraceFile(given, o)
+      : { path: '', ...readJsonTrace(given.itf, 'the trace', o) },
+  );
 }
 
 function simulated(

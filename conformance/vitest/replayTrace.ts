@@ -58,6 +58,9 @@ export async function replayTrace<S>(
     return withAdapter({ command: code.exec, cwd, files, signal }, replay);
   }
   const bound = await boundModel(code as AnyBinding | AnyRunningBinding, { ...where, path });
-  const libraryPaths = [...libraries.map((each) => resolve(from, each)), ...bound.files.libraryPaths];
+  const libraryPaths = [
+    ...libraries.map((each) => resolve(from, each)),
+    ...bound.files.libraryPaths,
+  ];
   await closing(bound.binding, () => replay({ ...bound, files: { ...bound.files, libraryPaths } }));
 }

@@ -29,7 +29,11 @@ export interface ExploreFlags {
   readonly jar?: string;
 }
 
-export async function exploreVerb(paths: readonly string[], flags: ExploreFlags, context: VerbContext): Promise<VerbOutcome> {
+export async function exploreVerb(
+  paths: readonly string[],
+  flags: ExploreFlags,
+  context: VerbContext,
+): Promise<VerbOutcome> {
   const { cwd, signal, environment, progress: sink } = context;
   const { out, jar, community, seed, watch: watches = [] } = flags;
   checkOut(flags);
@@ -40,7 +44,12 @@ export async function exploreVerb(paths: readonly string[], flags: ExploreFlags,
   try {
     const options: SessionOptions = {
       ...(await openTargets(paths, { ...flags, cwd })),
-      cwd, signal, jar, community, seed, watches,
+      cwd,
+      signal,
+      jar,
+      community,
+      seed,
+      watches,
       onOutput: flags.debug ? log : undefined,
       onReload: (message) => log(message ? showError({ message, next }, false) : 'reloaded\n'),
     };
@@ -54,14 +63,22 @@ function checkOut({ out, exec, port }: ExploreFlags): void {
   if (out === undefined) return;
   if (exec !== undefined || port !== undefined) {
     const flag = exec === undefined ? '--port' : '--exec';
-    throw new UsageError('out', `${flag} needs a server, but --out writes an offline page`, 'Omit one of them.');
+    throw new UsageError(
+      'out',
+      `${flag} needs a server, but --out writes an offline page`,
+      'Omit one of them.',
+    );
   }
   // `--out Spec.tla result.json` must not replace the spec.
   if (!/\.html?$/i.test(out))
     throw new UsageError('out', `--out ${out} is not an HTML file`, 'End its name in .html.');
 }
 
-async function serve(options: SessionOptions, { port = 0, open, json }: ExploreFlags, { signal, environment }: VerbContext): Promise<VerbOutcome> {
+async function serve(
+  options: SessionOptions,
+  { port = 0, open, json }: ExploreFlags,
+  { signal, environment }: VerbContext,
+): Promise<VerbOutcome> {
   const session = await Session.open(options);
   try {
     signal.throwIfAborted();
@@ -93,7 +110,10 @@ async function writePage(out: string, options: SessionOptions): Promise<VerbOutc
   await close();
   const { offlinePage } = await import('../../explore/offline/offlinePage.ts');
   const file = resolve(cwd, out);
-  writeReport(file, await offlinePage({ loaded, title, scenarios, ...(binding && { binding: target.path }) }));
+  writeReport(
+    file,
+    await offlinePage({ loaded, title, scenarios, ...(binding && { binding: target.path }) }),
+  );
   return outcomeOf({ model: title, url: null, file }, `Wrote ${out}\n`);
 }
 

@@ -3,15 +3,26 @@
 // Not the globals, which the code may replace with fake timers.
 import { clearInterval, setInterval } from 'node:timers';
 import { setImmediate } from 'node:timers/promises';
-import { type AnyBinding, type AnyRunningBinding, isRunning, loadExportedBinding } from '../../binding/loadBinding.ts';
+import {
+  type AnyBinding,
+  type AnyRunningBinding,
+  isRunning,
+  loadExportedBinding,
+} from '../../binding/loadBinding.ts';
 import { boundModel } from '../../model/bindingFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { errorOf } from '../../replay/failure.ts';
 import { closeBinding } from '../../replay/running/closing.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
-import type { Call, CodeSide, CodeStep, PathNode } from '../model/codeSide.ts';
+import type { Call, CodeStep, PathNode } from '../model/codeSide.ts';
 import { Comparison } from './comparison.ts';
-import { heartbeatMs, type Host, type HostMessage, type HostRequest, type SentPath } from './hostProtocol.ts';
+import {
+  heartbeatMs,
+  type Host,
+  type HostMessage,
+  type HostRequest,
+  type SentPath,
+} from './hostProtocol.ts';
 import { pureCode } from './pureCode.ts';
 import { RunningCode } from './runningCode.ts';
 
@@ -23,7 +34,7 @@ const onOffer = (offer: Call): void => send({ offer });
 const nodes: PathNode[] = [];
 let binding: AnyBinding | AnyRunningBinding;
 let seed: number;
-let code: Required<CodeSide>;
+let code: ReturnType<typeof pureCode>;
 /** Thrown where nothing awaits it, and not yet reported. */
 let stray: Error | undefined;
 
@@ -50,6 +61,7 @@ const host: Host = {
     code = isRunning(binding)
       ? new RunningCode(binding, new Comparison(binding, signature), { seed, onOffer })
       : pureCode(binding, signature);
+    return code.running;
   },
   at: async (path) => code.at(await reach(path)),
   async steps({ calls, ...path }) {

@@ -2,7 +2,15 @@
 // and a reload sees every edit, whereas Node never evaluates a JavaScript module twice.
 
 import { defaultStepMs } from '../../replay/running/answerLimit.ts';
-import type { CodeResult, CodeSide, CodeStep, ModelSignature, OfferedCall, PathNode } from '../model/codeSide.ts';
+import type {
+  CodeResult,
+  CodeSide,
+  CodeStep,
+  ModelSignature,
+  OfferedCall,
+  RunningTraits,
+  PathNode,
+} from '../model/codeSide.ts';
 import { leftEarlier } from './comparison.ts';
 import { HostProcess } from './hostProcess.ts';
 import type { BindingFacts, BindingSource } from './hostProtocol.ts';
@@ -10,6 +18,7 @@ import type { BindingFacts, BindingSource } from './hostProtocol.ts';
 const loadMs = 60_000;
 
 export class BindingProcess implements CodeSide {
+  running: RunningTraits | undefined;
   #host: HostProcess;
   #signature: ModelSignature | undefined;
   /** Known once the binding is loaded. */
@@ -29,9 +38,9 @@ export class BindingProcess implements CodeSide {
   }
 
   /** Rejects if the binding does not fit the spec. */
-  bind(signature: ModelSignature): Promise<void> {
+  async bind(signature: ModelSignature): Promise<void> {
     this.#signature = signature;
-    return this.#host.ask('bind', signature, loadMs);
+    this.running = await this.#host.ask('bind', signature, loadMs);
   }
 
   async at(node: PathNode): Promise<CodeResult> {

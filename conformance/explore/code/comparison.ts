@@ -78,6 +78,12 @@ export class Comparison {
     );
   }
 
+  /** Whether the step is not an action of the spec, and changes nothing. */
+  isStuttering(node: PathNode): boolean {
+    if (Object.hasOwn(this.signature.parameterNames, node.action ?? '')) return false;
+    return this.equal(this.modelRow(node.parent!), this.modelRow(node));
+  }
+
   /** Whether the step moves only a hidden `pc`, so that the code has nothing to do. */
   isControlOnly(node: PathNode): boolean {
     const [before, after] = [this.modelRow(node.parent!), this.modelRow(node)];

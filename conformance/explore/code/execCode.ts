@@ -11,15 +11,23 @@ import type { ModelSignature } from '../model/codeSide.ts';
 import { Comparison } from './comparison.ts';
 import { type Picker, RunningCode } from './runningCode.ts';
 
-export function execCode(adapter: Adapter, signature: ModelSignature): Pick<RunningCode, 'at' | 'steps' | 'close'> {
+export function execCode(
+  adapter: Adapter,
+  signature: ModelSignature,
+): Pick<RunningCode, 'running' | 'at' | 'steps' | 'close'> {
   const { binding, picks } = adapter;
   const comparison = new Comparison(binding, signature);
   const modelValues = modelValuesIn({ facts: signature, values: comparison.values, labels: [] });
   const visible = signature.variables.filter((name) => !binding.hidden?.includes(name));
   const replies = new Replies(new StateShape(new Set(modelValues)), visible);
   adapter.decodeWith(replies);
-  const code = new RunningCode(binding, comparison, picks ? { picker: pickerOf(picks, comparison) } : {});
+  const code = new RunningCode(
+    binding,
+    comparison,
+    picks ? { picker: pickerOf(picks, comparison) } : {},
+  );
   return {
+    running: code.running,
     at(node) {
       // JSON does not distinguish sets from sequences: the model's states so far decide.
       for (const [name, value] of Object.entries(comparison.parsed(node.state)))
@@ -27,7 +35,7 @@ export function execCode(adapter: Adapter, signature: ModelSignature): Pick<Runn
       return code.at(node);
     },
     steps: (node, calls) => code.steps(node, calls),
- close: () => code.close(),
+    close: () => code.close(),
   };
 }
 

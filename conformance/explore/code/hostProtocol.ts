@@ -2,7 +2,15 @@
 
 import type { SpecFiles } from '../../model/specFiles.ts';
 import type { Reply } from '../../model/workerJob.ts';
-import type { Call, CodeResult, CodeStep, ModelSignature, OfferedCall, PathNode } from '../model/codeSide.ts';
+import type {
+  Call,
+  CodeResult,
+  CodeStep,
+  ModelSignature,
+  OfferedCall,
+  RunningTraits,
+  PathNode,
+} from '../model/codeSide.ts';
 
 export interface BindingSource {
   readonly path: string;
@@ -26,9 +34,11 @@ export interface SentPath {
 
 export interface Host {
   load(source: BindingSource): Promise<BindingFacts>;
-  bind(signature: ModelSignature): void;
+  bind(signature: ModelSignature): RunningTraits | undefined;
   at(path: SentPath): Promise<CodeResult>;
-  steps(request: SentPath & { readonly calls: readonly OfferedCall[] }): Promise<readonly CodeStep[]>;
+  steps(
+    request: SentPath & { readonly calls: readonly OfferedCall[] },
+  ): Promise<readonly CodeStep[]>;
   close(request: undefined): Promise<void>;
 }
 

@@ -126,7 +126,9 @@ export class LiveCode {
   async #choices(call: Call<unknown>): Promise<Map<string, unknown>> {
     const keyOf = (choice: unknown, index: number): string => {
       try {
-        return choice === undefined ? '' : String(this.comparison.values.intern(choice as TlaValue));
+        return choice === undefined
+          ? ''
+          : String(this.comparison.values.intern(choice as TlaValue));
       } catch {
         return `#${index}`;
       }

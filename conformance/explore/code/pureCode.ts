@@ -30,7 +30,10 @@ interface Position {
 }
 
 /** Throws a BindingError if the binding does not fit the spec. */
-export function pureCode(binding: AnyBinding, signature: ModelSignature): Required<CodeSide> {
+export function pureCode(
+  binding: AnyBinding,
+  signature: ModelSignature,
+): CodeSide & Required<Pick<CodeSide, 'steps'>> {
   return new PureCode(binding, signature);
 }
 
@@ -100,6 +103,7 @@ class PureCode implements CodeSide {
     const comparison = this.#comparison;
     const before = this.#positions.get(node.parent!)!;
     if (before.code === undefined) return { result: leftEarlier };
+    if (comparison.isStuttering(node)) return before;
     const label = comparison.label(node);
     if (label === undefined) return this.#decoded(node);
     const wanted = comparison.modelRow(node);

@@ -1,8 +1,17 @@
 // Writes a path as a vitest test. Everything from a spec or a file name goes through `literal`.
 
 import type { ExecProgram, ReplayTraceOptions } from '../../vitest/replayTrace.ts';
+import type { GivenStep } from '../model/givenPath.ts';
 
-export interface RegressionTest {
+interface SpecTest {
+  readonly title: string;
+  readonly spec: string;
+  readonly steps: readonly GivenStep[];
+  readonly violations: readonly string[];
+  readonly options: ReplayTraceOptions;
+}
+
+interface CodeTest {
   readonly title: string;
   readonly itf: string;
   readonly code: { readonly module: string; readonly exportName: string } | ExecProgram;
@@ -15,7 +24,10 @@ const directives = /@|import\.meta|process\.env|sourceMappingURL|[\u2028\u2029]/
 /** JSON as JavaScript with the same meaning. */
 function literal(json: string): string {
   const escaped = (text: string): string =>
-    `${text.slice(0, -1)}\\u${text.charCodeAt(text.length - 1).toString(16).padStart(4, '0')}`;
+    `${text.slice(0, -1)}\\u${text
+      .charCodeAt(text.length - 1)
+      .toString(16)
+      .padStart(4, '0')}`;
   return json.replace(directives, escaped).replace(/([{,]\s*)"__proto__":/g, '$1["__proto__"]:');
 }
 
@@ -26,7 +38,7 @@ function importLine(module: string, name: string): string {
   return `import { ${specifier} as code } from ${value(module)};`;
 }
 
-export function regressionTest({ title, itf, code, options }: RegressionTest): string {
+export function codeTest({ title, itf, code, options }: CodeTest): string {
   return `// Saved by bisim explore.
 import { replayTrace } from "bisim/vitest";
 import { it } from "vitest";
@@ -36,6 +48,27 @@ const trace = ${literal(itf.trimEnd())};
 
 it(${value(`the code conforms to ${title}`)}, async () => {
   await replayTrace(code, trace, ${value(options)});
+}, 120_000);
+`;
+}
+
+/** A violation may be fixed by forbidding its path. Any other path must remain possible. */
+export function specTest({ title, spec, steps, violations, options }: SpecTest): string {
+  const isViolation = violations.length > 0;
+  const name = isViolation
+    ? `${title} has no violation on this path: ${violations.join(', ')}`
+    : `${title} allows this path`;
+  return `// Saved by bisim explore.
+import { checkPath } from "bisim/vitest";
+import { expect, it } from "vitest";
+
+const steps = [
+${steps.map((step) => `  ${value(step)},`).join('\n')}
+];
+
+it(${value(name)}, async () => {
+  const verdict = await checkPath(${value(spec)}, steps, ${value(options)});
+  expect(verdict.violations).toEqual([]);${isViolation ? '' : '\n  expect(verdict.allowed).toBe(steps.length);'}
 }, 120_000);
 `;
 }

@@ -9,7 +9,15 @@ import { Calls } from '../../replay/running/calls.ts';
 import { closing } from '../../replay/running/closing.ts';
 import { rejectionOf } from '../../replay/running/rejected.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
-import type { Call, CodeResult, CodeSide, CodeStep, OfferedCall, PathNode } from '../model/codeSide.ts';
+import type {
+  Call,
+  CodeResult,
+  CodeSide,
+  CodeStep,
+  OfferedCall,
+  RunningTraits,
+  PathNode,
+} from '../model/codeSide.ts';
 import { type Comparison, leftEarlier, stepsAfter } from './comparison.ts';
 import { LiveCode, type Move, type Position } from './liveCode.ts';
 
@@ -40,9 +48,9 @@ interface RunningCodeOptions {
 }
 
 export class RunningCode implements CodeSide {
+  readonly running: RunningTraits;
   readonly #live: LiveCode;
   readonly #calls: Calls<unknown>;
-  readonly #parameterNames: ParameterNames;
   readonly #reached = new WeakMap<PathNode, Reached>();
 
   constructor(
@@ -51,10 +59,12 @@ export class RunningCode implements CodeSide {
     private readonly options: RunningCodeOptions,
   ) {
     const { constants, signature } = comparison;
-    const limit = (new AnswerLimit(binding.stepMs));
-    this.#parameterNames = (options.picker ?? signature).parameterNames;
+    const limit = new AnswerLimit(binding.stepMs);
+    const { parameterNames } = options.picker ?? signature;
+    const { hidden = [], refines = false } = binding;
+    this.running = { hidden, refines, parameterNames };
     this.#live = new LiveCode({ binding, constants, limit, seed: options.seed }, comparison);
-    this.#calls = new Calls({ binding, constants, parameterNames: this.#parameterNames });
+    this.#calls = new Calls({ binding, constants, parameterNames });
   }
 
   async at(node: PathNode): Promise<CodeResult> {
@@ -99,17 +109,24 @@ export class RunningCode implements CodeSide {
     const functions: unknown[] = Object.values(this.binding.actions);
     const keyOf = ({ action, args }: EdgeLabel): string =>
       `${functions.indexOf(this.binding.actions[action])} ${this.comparison.values.intern(args)}`;
-    const enabled = new Set(offers.flatMap(({ label, isEnabled }) => (isEnabled ? keyOf(label) : [])));
+    const enabled = new Set(
+      offers.flatMap(({ label, isEnabled }) => (isEnabled ? keyOf(label) : [])),
+    );
     const hasChoices = (label: EdgeLabel): boolean => this.#calls.of(label).choices !== undefined;
     return offers
-      .filter(({ label, isEnabled }) => (isEnabled ? hasChoices(label) : !enabled.has(keyOf(label))))
+      .filter(({ label, isEnabled }) =>
+        isEnabled ? hasChoices(label) : !enabled.has(keyOf(label)),
+      )
       .map(({ label }) => label);
   }
 
   #named({ action, args }: EdgeLabel): Call {
     const { values } = this.comparison;
     const texts = args.map((arg) => values.format(values.intern(arg)));
-    return { action, args: this.#parameterNames[action]!.map((name, i) => ({ name, value: texts[i]! })) };
+    return {
+      action,
+      args: this.running.parameterNames[action]!.map((name, i) => ({ name, value: texts[i]! })),
+    };
   }
 
   async #reach(node: PathNode): Promise<Reached> {
@@ -127,13 +144,15 @@ export class RunningCode implements CodeSide {
     const { comparison } = this;
     const position = await this.#live.start(comparison.parsed(node.state));
     const agrees = comparison.equal(position.row, comparison.modelRow(node));
-    return { result: { state: comparison.text(position.row) }, ...(agrees && { position }) };
+    const state = comparison.text(position.row);
+    return agrees ? { result: { state }, position } : { result: { state, instead: 'Init' } };
   }
 
   async #step(node: PathNode): Promise<Reached> {
     const { comparison } = this;
     const before = this.#reached.get(node.parent!)!;
     if (before.position === undefined) return { result: leftEarlier };
+    if (comparison.isStuttering(node)) return before;
     const label = comparison.label(node);
     if (label === undefined) return { result: comparison.unbound(node) };
     const wanted = comparison.modelRow(node);
@@ -148,14 +167,12 @@ export class RunningCode implements CodeSide {
     const nearest = comparison.nearest(wanted, others);
     if (nearest === undefined) {
       if (comparison.isControlOnly(node)) return before;
-      const refusal = comparison.notEnabled(label);
-      if (this.binding.refines) return { result: { note: `${refusal}, which \`refines\` allows` } };
-      return { result: { ...before.result, error: refusal } };
+      return { result: { ...before.result, error: comparison.notEnabled(label), instead: false } };
     }
     const state = comparison.text(nearest.row);
-    if (nearest.action === label.action) return { result: { state } };
+    if (nearest.action === label.action) return { result: { state, instead: label.action } };
     const error = `the outcome of ${callText(comparison, label)} in the code is ${nearest.action}`;
-    return { result: { state, error } };
+    return { result: { state, error, instead: nearest.action } };
   }
 }
 

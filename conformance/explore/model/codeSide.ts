@@ -27,6 +27,8 @@ export interface CodeResult {
   readonly error?: string;
   /** Why the code is not compared here, such as an ignored action. It is not a failure. */
   readonly note?: string;
+  /** What running code did in place of the step: the action that it took, or false for a refusal. */
+  readonly instead?: string | false;
 }
 
 export interface OfferedCall extends Call {
@@ -40,7 +42,16 @@ export interface CodeStep extends Call {
   readonly error?: string;
 }
 
+/** Running code takes one path, which need not be the one that the user has chosen. */
+export interface RunningTraits {
+  readonly hidden: readonly string[];
+  readonly refines: boolean;
+  /** For an adapter, these include the values that an action picks. */
+  readonly parameterNames: ModelSignature['parameterNames'];
+}
+
 export interface CodeSide {
+  readonly running?: RunningTraits | undefined;
   /** Runs the code to the end of a path. Called once per node, after its parent, one at a time. */
   at(node: PathNode): Promise<CodeResult>;
   /** Every step that the code takes for these calls. The explorer keeps those that the spec forbids. */

@@ -2,7 +2,8 @@
 
 import type { ShownStep } from '../../report/reportPage.ts';
 import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
-import { foreignStep, matchingSteps, patternOf, type MatchedStep } from './matchPath.ts';
+import { foreignStep, patternOf, type MatchedStep } from './matchPath.ts';
+import type { AllowedSteps } from './allowedSteps.ts';
 import type { Model } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
@@ -24,6 +25,7 @@ export class Comparison {
     private readonly code: CodeSide,
     private readonly model: Model,
     private readonly presenter: Presenter,
+    private readonly allowed: AllowedSteps,
   ) {}
 
   at(node: TreeNode): Promise<Compared> {
@@ -55,7 +57,7 @@ export class Comparison {
     const forbidden = new Map<string, MatchedStep>();
     for (const taken of (await this.code.steps?.(node, this.#boundCalls(calls))) ?? []) {
       const pattern = patternOf(this.presenter, taken);
-      const { steps, doubt } = matchingSteps(this.model, from, pattern);
+      const { steps, doubt } = this.allowed.matching(node, pattern);
       if (taken.error === undefined && (steps.length > 0 || doubt !== undefined)) continue;
       const step = foreignStep(
         from,
@@ -83,7 +85,15 @@ export class Comparison {
 
   async #compare(node: TreeNode): Promise<Compared> {
     try {
-      const code = await this.code.at(node);
+      const { instead, ...code } = await this.code.at(node);
+      const { state = {} } = code;
+      if (
+        instead !== undefined &&
+        this.allowed.allowsLeaving(node, instead, this.presenter.parseState(state))
+      ) {
+        const what = instead === false ? 'refuses this step' : 'takes another step';
+        return { code: { state, note: `the code ${what}, which the spec allows` } };
+      }
       return { code, apart: code.state && this.presenter.apart(code.state, node.step.state) };
     } catch (error) {
       return { code: { error: messageOf(error) } };

@@ -13,11 +13,12 @@ import type {
   Successor,
 } from '../api.ts';
 import { initialStatus, successorPage, survey, type Survey } from './actions.ts';
+import { AllowedSteps } from './allowedSteps.ts';
 import type { CodeSide, PathNode } from './codeSide.ts';
 import { Comparison, messageOf } from './comparison.ts';
 import type { Compiled, ModelData, State } from './compiled.ts';
 import { Expressions, type Compile } from './expressions.ts';
-import type { GivenPath, Scenario } from './givenPath.ts';
+import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';
 import { limitMessage, outcomeOf } from './limits.ts';
 import { matchingSteps, matchPath, patternOf, type MatchedStep } from './matchPath.ts';
 import { Model } from './model.ts';
@@ -50,6 +51,7 @@ export class Explorer implements ExplorerApi {
   readonly #presenter: Presenter;
   readonly #tree: Tree;
   readonly #expressions: Expressions;
+  readonly #allowed: AllowedSteps;
   readonly #comparison: Comparison | undefined;
   /** The properties that exceeded the limit once. A long path would otherwise wait at every step. */
   readonly #tooSlow = new Set<string>();
@@ -61,7 +63,9 @@ export class Explorer implements ExplorerApi {
     this.#tree = new Tree(this.#presenter);
     this.#expressions = new Expressions(this.#model, options.compile);
     for (const unit of options.precompiled ?? []) this.#expressions.add(unit);
-    this.#comparison = options.code && new Comparison(options.code, this.#model, this.#presenter);
+    this.#allowed = new AllowedSteps(this.#model, options.code?.running);
+    this.#comparison =
+      options.code && new Comparison(options.code, this.#model, this.#presenter, this.#allowed);
     const [first] = matchingSteps(this.#model, undefined, { args: [], state: [] }).steps;
     if (first) this.#presenter.chooseLanes(this.#survey(first.state).flatMap(({ calls }) => calls));
   }
@@ -212,10 +216,35 @@ export class Explorer implements ExplorerApi {
   }
 
   itf(node: NodeId): string {
-    return pathItf(
-      this.#model.data,
-      this.#tree.pathTo(node).map(({ step }) => step),
-    );
+    const { title, code } = this.options;
+    const { variables } = this.#model.data;
+    return pathItf(this.#tree.pathTo(node), {
+      variables,
+      title,
+      allowed: this.#allowed,
+      hasCode: code !== undefined,
+    });
+  }
+
+  /** What the spec alone says about the path to `node`. */
+  verdict(node: NodeId): PathVerdict {
+    const path = this.#tree.pathTo(node);
+    const rejected = path.find(({ step }) => step.problem !== undefined);
+    const allowed = rejected ? path.slice(0, path.indexOf(rejected)) : path;
+    const violations = allowed
+      .flatMap((each) => this.#properties(each))
+      .flatMap(({ name, result }) => ('value' in result && result.value === 'TRUE' ? [] : name));
+    const last = allowed.at(-1);
+    if (last !== undefined) {
+      const actions = this.#survey(last.step.state).map(({ status }) => status);
+      const errors = actions.flatMap(({ name, error }) => (error ? `${name}: ${error}` : []));
+      const isStuck = errors.length === 0 && !actions.some(({ isEnabled }) => isEnabled);
+      violations.push(
+        ...errors,
+        ...(isStuck && this.#model.data.checksDeadlock ? ['deadlock'] : []),
+      );
+    }
+    return { allowed: allowed.length, violations: [...new Set(violations)] };
   }
 
   #import({ steps }: GivenPath): TreeNode[] {

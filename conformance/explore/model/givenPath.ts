@@ -21,3 +21,11 @@ export interface Scenario extends GivenPath {
   readonly title: string;
   readonly description: string;
 }
+
+/** What a spec says about a path. */
+export interface PathVerdict {
+  /** How many of its states, from the first, the spec allows. */
+  readonly allowed: number;
+  /** The invariants and action properties that fail in them, and a deadlock or error at their end. */
+  readonly violations: readonly string[];
+}

@@ -1,21 +1,68 @@
+// Writes paths as ITF. Labels have the arguments that the code receives, so that replay can run them.
+
+import { textOf } from '../../engine/tlaValues.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
+import type { KeptFacts } from '../../replay/keptTrace.ts';
 import { ValueTable } from '../../value/table.ts';
-import type { ModelData } from './compiled.ts';
-import type { Step } from './model.ts';
+import type { AllowedSteps } from './allowedSteps.ts';
+import type { TreeNode } from './tree.ts';
 
-/** Labels have the arguments that a binding receives, so that the file can be replayed. */
-export function pathItf({ variables, parameterNames }: ModelData, steps: readonly Step[]): string {
-  if (steps.length === 0) throw new Error('The path is empty. Choose an initial state first.');
+interface ItfOptions {
+  readonly variables: readonly string[];
+  readonly allowed: AllowedSteps;
+  readonly title: string;
+  readonly hasCode: boolean;
+}
+
+/**
+ * Replay requires the code to take each step of a trace. So, as with `replay --save`, a trace for code
+ * ends before a forbidden step, and names the call and the results that the spec allows for it.
+ */
+export function pathItf(path: readonly TreeNode[], options: ItfOptions): string {
+  if (path.length === 0) throw new Error('The path is empty. Choose an initial state first.');
+  const { variables, allowed, hasCode } = options;
+  const { parameterNames } = allowed;
+  const isCall = ({ parent, action = '' }: TreeNode): boolean =>
+    parent !== undefined && Object.hasOwn(parameterNames, action);
+  const forbidden = path.find((node) => hasCode && node.step.isForeign && isCall(node));
+  const isStuttering = ({ step }: TreeNode): boolean => step.isForeign === true && !step.problem;
+  const nodes = path
+    .slice(0, forbidden && path.indexOf(forbidden))
+    .filter((node) => !(hasCode && isStuttering(node)));
   const values = new ValueTable();
   const ids = new ValueIds(values);
-  const states = Int32Array.from(steps.flatMap(({ state }) => state.map((value) => ids.of(value))));
-  const labels = steps.slice(1).map(({ action = '', args }) => {
-    if (!Object.hasOwn(parameterNames, action)) return undefined;
-    const given = parameterNames[action]!.flatMap((name) =>
-      args.filter((arg) => arg.name === name),
-    );
-    return { action, args: given.map(({ value }) => values.value(ids.of(value))) };
+  const states = Int32Array.from(
+    nodes.flatMap(({ step }) => step.state),
+    (value) => ids.of(value),
+  );
+  const labels = nodes.slice(1).map((node) => {
+    const args = allowed.callOf(node.step).args.map(({ value }) => values.value(ids.of(value)));
+    return isCall(node) ? { action: node.action!, args } : undefined;
   });
-  return writeItf({ variables, values, length: steps.length, states, labels }, { parameterNames });
+  const facts = forbidden ? { bisim: JSON.stringify(probeFacts(forbidden, options)) } : {};
+  return writeItf(
+    { variables, values, length: nodes.length, states, labels },
+    { parameterNames, facts },
+  );
+}
+
+function probeFacts(
+  { parent, step }: TreeNode,
+  { variables, allowed, title }: ItfOptions,
+): KeptFacts {
+  const action = step.action!;
+  const call = allowed.callOf(step);
+  const { steps, doubt } = allowed.matching(parent, call);
+  if (doubt !== undefined || call.args.length !== allowed.parameterNames[action]!.length)
+    throw new Error(
+      `Cannot list what the spec allows for ${action}: ${doubt ?? 'an argument is unknown'}.`,
+    );
+  const probe = {
+    label: { action, args: call.args.map(({ value }) => textOf(value)) },
+    allowed: steps.map(({ state }) =>
+      Object.fromEntries(variables.map((name, i) => [name, textOf(state[i]!)])),
+    ),
+  };
+  return { binding: title, kind: 'forbidden', action, probe };
 }

@@ -54,7 +54,13 @@ export async function openModel(given: Target, options: ModelOptions): Promise<O
   const { files, binding, bind, close } = await open(target, options);
   try {
     const cfgText = targetCfg(readCfgText(files.cfg), target);
-    const loaded = await loadExplorerModel({ ...files, cfgText, signal, ...(jar && { jar: { jar } }), ...(watches.length > 0 && { watches }) });
+    const loaded = await loadExplorerModel({
+      ...files,
+      cfgText,
+      signal,
+      ...(jar && { jar: { jar } }),
+      ...(watches.length > 0 && { watches }),
+    });
     const code = await bind?.(loaded.signature);
     return { title: files.name, target, files, loaded, code, binding, close };
   } catch (error) {
@@ -67,7 +73,13 @@ async function findFiles(
   { path, cfg, libraries }: Pick<Target, 'path' | 'cfg' | 'libraries'>,
   { cwd, community, onFiles }: ModelOptions,
 ): Promise<SpecFiles> {
-  const files = await specFiles({ spec: path, from: cwd, libraries, community, ...(cfg && { cfg }) });
+  const files = await specFiles({
+    spec: path,
+    from: cwd,
+    libraries,
+    community,
+    ...(cfg && { cfg }),
+  });
   onFiles?.([files.cfg, ...specClosure(files.module, files.libraryPaths).files]);
   return { ...files, libraryPaths: [...new Set(files.libraryPaths)] };
 }
@@ -77,7 +89,11 @@ async function openSpec(target: Target, options: ModelOptions): Promise<Sources>
   const { exec: command } = target;
   if (command === undefined) return { files, close: () => Promise.resolve() };
   // All that is known of an adapter's sources is the files that its command names.
-  options.onFiles?.(commandWords(command).map((word) => resolve(options.cwd, word)).filter(isFile));
+  options.onFiles?.(
+    commandWords(command)
+      .map((word) => resolve(options.cwd, word))
+      .filter(isFile),
+  );
   const { openAdapter } = await import('../../replay/exec/withAdapter.ts');
   const { execCode } = await import('../code/execCode.ts');
   const { adapter, bound, close } = await openAdapter({ ...options, command, files });
@@ -104,7 +120,11 @@ async function openBinding(target: Target, options: ModelOptions): Promise<Sourc
   const { path, cfg, seed = 1 } = target;
   const { cwd, signal } = options;
   if (target.exec !== undefined)
-    throw new UsageError('exec-spec', '--exec replaces a binding', 'Give the root .tla file instead.');
+    throw new UsageError(
+      'exec-spec',
+      '--exec replaces a binding',
+      'Give the root .tla file instead.',
+    );
   requireFile(path, 'binding', 'Give the file that exports what defineBinding returns.');
   options.onFiles?.(codeClosure(path).files);
   signal.throwIfAborted();

@@ -11,7 +11,10 @@ function realPath(path: string): string {
 }
 
 /** The real path of `file`, which is relative to `cwd` and must be inside `root`. */
-export function projectPath(file: string, { cwd, root }: { readonly cwd: string; readonly root: string }): string {
+export function projectPath(
+  file: string,
+  { cwd, root }: { readonly cwd: string; readonly root: string },
+): string {
   if (/\p{Cc}/u.test(file)) throw new Error('A file name cannot contain control characters.');
   const given = resolve(cwd, file);
   const path = join(realPath(dirname(given)), basename(given));

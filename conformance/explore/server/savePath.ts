@@ -1,10 +1,10 @@
 // Saves a path of the explorer as an ITF trace or a vitest test.
 
 import { realpathSync } from 'node:fs';
-import { dirname, relative, sep } from 'node:path';
+import { dirname, relative, resolve, sep } from 'node:path';
 import { projectRoot } from '../../model/specFiles.ts';
-import type { ExplorerApi } from '../api.ts';
-import { regressionTest } from '../code/regressionTest.ts';
+import type { ExplorerApi, NodeId } from '../api.ts';
+import { codeTest, specTest } from '../code/regressionTest.ts';
 import type { Explorer } from '../model/explorer.ts';
 import type { OpenModel } from './openModel.ts';
 import { projectPath, writeNewFile } from './projectFile.ts';
@@ -24,29 +24,45 @@ const fileNames = {
 };
 
 /** `file` is relative to the directory in which the command runs. */
-export async function savePath(request: SaveRequest, context: SaveContext): Promise<{ file: string }> {
-  const { format, file } = request;
+export async function savePath(
+  request: SaveRequest,
+  context: SaveContext,
+): Promise<{ file: string }> {
+  const { node, format, file } = request;
   const { explorer, cwd } = context;
   const { pattern, ending } = fileNames[format];
   if (!pattern.test(file)) throw new Error(`The file name must end in ${ending}.`);
   const path = projectPath(file, { cwd, root: projectRoot(cwd) });
-  const { text: itf } = await explorer.save({ ...request, format: 'itf' });
-  writeNewFile(path, format === 'itf' ? itf! : testText(itf!, path, context));
+  writeNewFile(path, format === 'itf' ? explorer.itf(node) : testText(node, path, context));
   return { file: relative(realpathSync(cwd), path) };
 }
 
-function testText(itf: string, path: string, { model, cwd }: SaveContext): string {
+/** Tests the code, unless there is none or the spec itself fails on the path. */
+function testText(node: NodeId, path: string, { explorer, model, cwd }: SaveContext): string {
   const { target, files, binding, title } = model;
+  const { exec, seed, constants, invariants } = target;
+  const { allowed, violations } = explorer.verdict(node);
+  if (allowed === 0 || constants !== undefined || invariants !== undefined)
+    throw new Error(
+      'A test must begin in an initial state of the cfg as it is written. Save this path as ITF.',
+    );
   const near = (file: string): string => {
-    const way = relative(dirname(path), realpathSync(file)).replaceAll(sep, '/');
+    const way = relative(dirname(path), realpathSync(resolve(cwd, file))).replaceAll(sep, '/');
     return way.startsWith('../') ? way : `./${way}`;
   };
-  return regressionTest({
-    title,
-    itf,
-    code: binding
-      ? { module: near(target.path), exportName: binding.exportName }
-      : { spec: near(files.module), exec: target.exec!, cwd: near(cwd) },
-    options: { model: near(files.cfg) },
-  });
+  const spec = near(files.module);
+  const libraries = files.libraryPaths.map(near);
+  const options = { model: near(files.cfg), ...(libraries.length > 0 && { libraries }) };
+  const code = binding
+    ? { module: near(target.path), exportName: binding.exportName }
+    : exec && { spec, exec, cwd: near(cwd) };
+  if (code && violations.length === 0)
+    return codeTest({
+      title,
+      code,
+      itf: explorer.itf(node),
+      options: { ...options, ...(seed !== undefined && { seed }) },
+    });
+  const steps = explorer.pathTo(node).map(({ action, args, state }) => ({ action, args, state }));
+  return specTest({ title, spec, steps, violations, options });
 }

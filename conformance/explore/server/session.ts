@@ -1,7 +1,15 @@
 // The explorer that the server presents: one model at a time, replaced when its files change or a
 // scenario needs another. A model that fails to load never replaces the one in use.
 
-import type { Evaluation, ExplorerApi, NodeId, NodeView, Overview, Path, SearchResult } from '../api.ts';
+import type {
+  Evaluation,
+  ExplorerApi,
+  NodeId,
+  NodeView,
+  Overview,
+  Path,
+  SearchResult,
+} from '../api.ts';
 import { Explorer } from '../model/explorer.ts';
 import type { Scenario, Target } from '../results/target.ts';
 import { errorText } from './errorText.ts';
@@ -33,7 +41,8 @@ const pollMs = 150;
 const waitMsMax = 20_000;
 const staleText = 'The model was reloaded, so this step must be taken again.';
 
-export const haveSameModel = (a: Scenario, b: Scenario | undefined): boolean => JSON.stringify(a.target) === JSON.stringify(b?.target);
+export const haveSameModel = (a: Scenario, b: Scenario | undefined): boolean =>
+  JSON.stringify(a.target) === JSON.stringify(b?.target);
 
 export class Session implements ExplorerApi {
   #current!: Revision;
@@ -69,7 +78,10 @@ export class Session implements ExplorerApi {
   async overview({ wait }: Request<'overview'>): Promise<Overview> {
     if (wait?.revision === this.#current.number && wait.error === this.#error) await this.#change();
     const [{ explorer, number }, error] = [this.#current, this.#error];
-    const scenarios = this.options.scenarios.map(({ title, description }) => ({ title, description }));
+    const scenarios = this.options.scenarios.map(({ title, description }) => ({
+      title,
+      description,
+    }));
     const overview = await explorer.overview();
     const watches = [...new Set([...overview.watches, ...(this.#scenario?.watches ?? [])])];
     return { ...overview, revision: number, error, scenarios, watches };
@@ -82,12 +94,16 @@ export class Session implements ExplorerApi {
       if (!haveSameModel(scenario, this.#scenario))
         await this.#replace(scenario, new WatchedFiles());
       this.#scenario = scenario;
-      return this.#ask(async ({ explorer }) => this.#publicPath(await explorer.importPath(scenario)));
+      return this.#ask(async ({ explorer }) =>
+        this.#publicPath(await explorer.importPath(scenario)),
+      );
     });
   }
 
   follow({ from, keys }: Request<'follow'>): Promise<Path> {
-    return this.#ask(async ({ explorer }) => this.#publicPath(await explorer.follow({ from: this.#localId(from), keys })));
+    return this.#ask(async ({ explorer }) =>
+      this.#publicPath(await explorer.follow({ from: this.#localId(from), keys })),
+    );
   }
 
   view({ node }: Request<'view'>): Promise<NodeView> {
@@ -95,11 +111,15 @@ export class Session implements ExplorerApi {
   }
 
   successors(request: Request<'successors'>): ReturnType<ExplorerApi['successors']> {
-    return this.#ask(({ explorer }) => explorer.successors({ ...request, node: this.#localId(request.node) }));
+    return this.#ask(({ explorer }) =>
+      explorer.successors({ ...request, node: this.#localId(request.node) }),
+    );
   }
 
   evaluate({ expression, nodes }: Request<'evaluate'>): Promise<readonly Evaluation[]> {
-    return this.#ask(({ explorer }) => explorer.evaluate({ expression, nodes: nodes.map((node) => this.#localId(node)) }));
+    return this.#ask(({ explorer }) =>
+      explorer.evaluate({ expression, nodes: nodes.map((node) => this.#localId(node)) }),
+    );
   }
 
   search(request: Request<'search'>): Promise<SearchResult> {
@@ -111,7 +131,9 @@ export class Session implements ExplorerApi {
 
   save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
     const { cwd } = this.options;
-    return this.#ask(({ explorer, model }) => savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }));
+    return this.#ask(({ explorer, model }) =>
+      savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }),
+    );
   }
 
   /** Discards the answer if a reload came between, because that stops the code in mid-step. */
@@ -136,14 +158,23 @@ export class Session implements ExplorerApi {
     return { ...path, steps: path.steps.map((step) => ({ ...step, node: base + step.node })) };
   }
 
-  async #load(number: number, scenario: Scenario | undefined, watched: WatchedFiles): Promise<Revision> {
+  async #load(
+    number: number,
+    scenario: Scenario | undefined,
+    watched: WatchedFiles,
+  ): Promise<Revision> {
     const model = await openModel((scenario ?? this.options).target, {
       ...this.options,
       signal: AbortSignal.any([this.options.signal, this.#closed.signal]),
       onFiles: (files) => watched.add(files),
     });
     const scenarios = this.options.scenarios.filter((each) => haveSameModel(each, scenario));
-    const explorer = new Explorer({ ...model.loaded, title: model.title, code: model.code, scenarios });
+    const explorer = new Explorer({
+      ...model.loaded,
+      title: model.title,
+      code: model.code,
+      scenarios,
+    });
     return { number, model, explorer, watched, ready: Promise.resolve() };
   }
 

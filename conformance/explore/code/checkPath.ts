@@ -1,0 +1,32 @@
+import { dirname } from 'node:path';
+import { specFiles } from '../../model/specFiles.ts';
+import { ConformanceError } from '../../vitest/conformanceError.ts';
+import type { ReplayTraceOptions } from '../../vitest/replayTrace.ts';
+import { testFile } from '../../vitest/testFile.ts';
+import type { GivenStep, PathVerdict } from '../model/givenPath.ts';
+
+/**
+ * Follows one path through a spec, without code or model checking. `spec` is relative to the test
+ * file, and values are TLA+ text. If the spec rejects a state, the actions alone are followed too,
+ * so that an unrelated edit does not hide a violation. Liveness is not checked.
+ */
+export async function checkPath(
+  spec: string,
+  steps: readonly GivenStep[],
+  { model, libraries = [] }: Omit<ReplayTraceOptions, 'seed'> = {},
+): Promise<PathVerdict> {
+  if (steps.length === 0) throw new ConformanceError('the path is empty: nothing was checked');
+  const { loadExplorerModel } = await import('../model/loadModel.ts');
+  const { Explorer } = await import('../model/explorer.ts');
+  const from = dirname(testFile());
+  const loaded = await loadExplorerModel(
+    await specFiles({ spec, from, libraries, ...(model && { cfg: model }) }),
+  );
+  const explorer = new Explorer({ ...loaded, title: spec });
+  const follow = async (given: readonly GivenStep[]): Promise<PathVerdict> =>
+    explorer.verdict((await explorer.importPath({ steps: given })).steps.at(-1)!.node);
+  const { allowed, violations } = await follow(steps);
+  if (allowed === steps.length) return { allowed, violations };
+  const loose = await follow(steps.map((step, i) => (i < allowed ? step : { ...step, state: {} })));
+  return { allowed, violations: [...new Set([...violations, ...loose.violations])] };
+}

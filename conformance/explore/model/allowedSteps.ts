@@ -1,0 +1,81 @@
+// What the spec allows the code to do, by replay's rules. Running code with hidden variables may be
+// in any state that the same calls reach and that looks the same, not only in the path's own.
+
+import type { CodeResult, ModelSignature, RunningTraits } from './codeSide.ts';
+import type { PartialState, State } from './compiled.ts';
+import { matchingSteps, type Pattern } from './matchPath.ts';
+import type { Model, Step } from './model.ts';
+import { resultHash } from './stepKey.ts';
+import type { TreeNode } from './tree.ts';
+
+const possibleStatesMax = 1_000;
+
+export class AllowedSteps {
+  readonly parameterNames: ModelSignature['parameterNames'];
+  readonly #possible = new Map<TreeNode, readonly State[]>();
+
+  constructor(
+    private readonly model: Model,
+    private readonly running: RunningTraits | undefined,
+  ) {
+    this.parameterNames = (running ?? model.data).parameterNames;
+  }
+
+  /** The call that the code receives for a step, with any result. */
+  callOf({ action, args, picked }: Step): Pattern {
+    const names = this.model.hasAction(action) ? (this.parameterNames[action!] ?? []) : [];
+    const all = [...args, ...picked];
+    return {
+      action,
+      args: names.flatMap((name) => all.find((each) => each.name === name) ?? []),
+      state: this.model.data.variables.map(() => undefined),
+    };
+  }
+
+  /** The steps that fit, from every state in which the code may be. */
+  matching(node: TreeNode | undefined, pattern: Pattern): ReturnType<typeof matchingSteps> {
+    const all = this.#states(node).map((from) => matchingSteps(this.model, from, pattern));
+    return {
+      steps: all.flatMap(({ steps }) => steps),
+      doubt: all.find(({ doubt }) => doubt)?.doubt,
+    };
+  }
+
+  /** Whether running code may leave the path at `node` in this way. */
+  allowsLeaving(
+    { parent, step }: TreeNode,
+    instead: CodeResult['instead'],
+    state: PartialState,
+  ): boolean {
+    if (this.running === undefined || instead === undefined || step.isForeign) return false;
+    const call = this.callOf(step);
+    const expected = instead === false ? call : this.#visible(step);
+    const lacksStep = (from: State | undefined): boolean => {
+      const { steps, doubt } = matchingSteps(this.model, from, expected);
+      return steps.length === 0 && doubt === undefined;
+    };
+    if (!this.running.refines && !this.#states(parent).some(lacksStep)) return false;
+    if (instead === false) return true;
+    return this.matching(parent, { ...call, action: parent && instead, state }).steps.length > 0;
+  }
+
+  #visible(step: Step): Pattern {
+    const state = this.model.data.variables.map((name, i) =>
+      this.running!.hidden.includes(name) ? undefined : step.state[i],
+    );
+    return { ...this.callOf(step), state };
+  }
+
+  #states(node: TreeNode | undefined): readonly (State | undefined)[] {
+    if (node === undefined || !this.running?.hidden.length) return [node?.step.state];
+    const missing: TreeNode[] = [];
+    for (let at: TreeNode | undefined = node; at && !this.#possible.has(at); at = at.parent)
+      missing.push(at);
+    for (const each of missing.reverse()) {
+      const steps = [each.step, ...this.matching(each.parent, this.#visible(each.step)).steps];
+      const distinct = new Map(steps.map((step) => [resultHash(step), step.state]));
+      this.#possible.set(each, [...distinct.values()].slice(0, possibleStatesMax));
+    }
+    return this.#possible.get(node)!;
+  }
+}
