@@ -8,14 +8,15 @@ import type { Consistency } from './consistency.ts';
 import { readHistoryFile } from './file/historyFile.ts';
 import type { HistoryResult, HistoryVerdict } from './linearizability.ts';
 import type { Model } from './model.ts';
-import { FAIL, operationsOf } from './columns.ts';
+import { FAIL } from './columns.ts';
 import type { Columns, Suggested } from './columns.ts';
 import { HistoryFileError } from './file/lineReader.ts';
 import { printable } from './printable.ts';
 import { showValue } from './interner.ts';
-import { nowMs } from './turns.ts';
+import { inTurns, nowMs } from './turns.ts';
 import { HistoryError, ModelLimit, OperationError } from './operation.ts';
-import type { TimelineOptions, Band } from './why/timeline.ts';
+import type { Band } from './timeline/data.ts';
+import type { TimelineOptions } from './timeline/timelineHtml.tsx';
 import type { Operation } from './operation.ts';
 
 /** A model built for one history, with remarks for the report. */
@@ -48,7 +49,7 @@ export interface LinearizeOptions {
   /** Receives provisional results, for use if a custom model never returns. */
   readonly known?: (result: FileResult) => void;
   /** Draws a timeline of each file. */
-  readonly timeline?: Omit<TimelineOptions, 'title'>;
+  readonly timeline?: Omit<TimelineOptions, 'title' | 'model'>;
 }
 
 /** The result of checking one history file. */
@@ -167,7 +168,8 @@ async function checkFile(
   const { limitMs, maxMemoryBytes, signal, known } = options;
   const sofar = (result: HistoryResult): void =>
     known?.({ ...result, file, model: model.name, seconds: (nowMs() - begin) / 1000 });
-  sofar({ ...inconclusive(columns, slow), spent: 'time' });
+  const unfinished: HistoryResult = { ...inconclusive(columns, slow), spent: 'time' };
+  sofar(unfinished);
   let violation: HistoryResult | undefined;
   const settings = {
     ...(limitMs === undefined ? {} : { limitMs }),
@@ -179,7 +181,9 @@ async function checkFile(
       sofar(found);
     },
   };
+  let checkedColumns = columns;
   const result = await whateverTexts(columns, model, (all) => {
+    checkedColumns = all;
     return checkHistory(all, model, consistency, settings);
   }).catch((cause: unknown) => {
     // Explaining a violation tries further steps, and a failure in those does not undo it.
@@ -206,18 +210,32 @@ async function checkFile(
     seconds,
   };
   if (options.timeline === undefined) return checked;
-  const { timelineHtml } = await import('./why/timeline.ts');
+  // Restarts the caller's watchdog. A provisional `ok` would hide later histories in the file.
+  sofar(result.verdict === 'violation' ? result : unfinished);
+  const timeline = await draw(checkedColumns, checked, { model, consistency }, options);
+  return { ...checked, timeline };
+}
+
+/** After a violation, the watchdog of a custom model allows two seconds at most. */
+const watchedDrawingMs = 1000;
+
+async function draw(
+  columns: Columns,
+  result: FileResult,
+  { model, consistency }: { readonly model: Model; readonly consistency: Consistency },
+  { timeline, name = result.file, limitMs = Infinity, known, signal }: LinearizeOptions,
+): Promise<string> {
+  const { orderLimitMs, timelineData } = await import('./timeline/timelineData.ts');
+  const { timelinePage } = await import('./timeline/timelineHtml.tsx');
   const { describing } = await import('./why/explain.ts');
-  const history = operationsOf(columns);
-  return {
-    ...checked,
-    timeline: timelineHtml(history, result, {
-      ...options.timeline,
-      bands: bandsFrom(columns, options.timeline.bands ?? []),
-      title: name,
-      describe: describing(model),
-    }),
-  };
+  const isWatched = known !== undefined && limitMs !== Infinity && result.verdict === 'violation';
+  const work = timelineData(columns, result, {
+    bands: bandsFrom(columns, timeline?.bands ?? []),
+    describe: timeline?.describe ?? (model.describe && describing(model)),
+    model: consistency.kind === 'linearizable' ? model : undefined,
+    limitMs: Math.min(limitMs / 2, isWatched ? watchedDrawingMs : orderLimitMs),
+  });
+  return timelinePage(await inTurns(work, signal), result, { ...timeline, title: name });
 }
 
 /** What the level asks has to stand in the file. */

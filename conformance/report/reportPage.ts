@@ -131,7 +131,7 @@ export interface ShownHistory {
   readonly title: string;
   readonly verdict: string;
   readonly reason?: string;
-  /** A standalone HTML timeline (as timelineHtml makes it), embedded sandboxed. */
+  /** A page from `timelineHtml`, whose content the report embeds; empty if there is none. */
   readonly timeline: string;
 }
 

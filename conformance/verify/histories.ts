@@ -8,7 +8,7 @@ import { edgeTours, pathTree } from '../graph/tour.ts';
 import { kv } from '../history/models/kv.ts';
 import type { HistoryResult } from '../history/linearizability.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
-import { timelineHtml } from '../history/why/timeline.ts';
+import { timelineHtml } from '../history/timeline/timelineHtml.tsx';
 import type { Operation } from '../history/operation.ts';
 import { historyOf } from '../history/operation.ts';
 import { BehaviourRunner, lineOf } from '../replay/pure/behaviours.ts';
@@ -202,7 +202,7 @@ class Checking {
 
   private show(operations: readonly Operation[], checked: HistoryResult): void {
     const title = `${this.model}, behaviour ${this.behaviours}`;
-    const timeline = timelineHtml(operations, checked, { title });
+    const timeline = timelineHtml(operations, checked, { title, model: kv });
     const { verdict, reason } = checked;
     this.shown.push({ title, verdict, ...(reason === undefined ? {} : { reason }), timeline });
   }

@@ -33,7 +33,7 @@ export function InlineScript({ script }: { readonly script: string }): VNode {
   return <script dangerouslySetInnerHTML={{ __html: inlined(script) }} />;
 }
 
-export function JsonData({ id, value }: { readonly id: string; readonly value: unknown }): VNode {
+export function JsonData({ id, value }: { readonly id?: string; readonly value: unknown }): VNode {
   const json = JSON.stringify(value).replaceAll('<', '\\u003c');
   return <script type="application/json" id={id} dangerouslySetInnerHTML={{ __html: json }} />;
 }

@@ -10,7 +10,7 @@ import { linearizeEach } from '../../history/linearizeFiles.ts';
 import type { FileResult, LinearizeOptions } from '../../history/linearizeFiles.ts';
 import type { Model } from '../../history/model.ts';
 import { HistoryError } from '../../history/operation.ts';
-import type { Band } from '../../history/why/timeline.ts';
+import type { Band } from '../../history/timeline/data.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { isOfTransactions } from '../../history/consistency.ts';
 import type { SpecFlags } from './specFlags.ts';

@@ -63,6 +63,12 @@ export class Decision {
     return this.#search;
   }
 
+  /** The rows of the best order that the search has found. */
+  bestRows(): number[] {
+    const { rows } = this.#spans?.partition ?? this.partition;
+    return Array.from(this.#search?.best ?? [], (op) => rows[op] as number);
+  }
+
   /** Goes on for about `steps` steps of search. */
   *run(steps: number): Turns<SearchVerdict> {
     if (this.#quick !== undefined) return this.#quick;

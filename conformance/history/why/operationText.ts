@@ -10,12 +10,17 @@ const counting = new Set(['increment', 'decrement']);
 
 /** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */
 export function operationText(operation: Operation): string {
-  const { op, key, value, result, process, invoke, status } = operation;
+  const { process, invoke } = operation;
   const end = operation.return === null ? '?' : operation.return;
+  return callText(operation) + printable(` by ${process} [${invoke},${end}]`);
+}
+
+/** Formats an operation without its process and times. */
+export function callText({ op, key, value, result, status }: Operation): string {
   const name = key === null || key === undefined ? op : `${op} ${showValue(key)}`;
   const wrote = value === null || value === undefined ? '' : ` ${showValue(value)}`;
   const saw = status === 'info' ? '' : ` = ${showValue(result)}`;
   const silent = (result ?? null) === null && (wrote !== '' || counting.has(op));
   const blank = silent || answerless.has(op) || status === 'fail';
-  return printable(`${name}${wrote}${blank ? '' : saw} by ${process} [${invoke},${end}]`);
+  return printable(`${name}${wrote}${blank ? '' : saw}`);
 }

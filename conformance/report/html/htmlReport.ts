@@ -115,12 +115,13 @@ function policy(scripts: readonly string[]): string {
 }
 
 function document(
-  { title, verdict, facts, counterexamples = [] }: ReportPage,
+  { title, verdict, facts, counterexamples = [], histories = [] }: ReportPage,
   sections: readonly Section[],
   bodies: readonly Markup[],
 ): Markup {
-  const scripts =
-    counterexamples.length === 0 ? [pageScript] : [pageScript, browserScript('traces')];
+  const scripts = [pageScript];
+  if (counterexamples.length > 0) scripts.push(browserScript('traces'));
+  if (histories.length > 0) scripts.push(browserScript('timeline'));
   const links = sections.map(
     ({ id, title: name, count }) =>
       markup`<li><a href="#${id}">${name} <span class="count">${count}</span></a></li>`,

@@ -2,6 +2,7 @@
  * The look of the report: one accent colour, grey for what is quiet, red and green for verdicts
  * alone; phone and wide, dark and light.
  */
+import { timelineStyle } from '../../history/timeline/style.ts';
 import { theme } from '../../viewer/theme.ts';
 import { traceStyle } from '../trace/traceStyle.ts';
 
@@ -90,8 +91,9 @@ const graphs = `
 .states ol{list-style:none;margin:.75rem 0 0;padding:0;display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,17rem),1fr));gap:1rem 1.5rem;max-height:28rem;overflow:auto}
 .states h4{margin:0}.picked ul{margin:.75rem 0 0;padding:0;list-style:none;font-size:.9rem}.picked h5{margin:.9rem 0 0;font-size:.82rem;color:var(--muted);font-weight:500}
 .picked li button{border:0;padding:.1rem 0;background:none;color:var(--accent)}
-iframe{width:100%;border:1px solid var(--line);border-radius:8px;background:var(--paper);resize:vertical;display:block}
-@media print{nav,.controls,.trace-controls,.filters{display:none}.canvas,pre{max-height:none}}
+@media print{nav,.controls,.trace-controls,.tl-controls,.filters{display:none}.canvas,pre{max-height:none}}
 `;
 
-export const pageStyle = [theme, base, tables, articles, traceStyle, graphs].join('');
+export const pageStyle = [theme, base, tables, articles, traceStyle, timelineStyle, graphs].join(
+  '',
+);

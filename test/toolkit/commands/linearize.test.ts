@@ -112,8 +112,8 @@ describe('bisim linearize', () => {
 
     const { timeline } = await linearizeFile(path, { model: told, timeline: {} });
 
-    expect(timeline).toContain('<title>get, said the model</title>');
-    expect(timeline).toContain('<li>put, said the model</li>');
+    expect(timeline).toContain('<code>get, said the model</code>');
+    expect(timeline).toContain('<code>put, said the model</code>');
   });
 
   it('refuses an empty history and a torn one, unless told to recover', async () => {

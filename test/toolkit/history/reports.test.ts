@@ -144,7 +144,7 @@ describe('timelineHtml', () => {
     expect(html).not.toContain('<b>');
     expect(html).toContain('partition');
     expect(html).toContain('bisim linearize h.jsonl');
-    expect(html).toContain('400 operations drawn, 604 of the history left out');
+    expect(html).toContain('a history of 1004 operations');
     expect(html.length).toBeLessThan(200_000);
   });
 
@@ -153,7 +153,7 @@ describe('timelineHtml', () => {
       done(i % 3, ['put', i, null], [10 + 2 * i, 11 + 2 * i]),
     );
     const html = timelineHtml(history, checkLinearizable(history, kv), { title: 'run 8' });
-    expect(html).toContain('Time 10 to 810. 400 operations drawn, 500 of the history left out');
-    expect(html.match(/<rect /g)).toHaveLength(400);
+    expect(html).toContain('(client 0, time 10 to 11)');
+    expect(html.match(/class="tl-bar/g)?.length).toBeLessThan(20);
   });
 });

@@ -70,8 +70,7 @@ describe.skipIf(executablePath === undefined)(
         expect(top, id).toBeLessThan(900);
         expect(await page.locator(`#${id} h2`).isVisible()).toBe(true);
       }
-      const timeline = page.frameLocator('#histories iframe').first();
-      expect(await timeline.locator('svg .involved').count()).toBe(2);
+      expect(await page.locator('#histories .tl-bar.tl-involved').count()).toBe(2);
       expect(await page.locator('#coverage').innerText()).toMatch(/never reached/);
       expect(heard).toEqual([]);
       expect(requested.filter((url) => !/^(file|about):/.test(url))).toEqual([]);
@@ -175,9 +174,6 @@ describe.skipIf(executablePath === undefined)(
         const page = await opened(fullOutcome(mark));
         expect(await page.evaluate(query), mark).toEqual(names);
         expect(await page.evaluate(attributes), mark).toBe(links);
-        for (const frame of page.frames().slice(1)) {
-          expect(await frame.evaluate('document.scripts.length').catch(() => 0), mark).toBe(0);
-        }
         expect(heard, mark).toEqual([]);
         expect(
           requested.filter((url) => !/^(file|about):/.test(url)),

@@ -33,7 +33,7 @@ const hostile = fc.oneof(
 const elements = new Set(
   (
     'a article body button circle code dd del details div dl dt footer g h1 h2 h3 h4 head ' +
-    'header html iframe input ins li line main mark meta nav ol output p path pre rect script ' +
+    'header html input ins li line main mark meta nav ol output p path pre rect script ' +
     'section span style summary svg table tbody td text th thead title tr ul'
   ).split(' '),
 );
@@ -43,7 +43,7 @@ function remainder(html: string): string {
   const own = html
     .replace(/^<!doctype html>/, '')
     .replace(/<style>[^<]*<\/style>/, '')
-    .replace(/<script type="application\/json" id="[\w-]+">[^<]*<\/script>/g, '')
+    .replace(/<script type="application\/json"( id="[\w-]+")?>[^<]*<\/script>/g, '')
     .replace(/<script>[^]*<\/script>\n<\/body>/, '');
   return own.replace(
     /<\/?([a-z][a-z0-9]*)((?:\s+[a-zA-Z][a-zA-Z0-9-]*(?:="[^"<]*")?)*)\s*\/?>/g,
@@ -76,7 +76,7 @@ describe('the report', () => {
     const { signal } = new AbortController();
     const outcome = await linearize({ ...asked, cwd: process.cwd(), signal });
     const html = await htmlReport(outcome);
-    expect(html.match(/&#60;g class=&#34;involved&#34;/g)).toHaveLength(3);
+    expect(html.match(/class="tl-bar [^"]*tl-involved/g)).toHaveLength(3);
   });
 
   it('says once what many checks were skipped for', async () => {

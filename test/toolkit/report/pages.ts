@@ -1,5 +1,5 @@
 /** Pages for the tests of the report: one with every section, and one of any texts whatever. */
-import { timelineHtml } from '../../../conformance/history/why/timeline.ts';
+import { timelineHtml } from '../../../conformance/history/timeline/timelineHtml.tsx';
 import type { HistoryResult } from '../../../conformance/history/linearizability.ts';
 import type { Operation } from '../../../conformance/history/operation.ts';
 import type { Outcome, ReportCase } from '../../../conformance/report/outcome.ts';

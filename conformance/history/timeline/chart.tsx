@@ -1,0 +1,152 @@
+/** Draws the visible operations, one row per client, with the order's points joined by a line. */
+import type { VNode } from 'preact';
+import { listedMax, whoAndWhen } from './explanation.tsx';
+import type { Facts } from './explanation.tsx';
+import type { Bar, Layout } from './layout.ts';
+import { visibleBands, visibleRows, visibleTicks } from './scene.ts';
+import type { SceneRow } from './scene.ts';
+import { orderOf, outcomeOf } from './selection.ts';
+import { clamp, toScreen } from './viewport.ts';
+import type { Viewport } from './viewport.ts';
+
+interface ChartProps {
+  readonly facts: Facts;
+  readonly layout: Layout;
+  readonly view: Viewport;
+  readonly selected: number;
+  readonly onSelect: (operation: number) => void;
+}
+
+const rowHeight = 34;
+const barHeight = 22;
+const lineHeight = 17;
+
+const topOf = (index: number): number => 9 + index * rowHeight;
+const px = (value: number): string => `${Math.round(value)}px`;
+/** Clips a position, so that the label of a long bar stays in sight. */
+const clipped = (view: Viewport, x: number): number => clamp(toScreen(view, x), -3, view.width + 3);
+
+export function Chart(props: ChartProps): VNode {
+  const { facts, layout, view, selected } = props;
+  const pinned = new Set([selected, ...[...facts.offenders.keys()].slice(0, listedMax)]);
+  const rows = visibleRows(layout, view, pinned);
+  const bands = visibleBands(facts.data.bands, layout, view);
+  const lines = 1 + Math.max(0, ...bands.map(({ line }) => line + 1));
+  return (
+    <>
+      <div class="tl-axis" style={{ height: px(lines * lineHeight + 4) }}>
+        <span>client</span>
+        <div style={{ width: px(view.width) }}>
+          {visibleTicks(layout, view).map(({ x, text }) => (
+            <span style={{ left: px(x), top: '2px' }}>{text}</span>
+          ))}
+          {bands.map(({ left, label, line }) => (
+            <span class="warn" style={{ left: px(left), top: px((line + 1) * lineHeight + 3) }}>
+              {label}
+            </span>
+          ))}
+        </div>
+      </div>
+      <div class="tl-rows">
+        <div class="tl-clients">
+          {rows.map(({ row }) => {
+            const name =
+              row === undefined ? 'others' : facts.data.clients[layout.rows[row] as number];
+            return <div title={name}>{name}</div>;
+          })}
+        </div>
+        <div class="tl-plot" style={{ width: px(view.width), height: px(topOf(rows.length)) }}>
+          <svg aria-hidden="true">
+            {bands.map(({ left, right }) => (
+              <rect class="tl-band" x={left} width={right - left} height="100%" />
+            ))}
+            <Lines {...props} rows={rows} />
+          </svg>
+          {rows.flatMap(({ bars }, index) =>
+            bars.map((bar) => (
+              <OperationBar key={bar.operation} {...props} bar={bar} top={topOf(index)} />
+            )),
+          )}
+        </div>
+      </div>
+    </>
+  );
+}
+
+function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: number }): VNode {
+  const { facts, view, bar, top, selected, onSelect } = props;
+  const { data, offenders } = facts;
+  const { operation } = bar;
+  const offender = offenders.get(operation);
+  const left = clipped(view, bar.left);
+  const width = clipped(view, bar.right) - left;
+  const isNarrow = width < 32;
+  const point = toScreen(view, bar.point);
+  const classes = [
+    `tl-bar tl-${outcomeOf(data, operation)}`,
+    !Number.isNaN(point) && 'tl-ordered',
+    offender && (offender.isInvolved ? 'tl-involved' : 'tl-others'),
+    operation === selected && 'tl-selected',
+  ];
+  return (
+    <>
+      <div
+        class={classes.filter(Boolean).join(' ')}
+        style={{ left: px(left), top: px(top), width: px(width) }}
+        title={`${data.label[operation]} (${whoAndWhen(data, operation)})`}
+        onClick={() => onSelect(operation)}
+      >
+        {offender && !isNarrow && <span class="tl-number">{offender.number}</span>}
+        {data.label[operation]}
+      </div>
+      {offender?.isInvolved && isNarrow && (
+        <span class="tl-number" style={{ left: px(left + width + 7), top: px(top + 3) }}>
+          {offender.number}
+        </span>
+      )}
+      {point >= 0 && point <= view.width && (
+        <span class="tl-dot" style={{ left: px(point), top: px(top) }} />
+      )}
+    </>
+  );
+}
+
+function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNode {
+  const { facts, view, rows, selected } = props;
+  const { data, points } = facts;
+  const paths = { lanes: '', runs: '', tails: '', order: '', refused: '' };
+  const drawn = new Map<number | undefined, { bar: Bar; top: number }>();
+  rows.forEach(({ bars, runs }, index) => {
+    const middle = topOf(index) + barHeight / 2;
+    paths.lanes += `M0 ${middle}H${view.width}`;
+    for (const { left, right } of runs) {
+      paths.runs += `M${Math.floor(left)} ${middle}H${Math.floor(right) + 1}`;
+    }
+    for (const bar of bars) {
+      drawn.set(bar.operation, { bar, top: topOf(index) });
+      if (outcomeOf(data, bar.operation) !== 'info') continue;
+      paths.tails += `M${clipped(view, bar.right)} ${middle}H${view.width}`;
+    }
+  });
+  // Each key has its own order, and only the selected operation's is joined.
+  const { operations = [], refusals = [] } = orderOf(data, selected) ?? {};
+  const at = (x: number, top: number): string => `${Math.round(toScreen(view, x))} ${top}`;
+  for (const { bar, top } of drawn.values()) {
+    if (data.key[bar.operation] !== data.key[selected]) continue;
+    const from = drawn.get(operations[(points.step[bar.operation] as number) - 1]);
+    if (from) paths.order += `M${at(from.bar.point, from.top)}L${at(bar.point, top)}`;
+  }
+  const [last, blocked] = [drawn.get(operations.at(-1)), drawn.get(refusals[0]?.operation)];
+  if (last && blocked) {
+    const x = (Math.max(last.bar.point, blocked.bar.left) + blocked.bar.right) / 2;
+    const edge = blocked.top + (blocked.top < last.top ? barHeight : 0);
+    paths.refused = `M${at(last.bar.point, last.top)}L${at(x, edge)}`;
+  }
+  return (
+    <>
+      {Object.entries(paths).map(([name, path]) => (
+        <path class={`tl-${name}`} d={path} />
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,176 @@
+/** The timeline's inputs: key, search, zoom, and the chart's pointer and keyboard handling. */
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { TimelineKey } from './data.ts';
+import { leftRange, pan, scrollTo, zoomBy } from './viewport.ts';
+import type { Move, Viewport } from './viewport.ts';
+
+const optionsMax = 200;
+const dragThreshold = 4;
+const sliderSteps = 1000;
+
+interface KeyChoiceProps {
+  readonly keys: readonly TimelineKey[];
+  readonly chosen: number | undefined;
+  readonly onChoose: (key: number | undefined) => void;
+}
+
+export function KeyChoice({ keys, chosen, onChoose }: KeyChoiceProps): VNode {
+  const [filter, setFilter] = useState('');
+  const options = useMemo(() => {
+    const matching = keys
+      .map(({ name, order }, key) => ({ key, name, fails: order?.isComplete === false }))
+      .filter(({ key, name }) => key === chosen || name.includes(filter))
+      .sort((a, b) => Number(b.fails) - Number(a.fails));
+    const listed = matching.filter(({ key }, at) => key === chosen || at < optionsMax);
+    const more = matching.length - listed.length;
+    return (
+      <>
+        {listed.map(({ key, name, fails }) => (
+          <option key={key} value={key}>
+            {fails ? `${name} (violation)` : name}
+          </option>
+        ))}
+        {more > 0 && <option disabled>{more} more: use the filter</option>}
+      </>
+    );
+  }, [keys, chosen, filter]);
+  return (
+    <>
+      <select
+        aria-label="Key"
+        value={chosen ?? 'all'}
+        onChange={({ currentTarget: { value } }) =>
+          onChoose(value === 'all' ? undefined : Number(value))
+        }
+      >
+        <option value="all">All {keys.length} keys</option>
+        {options}
+      </select>
+      {keys.length > optionsMax && (
+        <input
+          type="search"
+          aria-label="Filter keys"
+          placeholder="Filter keys"
+          onInput={({ currentTarget }) => setFilter(currentTarget.value)}
+        />
+      )}
+    </>
+  );
+}
+
+/** `onFind` returns whether anything matched. */
+export function Find({ onFind }: { readonly onFind: (text: string) => boolean }): VNode {
+  const [hasFailed, setFailed] = useState(false);
+  return (
+    <>
+      <input
+        type="search"
+        aria-label="Find an operation"
+        placeholder="Find, then Enter"
+        onKeyDown={({ key, currentTarget }) =>
+          setFailed(key === 'Enter' && !onFind(currentTarget.value))
+        }
+      />
+      <span aria-live="polite">{hasFailed && 'No match'}</span>
+    </>
+  );
+}
+
+interface ZoomProps {
+  readonly view: Viewport;
+  readonly move: Move;
+  readonly zoom: (factor: number) => void;
+  readonly onReset: () => void;
+}
+
+export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
+  const [low, high] = leftRange(view);
+  const step = (high - low) / sliderSteps;
+  const isAllVisible = (high - low) * view.zoom < 1;
+  return (
+    <div class="tl-controls">
+      <button aria-label="Zoom out" onClick={() => zoom(0.5)}>
+        −
+      </button>
+      <button aria-label="Zoom in" onClick={() => zoom(2)}>
+        +
+      </button>
+      <button onClick={() => zoom(0)}>Fit all</button>
+      <button onClick={onReset}>Reset zoom</button>
+      <input
+        type="range"
+        aria-label="Position in the history"
+        max={sliderSteps}
+        disabled={isAllVisible}
+        value={isAllVisible ? 0 : Math.round((view.left - low) / step)}
+        onInput={({ currentTarget: { valueAsNumber } }) =>
+          move((now) => scrollTo(now, low + valueAsNumber * step))
+        }
+      />
+    </div>
+  );
+}
+
+interface SurfaceProps {
+  readonly move: Move;
+  /** The width of the clients' names. */
+  readonly gutter: number;
+  readonly selected: number;
+  /** Returns whether the key was handled. */
+  readonly onKey: (event: KeyboardEvent) => boolean;
+  readonly children: ComponentChildren;
+}
+
+export function Surface({ move, gutter, selected, onKey, children }: SurfaceProps): VNode {
+  const element = useRef<HTMLDivElement>(null);
+  const dragFrom = useRef<number | undefined>(undefined);
+  const anchorOf = ({ clientX }: MouseEvent): number =>
+    clientX - gutter - (element.current?.getBoundingClientRect().left ?? 0);
+  useLayoutEffect(() => {
+    // scrollIntoView would also scroll the report around the chart.
+    const chart = element.current;
+    const top = chart?.querySelector<HTMLElement>('.tl-selected')?.offsetTop;
+    if (!chart || top === undefined) return;
+    const isVisible = top >= chart.scrollTop && top + 60 <= chart.scrollTop + chart.clientHeight;
+    if (!isVisible) chart.scrollTop = top - chart.clientHeight / 2;
+  }, [selected]);
+  return (
+    <div
+      ref={element}
+      class="tl-chart"
+      style={{ '--gutter': `${gutter}px` }}
+      role="application"
+      aria-label="Timeline. Arrow keys select an operation."
+      tabIndex={0}
+      onKeyDown={(event) => {
+        if (event.ctrlKey || event.metaKey || event.altKey) return;
+        if (onKey(event)) event.preventDefault();
+      }}
+      onWheel={(event) => {
+        const { deltaX, deltaY } = event;
+        if (event.ctrlKey || event.metaKey) {
+          move((view) => zoomBy(view, 2 ** (-deltaY / 200), anchorOf(event)));
+        } else if (event.shiftKey || Math.abs(deltaX) > Math.abs(deltaY)) {
+          move((view) => pan(view, deltaX || deltaY));
+        } else return;
+        event.preventDefault();
+      }}
+      onDblClick={(event) => move((view) => zoomBy(view, 4, anchorOf(event)))}
+      onPointerDown={({ clientX }) => (dragFrom.current = clientX)}
+      onPointerUp={() => (dragFrom.current = undefined)}
+      onPointerMove={({ buttons, clientX, pointerId, currentTarget }) => {
+        if (buttons !== 1 || dragFrom.current === undefined) return;
+        const distance = dragFrom.current - clientX;
+        const isDragging = currentTarget.hasPointerCapture(pointerId);
+        if (!isDragging && Math.abs(distance) < dragThreshold) return;
+        // Capturing also keeps the end of a drag from clicking an operation.
+        currentTarget.setPointerCapture(pointerId);
+        dragFrom.current = clientX;
+        move((view) => pan(view, distance));
+      }}
+    >
+      {children}
+    </div>
+  );
+}

@@ -1,0 +1,55 @@
+/** What a timeline page embeds. Operations are stored by column and referred to by index. */
+
+/** An interval to highlight in a timeline, such as a fault or a leader change. */
+export interface Band {
+  readonly from: number;
+  readonly to: number;
+  readonly label: string;
+}
+
+/** An operation that real time allows after the longest legal order, and why it cannot follow. */
+export interface Refusal {
+  readonly operation: number;
+  readonly why: string;
+}
+
+/** A legal order of one key's operations that respects real time. */
+export interface KeyOrder {
+  /** False if the key is not linearizable, so that this is only the longest order found. */
+  readonly isComplete: boolean;
+  readonly operations: readonly number[];
+  /** The initial state, followed by the state after each operation. */
+  readonly states: readonly string[];
+  readonly refusals: readonly Refusal[];
+}
+
+export interface TimelineKey {
+  readonly name: string;
+  readonly order?: KeyOrder;
+}
+
+export const outcomes = ['ok', 'fail', 'info', 'eventual'] as const;
+export type OperationOutcome = (typeof outcomes)[number];
+
+export interface TimelineData {
+  readonly clients: readonly string[];
+  readonly keys: readonly TimelineKey[];
+  readonly label: readonly string[];
+  /** Indexes into `clients`. */
+  readonly client: readonly number[];
+  /** Indexes into `keys`. */
+  readonly key: readonly number[];
+  /** Indexes into `outcomes`. */
+  readonly outcome: readonly number[];
+  readonly invoke: readonly number[];
+  /** Null for an indeterminate operation. */
+  readonly end: readonly (number | null)[];
+  /** The operations that demonstrate the reported violation. */
+  readonly involved: readonly number[];
+  /** The refusals of the reported violation. */
+  readonly refusals: readonly Refusal[];
+  /** The key to show first. Default: all keys. */
+  readonly firstKey?: number | undefined;
+  readonly bands: readonly Band[];
+  readonly notes: readonly string[];
+}

@@ -1,0 +1,148 @@
+/** The text around the chart: the offending operations, the selected one and the legend. */
+import type { VNode } from 'preact';
+import type { KeyOrder, OperationOutcome, TimelineData } from './data.ts';
+import { orderOf, outcomeOf } from './selection.ts';
+import type { Offenders, Points } from './selection.ts';
+
+export interface Facts {
+  readonly data: TimelineData;
+  readonly points: Points;
+  readonly offenders: Offenders;
+}
+
+interface OperationProps {
+  readonly facts: Facts;
+  readonly operation: number;
+}
+
+export const listedMax = 40;
+
+const outcomeNotes: Record<OperationOutcome, string> = {
+  ok: '',
+  fail: 'Failed, so it had no effect. ',
+  info: 'Indeterminate: it may take effect at any time after its call, or never. ',
+  eventual: 'An eventually consistent read, which needs no linearization point. ',
+};
+
+export function whoAndWhen(data: TimelineData, operation: number): string {
+  const client = data.clients[data.client[operation] as number];
+  return `client ${client}, time ${data.invoke[operation]} to ${data.end[operation] ?? '?'}`;
+}
+
+function PlaceInOrder({ facts, operation }: OperationProps): VNode {
+  const { data, points, offenders } = facts;
+  const order = orderOf(data, operation);
+  const step = points.step[operation] as number;
+  const outcome = outcomeOf(data, operation);
+  const refusal =
+    offenders.get(operation) ?? order?.refusals.find((each) => each.operation === operation);
+  if (refusal?.why !== undefined) {
+    return <span class="tl-why">Cannot come next: {refusal.why}</span>;
+  }
+  if (order === undefined || outcome === 'fail' || outcome === 'eventual') {
+    return <span>{outcomeNotes[outcome]}</span>;
+  }
+  const name = order.isComplete ? 'linearization' : 'longest legal order';
+  if (step === -1) return <span>{`${outcomeNotes[outcome]}Not part of the ${name}.`}</span>;
+  return (
+    <span>
+      {outcomeNotes[outcome]}Step {step + 1} of {order.operations.length} in the {name}. State
+      before: <code>{order.states[step]}</code>, after: <code>{order.states[step + 1]}</code>
+    </span>
+  );
+}
+
+export function OperationDetails({ facts, operation }: OperationProps): VNode {
+  return (
+    <div class="tl-details" role="status">
+      <div>
+        <code>{facts.data.label[operation]}</code>{' '}
+        <span class="muted">{whoAndWhen(facts.data, operation)}</span>
+      </div>
+      <PlaceInOrder facts={facts} operation={operation} />
+    </div>
+  );
+}
+
+function lastChange(data: TimelineData, { operations, states }: KeyOrder): string {
+  const operation = operations.findLast((_, step) => states[step] !== states[step + 1]);
+  if (operation === undefined) return '';
+  return `, reached by ${data.label[operation]} (${whoAndWhen(data, operation)})`;
+}
+
+interface ListProps {
+  readonly facts: Facts;
+  readonly onSelect: ((operation: number) => void) | undefined;
+}
+
+export function OffenderList({ facts, onSelect }: ListProps): VNode | null {
+  const { data, offenders } = facts;
+  const all = [...offenders];
+  if (all[0] === undefined) return null;
+  const order = orderOf(data, all[0][0]);
+  const involved = all.filter(([, { isInvolved }]) => isInvolved);
+  const others = all.slice(involved.length);
+  const list = (entries: typeof all): VNode => (
+    <ol>
+      {entries.slice(0, listedMax).map(([operation, { number }]) => (
+        <li key={operation}>
+          <span class="tl-number">{number}</span>
+          <div>
+            {onSelect === undefined ? (
+              <code>{data.label[operation]}</code>
+            ) : (
+              <button onClick={() => onSelect(operation)}>{data.label[operation]}</button>
+            )}{' '}
+            <span class="muted">{whoAndWhen(data, operation)}</span>
+          </div>
+          <PlaceInOrder facts={facts} operation={operation} />
+        </li>
+      ))}
+    </ol>
+  );
+  return (
+    <div class="tl-offenders">
+      <p>
+        <span class="tl-title">Offending operations.</span>{' '}
+        {order?.isComplete === false && (
+          <>
+            The longest legal order found has length {order.operations.length} and ends in the state{' '}
+            <code>{order.states.at(-1)}</code>
+            {lastChange(data, order)}.
+          </>
+        )}
+      </p>
+      {list(involved)}
+      {involved.length > listedMax && <p class="muted">and {involved.length - listedMax} more</p>}
+      {others.length > 0 && (
+        <details class="tl-others" open={others.length <= 3}>
+          <summary>Other candidates for the next step ({others.length})</summary>
+          {list(others)}
+        </details>
+      )}
+    </div>
+  );
+}
+
+export function Legend({ hasOrder }: { readonly hasOrder: boolean }): VNode {
+  const ordered = {
+    'tl-dot': 'linearization point in one legal order',
+    'tl-ordered': 'in that order',
+  };
+  const entries = {
+    ...(hasOrder && ordered),
+    'tl-ok': hasOrder ? 'not in it' : 'completed',
+    'tl-involved': 'offending',
+    'tl-info': 'indeterminate',
+    'tl-fail': 'failed',
+  };
+  return (
+    <ul class="tl-legend">
+      {Object.entries(entries).map(([kind, text]) => (
+        <li key={kind}>
+          <span class={kind} /> {text}
+        </li>
+      ))}
+    </ul>
+  );
+}

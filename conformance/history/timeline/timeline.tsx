@@ -1,0 +1,124 @@
+/** The timeline of a client history, shared by `linearize --html` and the HTML reports. */
+import type { VNode } from 'preact';
+import { Chart } from './chart.tsx';
+import { Find, KeyChoice, Surface, ZoomControls } from './controls.tsx';
+import { outcomes } from './data.ts';
+import type { TimelineData } from './data.ts';
+import { Legend, OffenderList, OperationDetails } from './explanation.tsx';
+import { alongOrder, barAfterKey, nextMatch } from './navigation.ts';
+import { orderOf } from './selection.ts';
+import { useTimeline } from './useTimeline.ts';
+import type { TimelineState } from './useTimeline.ts';
+import { pan } from './viewport.ts';
+
+interface TimelineProps {
+  readonly data: TimelineData;
+  /** The element to fill. Without one, the timeline is a static picture. */
+  readonly container?: Element;
+}
+
+export function Timeline(props: TimelineProps): VNode {
+  return props.data.label.length === 0 ? <p>The history is empty.</p> : <Viewer {...props} />;
+}
+
+function Viewer({ data, container }: TimelineProps): VNode {
+  const state = useTimeline(data, container);
+  const { facts, layout, view, move, settings } = state;
+  const selected = state.current.operation;
+  const pending = layout.unresolved.filter(({ right }) => right < view.left).length;
+  const isLive = container !== undefined;
+  return (
+    <>
+      <OffenderList facts={facts} onSelect={isLive ? state.goTo : undefined} />
+      {isLive && <Toolbar {...state} />}
+      {isLive && <OperationDetails facts={facts} operation={selected} />}
+      {isLive && (
+        <ZoomControls view={view} move={move} zoom={state.zoom} onReset={state.resetZoom} />
+      )}
+      <Surface
+        move={move}
+        gutter={state.gutter}
+        selected={selected}
+        onKey={(event) => handleKey(state, event)}
+      >
+        <Chart
+          facts={facts}
+          layout={layout}
+          view={view}
+          selected={selected}
+          onSelect={state.select}
+        />
+      </Surface>
+      <Legend hasOrder={orderOf(data, selected) !== undefined} />
+      <p class="tl-help">
+        {isLive
+          ? `${layout.bars.length} of ${data.label.length} operations. `
+          : `A static view of a history of ${data.label.length} operations. `}
+        {pending > 0 && `Indeterminate operations called earlier and not ordered: ${pending}. `}
+        {!settings.isToScale && 'Time is stretched to fit the labels; events keep their order. '}
+        {isLive &&
+          'Drag or Shift+←/→ to pan; Ctrl+wheel, + or − to zoom, 0 to reset; ' +
+            'arrows, Home and End to select; n and p to follow the order.'}
+      </p>
+      {data.notes.map((note) => (
+        <p class="tl-help">{note}</p>
+      ))}
+    </>
+  );
+}
+
+function Toolbar({ facts, layout, current, settings, configure, goTo }: TimelineState): VNode {
+  const { data, offenders } = facts;
+  const { isToScale, isOffendingOnly, showsFailed } = settings;
+  const follow = (direction: 1 | -1): void =>
+    goTo(alongOrder(data, layout, current, direction).operation);
+  const find = (text: string): boolean => {
+    const match = nextMatch(data, layout, current, text);
+    if (match) goTo(match.operation);
+    return match !== undefined;
+  };
+  return (
+    <div class="tl-controls">
+      {data.keys.length > 1 && (
+        <KeyChoice keys={data.keys} chosen={settings.key} onChoose={(key) => configure({ key })} />
+      )}
+      {offenders.size > 0 && (
+        <button
+          aria-pressed={isOffendingOnly}
+          onClick={() => configure({ isOffendingOnly: !isOffendingOnly })}
+        >
+          Offending only
+        </button>
+      )}
+      <button aria-pressed={isToScale} onClick={() => configure({ isToScale: !isToScale })}>
+        Time to scale
+      </button>
+      {data.outcome.includes(outcomes.indexOf('fail')) && (
+        <button aria-pressed={showsFailed} onClick={() => configure({ showsFailed: !showsFailed })}>
+          Show failed
+        </button>
+      )}
+      {orderOf(data, current.operation) && (
+        <>
+          <button onClick={() => follow(-1)}>Previous step</button>
+          <button onClick={() => follow(1)}>Next step</button>
+        </>
+      )}
+      <Find onFind={find} />
+    </div>
+  );
+}
+
+function handleKey(state: TimelineState, { key, shiftKey }: KeyboardEvent): boolean {
+  if (shiftKey && (key === 'ArrowLeft' || key === 'ArrowRight')) {
+    state.move((view) => pan(view, (key === 'ArrowLeft' ? -0.5 : 0.5) * view.width));
+  } else if (key === '+' || key === '=') state.zoom(2);
+  else if (key === '-') state.zoom(0.5);
+  else if (key === '0') state.resetZoom();
+  else {
+    const bar = barAfterKey(key, state.facts.data, state.layout, state.current);
+    if (bar === undefined) return false;
+    state.goTo(bar.operation);
+  }
+  return true;
+}

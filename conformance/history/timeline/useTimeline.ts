@@ -1,0 +1,105 @@
+/** The state of a timeline: what is shown, which operation is selected, and the viewport. */
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import type { TimelineData } from './data.ts';
+import type { Facts } from './explanation.tsx';
+import { characterWidth, layOut } from './layout.ts';
+import type { Bar, Layout } from './layout.ts';
+import { filtered, offendersOf, pointsOf } from './selection.ts';
+import type { Filter } from './selection.ts';
+import { clamp, readableView, reveal, toScreen, zoomBy } from './viewport.ts';
+import type { Move, Viewport } from './viewport.ts';
+
+interface Settings extends Filter {
+  readonly isToScale: boolean;
+}
+
+export interface TimelineState {
+  readonly settings: Settings;
+  readonly facts: Facts;
+  readonly layout: Layout;
+  readonly view: Viewport;
+  readonly gutter: number;
+  readonly current: Bar;
+  readonly configure: (change: Partial<Settings>) => void;
+  readonly move: Move;
+  /** Zooms around the selected operation if it is visible. */
+  readonly zoom: (factor: number) => void;
+  readonly resetZoom: () => void;
+  /** Selects an operation without scrolling. */
+  readonly select: (operation: number) => void;
+  readonly goTo: (operation: number) => void;
+}
+
+const prerenderedWidth = 1140;
+/** Room for the chart's border and scrollbar. */
+const frameWidth = 14;
+
+function useWidth(container: Element | undefined): number {
+  const [width, setWidth] = useState(() => container?.clientWidth ?? prerenderedWidth);
+  useLayoutEffect(() => {
+    if (container === undefined) return undefined;
+    const observer = new ResizeObserver(() =>
+      requestAnimationFrame(() => setWidth(container.clientWidth)),
+    );
+    observer.observe(container);
+    return () => observer.disconnect();
+  }, [container]);
+  return width;
+}
+
+/** The history must not be empty. */
+export function useTimeline(data: TimelineData, container: Element | undefined): TimelineState {
+  const [settings, setSettings] = useState<Settings>({
+    key: data.firstKey,
+    isToScale: false,
+    isOffendingOnly: false,
+    showsFailed: false,
+  });
+  const [selected, setSelected] = useState<number | undefined>(undefined);
+  const [moved, setMoved] = useState<Viewport | undefined>(undefined);
+  const { key, isToScale } = settings;
+  const points = useMemo(() => pointsOf(data), [data]);
+  const offenders = useMemo(() => offendersOf(data, key), [data, key]);
+  const layout = useMemo(() => {
+    const operations = filtered(data, offenders, settings);
+    return layOut(data, operations, { points, offenders, isToScale });
+  }, [data, points, offenders, settings]);
+  const barOf = (wanted: number | undefined): Bar | undefined =>
+    wanted === undefined ? undefined : layout.bars.find(({ operation }) => operation === wanted);
+  const [firstOffender] = offenders.keys();
+  const current = barOf(selected) ?? barOf(firstOffender) ?? (layout.bars[0] as Bar);
+
+  const available = useWidth(container);
+  const nameLength = data.clients.reduce((most, name) => Math.max(most, name.length), 6);
+  const gutter = Math.round(Math.min(nameLength * characterWidth + 16, available / 5));
+  const width = Math.max(100, available - gutter - frameWidth);
+  const readable = readableView(width, layout.width, current);
+  const view = { ...(moved ?? readable), width };
+  const move: Move = (change) => setMoved((latest) => change({ ...(latest ?? view), width }));
+  const [left, right] = [toScreen(view, current.left), toScreen(view, current.right)];
+  const anchor = right < 0 || left > width ? width / 2 : clamp((left + right) / 2, 0, width);
+  return {
+    settings,
+    facts: { data, points, offenders },
+    layout,
+    view,
+    gutter,
+    current,
+    move,
+    configure: (change) => {
+      setSettings({ ...settings, ...change });
+      setMoved(undefined);
+      if (change.key !== undefined) setSelected(undefined);
+    },
+    zoom: (factor) => move((now) => zoomBy(now, factor, anchor)),
+    resetZoom: () => setMoved(readable),
+    select: (operation) => {
+      setSelected(operation);
+      setMoved(view);
+    },
+    goTo: (operation) => {
+      setSelected(operation);
+      move((now) => reveal(now, barOf(operation)));
+    },
+  };
+}

@@ -1,0 +1,188 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { checkLinearizable, kv, timelineHtml } from '../../../conformance/history.ts';
+import type { Model, Operation } from '../../../conformance/history.ts';
+import { toColumns } from '../../../conformance/history/columns.ts';
+import { showValue } from '../../../conformance/history/interner.ts';
+import { linearizeFile } from '../../../conformance/history/linearizeFiles.ts';
+import type { TimelineData } from '../../../conformance/history/timeline/data.ts';
+import { layOut } from '../../../conformance/history/timeline/layout.ts';
+import { offendersOf, pointsOf } from '../../../conformance/history/timeline/selection.ts';
+import { timelineData } from '../../../conformance/history/timeline/timelineData.ts';
+import { inOneGo } from '../../../conformance/history/turns.ts';
+import { historySection } from '../../../conformance/report/html/historySection.ts';
+import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
+import { isLinearizable } from './oracle.ts';
+
+function dataOf(
+  history: Operation[],
+  options: Parameters<typeof timelineData>[2] = {},
+): TimelineData {
+  const result = checkLinearizable(history, kv);
+  return inOneGo(timelineData(toColumns(history), result, { model: kv, ...options }));
+}
+
+const histories = Array.from({ length: process.env['BISIM_LONG'] ? 10_000 : 300 }, (_, seed) => {
+  const random = randomFrom(seed);
+  const history = generate(smallShape(random), random);
+  return seed % 3 === 0 ? history : corrupt(history, random);
+});
+
+const at = (invoke: number, fields: Partial<Operation>): Operation => {
+  return {
+    process: invoke,
+    op: 'get',
+    key: 'k',
+    invoke,
+    return: invoke + 1,
+    status: 'ok',
+    ...fields,
+  };
+};
+const put = at(0, { op: 'put', value: 1 });
+const stale = [put, at(2, { result: null })];
+
+describe('timeline data', () => {
+  it('has a legal order for every key, complete exactly if brute force finds one', () => {
+    let violations = 0;
+    for (const history of histories) {
+      const data = dataOf(history);
+      expect(data.notes).toEqual([]);
+      data.keys.forEach(({ order }, key) => {
+        const own = history.filter(({ status }, row) => data.key[row] === key && status !== 'fail');
+        expect(order === undefined).toBe(own.length === 0);
+        if (order === undefined) return;
+        expect(order.isComplete).toBe(isLinearizable(own));
+        const ordered = order.operations.map((row) => history[row]!);
+        const states = [kv.init];
+        const rest = new Set(own);
+        for (const operation of ordered) {
+          expect(rest.delete(operation)).toBe(true);
+          const skipped = [...rest].filter(
+            (o) => o.status === 'ok' && o.return! < operation.invoke,
+          );
+          expect(skipped).toEqual([]);
+          states.push(kv.step(states.at(-1), operation));
+        }
+        expect(states).not.toContain(undefined);
+        expect(order.states).toEqual(states.map(showValue));
+        expect([...rest].every(({ status }) => status === 'info')).toBe(order.isComplete);
+        if (order.isComplete) return;
+        violations += 1;
+        expect(kv.step(states.at(-1), history[order.refusals[0]!.operation]!)).toBeUndefined();
+      });
+    }
+    expect(violations).toBeGreaterThan(30);
+  });
+
+  it('agrees with the text report', () => {
+    for (const history of histories) {
+      const { longestPrefix, operationsInvolved } = checkLinearizable(history, kv);
+      if (longestPrefix === undefined) continue;
+      const { keys, firstKey, involved, invoke } = dataOf(history);
+      const { operations, states } = keys[firstKey!]!.order!;
+      expect([operations.length, states.at(-1)]).toEqual([
+        longestPrefix.placed,
+        longestPrefix.state,
+      ]);
+      expect(involved.map((row) => invoke[row])).toEqual(operationsInvolved?.map((o) => o.invoke));
+    }
+  });
+
+  it.each([false, true])(
+    'keeps overlaps, and points inside their bars (to scale: %s)',
+    (isToScale) => {
+      for (const history of histories) {
+        const data = dataOf(history);
+        const [points, offenders] = [pointsOf(data), offendersOf(data, undefined)];
+        const { bars } = layOut(data, [...history.keys()], { points, offenders, isToScale });
+        const misplaced = bars.filter(({ operation, left, right, point, row }) => {
+          const step = points.step[operation]!;
+          if (step >= 0 !== (left <= point && point <= right)) return true;
+          return bars.some((other) => {
+            if (other.operation === operation) return false;
+            if (other.row === row && left < other.right && other.left < right) return true;
+            const isSameKey = data.key[other.operation] === data.key[operation];
+            if (isSameKey && step < points.step[other.operation]! && other.point < point)
+              return true;
+            const end = data.end[operation] ?? null;
+            return end !== null && end < data.invoke[other.operation]! !== right < other.left;
+          });
+        });
+        expect(misplaced).toEqual([]);
+      }
+    },
+  );
+
+  it.each([
+    ['time runs out', { limitMs: 0 }, /time limit/],
+    ['the model rejects the order', { model: { ...kv, step: () => undefined } }, /replayed/],
+    ['the model throws', { model: { ...kv, describeState: () => expect.fail('oops') } }, /oops/],
+  ])('explains a violation without points if %s', (_, options, note) => {
+    const { keys, notes, refusals } = dataOf(stale, options);
+    expect(keys).toEqual([{ name: '"k"' }]);
+    expect(notes).toEqual([expect.stringMatching(note)]);
+    expect(refusals).toEqual([{ operation: 1, why: 'impossible while the state is 1' }]);
+  });
+
+  it('keeps the offending operations of a history that is too long', () => {
+    const others = Array.from({ length: 50 }, (_, i) => at(2 + i, { key: 'other' }));
+    const data = dataOf([put, ...others, at(99, {})], { operationsMax: 10 });
+    expect(data.involved.map((row) => data.invoke[row])).toEqual([0, 99]);
+    expect(data.notes[0]).toMatch(/Only 11 of 52 operations/);
+  });
+});
+
+describe('timeline page', () => {
+  it('uses the words of a custom model that reads the process', () => {
+    const model: Model = {
+      name: 'lock',
+      operations: ['lock'],
+      init: null,
+      step: (owner, { process }) => (owner === null ? process : undefined),
+      describeState: (owner) => `owner ${showValue(owner)}`,
+      whyNot: () => 'already locked',
+    };
+    const history = [at(0, { op: 'lock' }), at(2, { op: 'lock' })];
+    const html = timelineHtml(history, checkLinearizable(history, model), { title: 't', model });
+    expect(html).toContain('Cannot come next: already locked');
+    expect(html).toContain('<code>owner null</code>, after: <code>owner 0</code>');
+  });
+
+  it('shows the order that was checked, and none for a weaker level', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'bisim-timeline-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'history.jsonl');
+    writeFileSync(
+      file,
+      [put, at(2, { result: '1' })].map((o) => `${JSON.stringify(o)}\n`).join(''),
+    );
+    const linearizable = await linearizeFile(file, { timeline: {} });
+    expect(linearizable.timeline?.match(/class="tl-dot" style/g)).toHaveLength(2);
+    const sequential = await linearizeFile(file, { timeline: {}, consistency: 'sequential' });
+    expect(sequential.timeline).not.toContain('class="tl-dot"');
+  });
+
+  it('accepts an empty history', () => {
+    const html = timelineHtml([], checkLinearizable([], kv), { title: 't', model: kv });
+    expect(html).toContain('<p>The history is empty.</p>');
+  });
+
+  it("spends a report's space on failures first", () => {
+    const bands = [{ from: 90, to: 99, label: 'x'.repeat(3_000_000) }];
+    const shown = [[put], stale].map((history) => {
+      const result = checkLinearizable(history, kv);
+      return {
+        ...result,
+        title: 't',
+        timeline: timelineHtml(history, result, { title: 't', bands }),
+      };
+    });
+    const [failed, passed] = historySection(shown).pieces;
+    expect(failed?.text).toMatch(/violation[^]*application\/json/);
+    expect(passed?.text).toMatch(/tl-bar[^]*This timeline is static/);
+    expect(passed?.bytes).toBeLessThan(10_000);
+  });
+});
