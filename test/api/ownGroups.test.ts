@@ -38,7 +38,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 interface Running {
   readonly send: (operation: string, request: object) => Promise<Readonly<Record<string, unknown>>>;
-  /** Until the archive has all that was written; each group was written to since the start. */
+  /** Until the archive has all that was written. */
   readonly archived: () => Promise<void>;
   /** The numbers of the groups beyond the config that any node holds. */
   readonly placed: () => Promise<readonly number[]>;
@@ -75,7 +75,7 @@ async function run<T>(
     const seen = region.region.nodes.map(({ http }) => fetchPage(http, consumptionPage));
     return placedOf((await Promise.all(seen)).flatMap((page) => (page as NodeUse).partitions));
   };
-  const archived: Running['archived'] = () => untilArchived(region.region, layout.folder);
+  const archived: Running['archived'] = () => untilArchived(layout.folder);
   try {
     return await work({ send, archived, placed, counted, items: new ItemClient(client, groups) });
   } finally {

@@ -4,9 +4,10 @@ import { expect } from 'vitest';
 import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import type { GroupStatus } from '../../src/services/node/status/nodeStatus.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import { Archive } from '../../src/storage/archive/archive.ts';
+import { CompleteMarks } from '../../src/storage/archive/completeMarks.ts';
 import { directoryStore } from '../../src/storage/archive/directoryStore.ts';
 import { placedAfter } from '../../src/storage/placement.ts';
+import { wallMs } from '../../src/world/clock.ts';
 
 /** Of these groups, the numbers of those that tables have for themselves. */
 export const placedOf = (all: readonly { readonly group: number }[]): readonly number[] =>
@@ -19,16 +20,9 @@ export async function heldGroups(region: RegionConfig): Promise<readonly GroupSt
   return seen.flatMap((status) => status?.groups ?? []);
 }
 
-/** Until the archive has all that was written; each group was written to since its leader came. */
-export async function untilArchived(region: RegionConfig, folder: string): Promise<void> {
-  const archive = new Archive(directoryStore(join(folder, 'archive')));
-  const all = await heldGroups(region);
-  const behind = async (): Promise<readonly number[]> => {
-    const lags = all.map(async ({ group, commit }) =>
-      ((await archive.slotAt(group, Infinity)) ?? 0) < commit ? [group] : [],
-    );
-    return (await Promise.all(lags)).flat();
-  };
-  await expect.poll(behind, { timeout: 40_000 }).toEqual([]);
-  archive.close();
+/** Waits for a completeness mark that covers all writes so far: a restore needs one. */
+export async function untilArchived(folder: string): Promise<void> {
+  const marks = new CompleteMarks(directoryStore(join(folder, 'archive')));
+  const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;
+  await expect.poll(throughMs, { timeout: 40_000 }).toBeGreaterThanOrEqual(wallMs());
 }

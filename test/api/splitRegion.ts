@@ -184,7 +184,7 @@ export class SplitRegion {
   }
 
   archived(): Promise<void> {
-    return untilArchived(this.#region.region, this.#folder);
+    return untilArchived(this.#folder);
   }
 
   async close(): Promise<void> {
