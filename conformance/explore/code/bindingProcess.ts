@@ -73,7 +73,7 @@ export class BindingProcess implements CodeSide {
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#stepMs !== undefined)
-      await this.#host.ask('close', undefined, this.#stepMs).catch(() => undefined);
+      await this.#host.ask('close', undefined, defaultStepMs).catch(() => undefined);
     this.#host.kill('the code was stopped');
   }
 

@@ -108,9 +108,9 @@ class PureCode implements CodeSide {
     if (label === undefined) return this.#decoded(node);
     const wanted = comparison.modelRow(node);
     const results = this.#results(before.code, label, wanted);
-    if (results.length > 0) return this.#best(wanted, results);
-    if (comparison.isControlOnly(node)) return before;
-    return { result: { ...before.result, error: comparison.notEnabled(label) } };
+    const best = results.length > 0 ? this.#best(wanted, results) : undefined;
+    if (best?.code === undefined && comparison.isControlOnly(node)) return before;
+    return best ?? { result: { ...before.result, error: comparison.notEnabled(label) } };
   }
 
   /** Replay reaches the states after an ignored action through `decode`. */
@@ -133,12 +133,14 @@ class PureCode implements CodeSide {
   #results(from: CodeState, label: EdgeLabel, wanted?: Int32Array): CodeState[] {
     if (!this.#numbers.has(label)) this.#numbers.set(label, this.#offers.add(label));
     const results: CodeState[] = [];
-    seal(from.state);
+    const isSealed = seal(from.state);
     this.#offers.visit(from.state, this.#numbers.get(label)!, (state) => {
       const result = this.#viewed(state);
       results.push(result);
       return wanted !== undefined && this.#comparison.equal(result.row, wanted);
     });
+    if (!isSealed && !this.#comparison.equal(this.#viewed(from.state).row, from.row))
+      throw new Error('an action mutated its input state; each must return a new one');
     return results;
   }
 

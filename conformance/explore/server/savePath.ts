@@ -2,7 +2,7 @@
 
 import { realpathSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
-import { projectRoot } from '../../model/specFiles.ts';
+import { projectRoot, specFiles } from '../../model/specFiles.ts';
 import type { ExplorerApi, NodeId } from '../api.ts';
 import { codeTest, specTest } from '../code/regressionTest.ts';
 import type { Explorer } from '../model/explorer.ts';
@@ -33,12 +33,16 @@ export async function savePath(
   const { pattern, ending } = fileNames[format];
   if (!pattern.test(file)) throw new Error(`The file name must end in ${ending}.`);
   const path = projectPath(file, { cwd, root: projectRoot(cwd) });
-  writeNewFile(path, format === 'itf' ? explorer.itf(node) : testText(node, path, context));
+  writeNewFile(path, format === 'itf' ? explorer.itf(node) : await testText(node, path, context));
   return { file: relative(realpathSync(cwd), path) };
 }
 
 /** Tests the code, unless there is none or the spec itself fails on the path. */
-function testText(node: NodeId, path: string, { explorer, model, cwd }: SaveContext): string {
+async function testText(
+  node: NodeId,
+  path: string,
+  { explorer, model, cwd }: SaveContext,
+): Promise<string> {
   const { target, files, binding, title } = model;
   const { exec, seed, constants, invariants } = target;
   const { allowed, violations } = explorer.verdict(node);
@@ -51,18 +55,23 @@ function testText(node: NodeId, path: string, { explorer, model, cwd }: SaveCont
     return way.startsWith('../') ? way : `./${way}`;
   };
   const spec = near(files.module);
-  const libraries = files.libraryPaths.map(near);
+  // The test finds the config's libraries by itself, and some are in this machine's cache.
+  const { libraryPaths: known } = await specFiles({
+    spec: files.module,
+    cfg: files.cfg,
+    from: cwd,
+  });
+  const libraries = files.libraryPaths.filter((each) => !known.includes(each)).map(near);
   const options = { model: near(files.cfg), ...(libraries.length > 0 && { libraries }) };
   const code = binding
     ? { module: near(target.path), exportName: binding.exportName }
     : exec && { spec, exec, cwd: near(cwd) };
-  if (code && violations.length === 0)
-    return codeTest({
-      title,
-      code,
-      itf: explorer.itf(node),
-      options: { ...options, ...(seed !== undefined && { seed }) },
-    });
   const steps = explorer.pathTo(node).map(({ action, args, state }) => ({ action, args, state }));
-  return specTest({ title, spec, steps, violations, options });
+  if (!code || violations.length > 0) return specTest({ title, spec, steps, violations, options });
+  // Correct code may leave a path, and its test could then never pass.
+  const reason = (await explorer.view({ node })).code?.error;
+  if (reason && (await explorer.importPath({ steps })).steps.every(({ problem }) => !problem))
+    throw new Error(`This path cannot be a test: ${reason}. Save it up to an earlier step.`);
+  const seeded = { ...options, ...(seed !== undefined && { seed }) };
+  return codeTest({ title, code, itf: explorer.itf(node), options: seeded });
 }

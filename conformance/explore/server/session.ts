@@ -47,6 +47,8 @@ export const haveSameModel = (a: Scenario, b: Scenario | undefined): boolean =>
 export class Session implements ExplorerApi {
   #current!: Revision;
   #scenario: Scenario | undefined;
+  /** The last node of the open scenario, if that loops forever. */
+  #lassoEnd: NodeId | undefined;
   #error: string | undefined;
   /** Loads run one at a time. */
   #loads: Promise<unknown> = Promise.resolve();
@@ -94,9 +96,9 @@ export class Session implements ExplorerApi {
       if (!haveSameModel(scenario, this.#scenario))
         await this.#replace(scenario, new WatchedFiles());
       this.#scenario = scenario;
-      return this.#ask(async ({ explorer }) =>
-        this.#publicPath(await explorer.importPath(scenario)),
-      );
+      const path = this.#publicPath(await this.#current.explorer.importPath(scenario));
+      this.#lassoEnd = path.lasso === undefined ? undefined : path.steps.at(-1)?.node;
+      return path;
     });
   }
 
@@ -129,8 +131,10 @@ export class Session implements ExplorerApi {
     });
   }
 
-  save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
+  async save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
     const { cwd } = this.options;
+    if (request.format === 'vitest' && request.node === this.#lassoEnd)
+      throw new Error('A test of a finite path cannot detect a liveness failure. Use bisim check.');
     return this.#ask(({ explorer, model }) =>
       savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }),
     );
