@@ -77,6 +77,22 @@ export function Banner({ title, text }: { readonly title: string; readonly text:
   );
 }
 
+function Description({ text }: { readonly text: string }): VNode {
+  const [summary, ...rest] = text.trim().split('\n');
+  if (rest.length === 0)
+    return (
+      <p class="banner muted" tabIndex={0}>
+        {summary}
+      </p>
+    );
+  return (
+    <details class="banner">
+      <summary>{summary}</summary>
+      <pre>{rest.join('\n')}</pre>
+    </details>
+  );
+}
+
 export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
   const [{ snapshot, error, isBusy, isDisconnected }, setState] = useState<NavigationState>({});
   const navigation = useMemo(() => new Navigation(api, setState), [api]);
@@ -110,11 +126,7 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
         />
       )}
       {error !== undefined && <Banner title="The request failed." text={error} />}
-      {description && (
-        <p class="banner muted" tabIndex={0}>
-          {description}
-        </p>
-      )}
+      {description && <Description text={description} />}
       {workspace ?? (error === undefined && <p class="muted">Loading…</p>)}
     </div>
   );

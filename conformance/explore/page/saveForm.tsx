@@ -54,7 +54,7 @@ export function SaveForm({ navigation, snapshot: { overview, node, current } }: 
           onChange={({ currentTarget }) => changeFormat(currentTarget.value as Format)}
         >
           <option value="itf">ITF trace</option>
-          <option value="vitest">Vitest regression test</option>
+          {!overview.isOffline && <option value="vitest">Vitest regression test</option>}
         </select>
       </label>
       <button class="primary">Save up to step {current + 1}</button>

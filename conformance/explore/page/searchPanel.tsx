@@ -9,6 +9,7 @@ import { Panel } from './panel.tsx';
 interface Progress {
   readonly text: string;
   readonly tone: 'muted' | 'good' | 'warn' | 'bad';
+  readonly note?: string | undefined;
   readonly isRunning?: boolean;
 }
 
@@ -28,7 +29,7 @@ function progressOf({ status, states, path }: SearchResult, goal: string, step: 
         tone: 'muted',
       };
     case 'limit':
-      return { text: `Inconclusive: the search reached its limit after ${scope}.`, tone: 'warn' };
+      return { text: `Inconclusive: searched only ${scope}.`, tone: 'warn' };
   }
 }
 
@@ -52,7 +53,7 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
     let result: SearchResult = { status: 'running', states: 0 };
     try {
       while (latest.current === own) {
-        setProgress(progressOf(result, goal, snapshot.current + 1));
+        setProgress({ ...progressOf(result, goal, snapshot.current + 1), note: result.note });
         if (result.status === 'found' && result.path) navigation.append(snapshot, result.path);
         if (result.status !== 'running') return;
         // An offline search runs on the page's thread, which must draw and take input in between.
@@ -86,7 +87,7 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
       <div role="status" aria-busy={progress?.isRunning === true}>
         {progress && (
           <p class={`note ${progress.tone}`} tabIndex={0}>
-            {progress.text}
+            {progress.text} {progress.note}
           </p>
         )}
       </div>

@@ -17,14 +17,13 @@ export function StatePanel({ snapshot }: { readonly snapshot: Snapshot }): VNode
     previous,
   } = snapshot;
   const [filter, setFilter] = useStored(`filter:${overview.title}`, noFilter);
-  const problems = new Set([branch.steps[current]?.problem, code?.error].filter(Boolean));
+  const problem = branch.steps[current]?.problem;
   return (
     <Panel title="State" tools={<VariableFilter filter={filter} onChange={setFilter} />}>
       <div class="panel-body" tabIndex={0}>
         <div role="status">
-          {[...problems].map((text) => (
-            <p class="bad">{text}</p>
-          ))}
+          {problem && <p class="bad">{problem}</p>}
+          {code?.error && !problem?.includes(code.error) && <p class="warn">{code.error}</p>}
         </div>
         {step === undefined ? (
           <p class="muted">Choose an initial state under Actions.</p>

@@ -72,7 +72,9 @@ export function Toolbar({ navigation, snapshot }: PanelProps): VNode {
             value={branch.route.scenario ?? ''}
             onChange={({ currentTarget }) => navigation.open(`#scenario=${currentTarget.value}`)}
           >
-            <option value="">No scenario</option>
+            <option value="" disabled hidden>
+              No scenario
+            </option>
             {overview.scenarios.map(({ title }, index) => (
               <option value={index}>{title}</option>
             ))}

@@ -1,0 +1,215 @@
+/** The explorer's page in Chromium, on a real server, spec and binding. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { findJava } from '../../../conformance/tlc/java.ts';
+import {
+  executablePath,
+  launchChromium,
+  seriousFindings,
+  watchProblems,
+} from '../report/chromium.ts';
+import type { StartedExplorer } from './server.ts';
+import { startExplorer } from './server.ts';
+
+const hasJava = await findJava().then(
+  () => true,
+  () => false,
+);
+const patience = { timeout: 60_000 };
+
+describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', () => {
+  let folder: string;
+  let server: StartedExplorer;
+  let browser: Browser;
+  let page: Page;
+  let problems: string[];
+
+  function scenarioFile(title: string, steps: readonly object[]): string {
+    const file = join(folder, `${title}.json`);
+    const model = { spec: 'Post.tla', cfg: 'Post.cfg', binding: 'binding.ts' };
+    const description = `<img src=x> ${title}`;
+    writeFileSync(
+      file,
+      JSON.stringify({
+        schema: 'bisim.scenario.1',
+        title,
+        description,
+        model,
+        steps: [{}, ...steps],
+      }),
+    );
+    return file;
+  }
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'bisim-page-'));
+    cpSync(join(import.meta.dirname, 'post'), folder, { recursive: true });
+    const scenarios = [
+      scenarioFile('Lost', [{ action: 'Send', args: { p: '"b"' } }, { action: 'Receive' }]),
+      scenarioFile(
+        'Long',
+        Array.from({ length: 1_999 }, () => ({ action: 'Tick' })),
+      ),
+    ];
+    [server, browser] = await Promise.all([startExplorer(scenarios), launchChromium()]);
+    page = await browser.newPage({ viewport: { width: 1_280, height: 720 } });
+    problems = watchProblems(page);
+  });
+  afterEach(() => expect(problems.splice(0)).toEqual([]));
+  afterAll(async () => {
+    await browser.close();
+    await server.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  /** Waits until the matching elements have these texts. */
+  function shows(selector: string, ...texts: (string | RegExp)[]): Promise<void> {
+    const expected = texts.map((text) =>
+      typeof text === 'string' ? text : expect.stringMatching(text),
+    );
+    return expect.poll(() => page.locator(selector).allTextContents(), patience).toEqual(expected);
+  }
+  const isAt = (step: number, count = step): Promise<void> =>
+    shows('output', `Step ${step} of ${count}`);
+
+  async function press(...keys: string[]): Promise<void> {
+    for (const key of keys) await page.keyboard.press(key);
+  }
+  async function enter(shortcut: string, text: string): Promise<void> {
+    await press('Escape', shortcut, 'ControlOrMeta+a', 'Delete');
+    await page.keyboard.insertText(text);
+    await press('Enter');
+  }
+  async function take(action: string, step: number): Promise<void> {
+    await page.locator(`[aria-label="${action}"] .choice`).first().click();
+    await isAt(step);
+  }
+  let loads = 0;
+  /** The query differs each time, so that the page really loads again. */
+  async function open(fragment: string, step: number, count = step): Promise<void> {
+    const url = new URL(fragment, server.url);
+    url.searchParams.set('load', String(++loads));
+    await page.goto(url.href);
+    await isAt(step, count);
+  }
+
+  it('opens a failure with model and code side by side, and shows markup as text', async () => {
+    await open('', 3);
+    await shows('.variables thead th', 'Variable', 'Model', 'Code');
+    await shows('.differs mark', '"read"', '"lost"');
+    await shows('.message', /receives.*<img src=x onerror=alert\(2\)>/);
+    await shows('#source .comment', /<\/script><img src=x/);
+    await shows('.banner', '<img src=x> Lost');
+    expect(await page.locator('img').count()).toBe(0);
+  });
+
+  it('has no serious accessibility finding, wide and light or narrow and dark', async () => {
+    await open('', 3);
+    await press('d');
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.emulateMedia({ colorScheme: 'dark' });
+    await page.setViewportSize({ width: 360, height: 720 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.setViewportSize({ width: 1_280, height: 720 });
+    await press('?');
+    await shows('dialog', /Keyboard shortcuts.*Next branch/);
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  it('marks false guards, steps, branches and shares the path, by keyboard alone', async () => {
+    await open('#at=1', 1);
+    await press('d');
+    await shows('#source mark', 'msgs # {}');
+    await press('a', 'Enter');
+    await isAt(2);
+    await shows('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
+    await shows('[aria-label=Receive] .choice:focus', /p = "b"/);
+    await press('Enter');
+    await isAt(3);
+    await shows('.lanes span', 'a', 'b');
+    await shows('.flight:has(.arrow)', /from \|-> "a"/);
+    await shows('[aria-label="Only in the code"] .choice', /Send p = "b"/);
+
+    await press('ArrowLeft', 'ArrowLeft');
+    await isAt(1, 3);
+    await press('ArrowDown', 'Enter');
+    await isAt(2);
+    await shows('.step-title', /Send\(p = "b"\)/);
+    await press('b');
+    await isAt(3);
+    await press('Home', 'ArrowRight');
+    await isAt(2, 3);
+    await page.evaluate('new Promise((resolve) => setTimeout(resolve, 100))');
+    await open(await page.evaluate('location.hash'), 2, 3);
+    await shows('.step-title', /Send\(p = "a"\)/);
+  });
+
+  it('keeps the variable filter and the expressions across steps and page loads', async () => {
+    await open('', 3);
+    await enter('/', '-msg');
+    await enter('e', 'phase["b"]');
+    await open('#scenario=0&at=2', 2, 3);
+    await shows('.variables tbody th', 'phase', 'clock');
+    await shows('.rows .cell', '"idle"', '"sent"', '"sent"');
+    await page.getByLabel('Changed only').check();
+    await shows('.variables tbody th', 'phase');
+    await page.getByLabel('Remove phase').click();
+    await shows('.cell');
+    await page.evaluate('localStorage.clear()');
+  });
+
+  it('finds a violation, saves its path, and cancels an endless search', async () => {
+    await open('#at=1', 1);
+    await shows('#invariants button', '✓ Early');
+    await enter('g', '');
+    await isAt(4);
+    await shows('#invariants button', '✗ Early is FALSE');
+    await enter('s', 'late.itf.json');
+    await shows('dialog [role=status]', /Saved .*late.itf.json/);
+    expect(JSON.parse(readFileSync(join(folder, 'late.itf.json'), 'utf8')).states).toHaveLength(4);
+    await enter('g', 'Early');
+    await isAt(5);
+
+    await enter('g', 'Never');
+    await shows('#search [role=status]', /Searching: \d/);
+    await press('Enter');
+    await shows('#search [role=status]', /Cancelled/);
+  });
+
+  it('draws only the visible part of a long trace, and pages a million successors', async () => {
+    await open('', 3);
+    await page.getByLabel('Scenario').selectOption('Long');
+    await isAt(2_000);
+    await shows('#steps [aria-selected=true] .number', '2000');
+    expect(await page.locator('#steps [role=option]').count()).toBeLessThan(50);
+    await page.getByText('Show more').press('Enter');
+    await page.getByText('Next page').press('Enter');
+    await shows('[aria-label=Jump] h3', 'Jump 26–50+');
+    await page.evaluate('document.getElementById("steps").scrollTop = 26_000');
+    await page.locator('#steps-1004').click();
+    await isAt(1_005, 2_000);
+  });
+
+  it('says where the path of an outdated link ends', async () => {
+    await open('#scenario=0&from=2&path=gone', 2);
+    await shows('#trace .note', /path ends/);
+  });
+
+  it('keeps the path through a syntax error and an edit', async () => {
+    await open('#at=1', 1);
+    await take('Tick', 2);
+    const file = join(folder, 'Post.tla');
+    const spec = readFileSync(file, 'utf8');
+    writeFileSync(file, spec.replace('clock # 3', 'clock # )'));
+    await shows('[role=alert]', /Reload failed[^]*Post/);
+    await take('Tick', 3);
+    writeFileSync(file, spec.replace('clock # 3', 'clock # 2'));
+    await shows('#invariants button', '✗ Early is FALSE');
+    await shows('[role=alert]');
+    await isAt(3);
+  });
+});
