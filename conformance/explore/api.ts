@@ -29,6 +29,8 @@ export interface Overview {
   readonly isOffline: boolean;
   /** Failures and saved scenarios; the first opens at the start. */
   readonly scenarios: readonly { readonly title: string; readonly description: string }[];
+  /** The scenario that the server opened last, for any of its pages. */
+  readonly scenario?: number | undefined;
 }
 
 /** A step without its state, so that long paths stay small. */

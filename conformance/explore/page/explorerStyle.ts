@@ -23,7 +23,7 @@ h1 span{margin-right:6px}
 .banner pre{white-space:pre-wrap;overflow-wrap:anywhere}
 .busy{position:fixed;z-index:3;height:2px;width:0;background:var(--accent);animation:busy 8s .2s ease-out forwards}
 @keyframes busy{from{width:20%}to{width:95%}}
-main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,21fr) minmax(0,37fr) minmax(0,42fr);gap:1px;background:var(--line)}
+main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,19fr) minmax(0,42fr) minmax(0,39fr);gap:1px;background:var(--line)}
 .column{display:flex;flex-direction:column;gap:1px}
 .panel{display:flex;flex-direction:column;background:var(--paper)}
 #actions,#trace,#state{flex:3;contain:strict}
@@ -38,7 +38,7 @@ main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,21fr)
 `;
 
 const actions = `
-#actions h3{display:flex;justify-content:space-between;padding:6px 10px 2px;font-size:13px;overflow-wrap:anywhere}
+#actions h3{display:flex;justify-content:space-between;padding:5px 10px 0;font-size:12px;overflow-wrap:anywhere}
 .choice,.guard{position:relative;display:block;width:100%;min-height:24px;padding:3px 10px 3px 24px;border:0;border-radius:0;text-align:left;scroll-margin:28px}
 .choice::before,.guard::before{position:absolute;left:10px;content:''}
 .choice::before{top:7px;border:4px solid transparent;border-left:6px solid var(--accent)}
@@ -55,7 +55,7 @@ const actions = `
 #actions .disabled h3{padding-bottom:0;color:var(--muted)}
 .pager{display:flex;gap:16px;padding:0 24px 4px}
 .pager button{min-height:24px}
-.divider{background:var(--raised);color:var(--muted);font-size:12px;border-bottom:1px solid var(--line)}
+#actions .divider{background:var(--raised);color:var(--muted);font-size:12px;border-bottom:1px solid var(--line)}
 `;
 
 const panels = `
@@ -73,6 +73,7 @@ const panels = `
 .watches li{display:grid;grid-template-columns:fit-content(40%) minmax(0,1fr) auto;align-items:baseline;gap:12px;padding:3px 10px;overflow-wrap:anywhere}
 .badges{display:flex;flex-wrap:wrap;gap:4px;padding:6px 10px;max-height:18vh;overflow:auto}
 .badges:empty{display:none}
+.badges .good{font-weight:400}
 .badges button{border:0;border-radius:5px;white-space:normal;text-align:left;overflow-wrap:anywhere}
 dialog{width:26rem;padding:16px;color:inherit;background:var(--paper);border:1px solid var(--line);border-radius:8px}
 dialog::backdrop{background:#0007}
@@ -91,15 +92,17 @@ html{scroll-padding-top:7rem}
 header{position:sticky;top:0;z-index:2}
 main{grid-template:auto/minmax(0,2fr) minmax(0,3fr)}
 .column:nth-child(3){grid-column:1/-1}
-#actions,#trace{flex:1 0 21rem}
+#actions,#trace{flex:1 0 26rem}
 #source{flex:0 0 15rem}
-#state{flex:none;contain:none}
+#state{flex:none;contain:none;max-height:80vh}
 }
 @media (max-width:40rem){
 main{grid-template-columns:minmax(0,1fr)}
 header{column-gap:8px}
 h1 span,.tools kbd,.tools .badge{display:none}
-.detail thead th:first-child{width:84px}
+.detail thead th:first-child{width:96px}
+.detail td{padding-inline:4px}
+.field{white-space:inherit}
 }
 `;
 

@@ -194,6 +194,11 @@ export class Navigation {
     this.withSnapshot(async (snapshot) => {
       const { branch, current } = snapshot;
       const overview = await this.api.overview({});
+      // Switching back unasked would make two tabs take the model from each other for ever.
+      if (overview.scenario !== snapshot.overview.scenario)
+        throw new Error(
+          'Another tab opened a different scenario. Reload this page to continue here.',
+        );
       if (overview.revision === snapshot.overview.revision)
         this.update({ snapshot: { ...snapshot, overview } });
       else

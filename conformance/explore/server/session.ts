@@ -86,7 +86,8 @@ export class Session implements ExplorerApi {
     }));
     const overview = await explorer.overview();
     const watches = [...new Set([...overview.watches, ...(this.#scenario?.watches ?? [])])];
-    return { ...overview, revision: number, error, scenarios, watches };
+    const scenario = this.#scenario && this.options.scenarios.indexOf(this.#scenario);
+    return { ...overview, revision: number, error, scenarios, scenario, watches };
   }
 
   async scenario({ index }: Request<'scenario'>): Promise<Path> {

@@ -8,6 +8,8 @@ export const rowHeight = 26;
 export const lassoWidth = 14;
 const flightsMax = 500;
 
+export const laneWidth = (name: string): number => Math.min(96, Math.max(30, 7 * name.length + 6));
+
 /** Rows `from` up to, but excluding, `to`. */
 export interface RowRange {
   readonly from: number;
@@ -16,7 +18,6 @@ export interface RowRange {
 
 interface DiagramProps {
   readonly layout: LaneLayout;
-  readonly laneWidth: number;
   readonly range: RowRange;
   readonly current: number;
   readonly lasso: ShownBehaviour['lasso'];
@@ -40,11 +41,15 @@ function arrow([x1, y1]: Point, [x2, y2]: Point): VNode {
   );
 }
 
-export function Diagram({ layout, laneWidth, range, current, lasso }: DiagramProps): VNode {
+export function Diagram({ layout, range, current, lasso }: DiagramProps): VNode {
   const { lanes, laneOfStep, flights } = layout;
-  const width = lanes.length * laneWidth;
+  let width = 0;
+  const centres = lanes.map((name) => {
+    width += laneWidth(name);
+    return width - laneWidth(name) / 2;
+  });
   const height = (range.to - range.from) * rowHeight;
-  const x = (step: number): number => laneWidth * ((laneOfStep[step] ?? 0) + 0.5);
+  const x = (step: number): number => centres[laneOfStep[step] ?? 0]!;
   const y = (step: number): number => rowHeight * (step - range.from + 0.5);
   const flight = ({ message, from, to }: Flight): VNode => (
     <g class={from === current || to === current ? 'flight now' : 'flight'}>
@@ -64,10 +69,7 @@ export function Diagram({ layout, laneWidth, range, current, lasso }: DiagramPro
     );
   return (
     <svg class="spacetime" width={width + lassoWidth} height={height} aria-hidden="true">
-      <path
-        class="lane"
-        d={lanes.map((_, lane) => `M${laneWidth * (lane + 0.5)} 0V${height}`).join('')}
-      />
+      <path class="lane" d={centres.map((centre) => `M${centre} 0V${height}`).join('')} />
       {flights
         .filter(({ from, to = from }) => from < range.to && to >= range.from)
         .slice(-flightsMax)

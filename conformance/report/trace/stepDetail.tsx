@@ -63,49 +63,67 @@ function Divergence({ model, parts }: NonNullable<ShownStep['apart']>): VNode {
   );
 }
 
+/** Lists differences from the code first, then what the step changed, then the rest. */
 function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps): VNode {
   const names = Object.keys({ ...step.state, ...code });
-  const rows = names.flatMap((name) => {
+  const statusOf = (name: string): 'differs' | 'updated' | 'unchanged' => {
+    const inCode = valueIn(code, name);
+    if (step.apart && inCode !== undefined && inCode !== valueIn(step.state, name))
+      return 'differs';
+    return before === undefined || step.changed.includes(name) ? 'updated' : 'unchanged';
+  };
+  const shown = names.filter((name) => passesFilter(filter, name, statusOf(name) !== 'unchanged'));
+  const row = (name: string): VNode => {
+    const status = statusOf(name);
     const [inModel, inCode] = [valueIn(step.state, name), valueIn(code, name)];
-    const differs = step.apart !== undefined && inCode !== undefined && inCode !== inModel;
-    const isChanged = before !== undefined && step.changed.includes(name);
-    if (!passesFilter(filter, name, isChanged || differs || before === undefined)) return [];
-    const side = (
-      text: string | undefined,
-      previous: State | undefined,
-      other: string | undefined,
-    ): VNode => (
-      <td>
+    const isShared = status === 'unchanged' && inModel === inCode;
+    const side = (text?: string, previous?: State, other?: string): VNode => (
+      <td colSpan={isShared ? 2 : 1}>
         {text === undefined ? (
           <span class="muted">not observed</span>
         ) : (
           <Value
             text={text}
             before={valueIn(previous, name)}
-            versus={differs ? other : undefined}
+            versus={status === 'differs' ? other : undefined}
           />
         )}
       </td>
     );
     return (
-      <tr key={name} class={differs ? 'differs' : isChanged ? 'updated' : undefined}>
+      <tr key={name} class={status}>
         <th scope="row">{name}</th>
         {side(inModel, before, inCode)}
-        {code && side(inCode, codeBefore, inModel)}
+        {code && !isShared && side(inCode, codeBefore, inModel)}
       </tr>
     );
-  });
+  };
+  const rows = (status: string): VNode[] =>
+    shown.filter((name) => statusOf(name) === status).map(row);
+  const unchanged = rows('unchanged');
+  const divider = (
+    <tr key="-" class="divider">
+      <td colSpan={code ? 3 : 2}>Unchanged{code && ' (shown once where model and code agree)'}</td>
+    </tr>
+  );
   return (
     <>
-      {rows.length > 0 && (
+      {shown.length > 0 && (
         <table class="variables">
           {code ? headings('Variable', 'Model', 'Code') : headings('Variable', 'Value')}
-          <tbody>{rows}</tbody>
+          <tbody>
+            {[
+              ...rows('differs'),
+              ...rows('updated'),
+              unchanged.length > 0 && divider,
+              ...unchanged,
+            ]}
+          </tbody>
         </table>
       )}
-      {rows.length < names.length && (
+      {shown.length < names.length && (
         <p class="muted">
-          {names.length - rows.length} of {names.length} variables{' '}
+          {names.length - shown.length} of {names.length} variables{' '}
           {filter.text === '' ? 'unchanged' : 'hidden'}
         </p>
       )}

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { shortened } from '../html/markup.ts';
 import type { ShownBehaviour } from '../reportPage.ts';
 import type { RowRange } from './diagram.tsx';
-import { Diagram, lassoWidth, rowHeight } from './diagram.tsx';
+import { Diagram, laneWidth, lassoWidth, rowHeight } from './diagram.tsx';
 import type { TraceStep } from './lanes.ts';
 import { laneLayout } from './lanes.ts';
 
@@ -85,12 +85,10 @@ export function TraceList(props: TraceListProps): VNode {
     const least = (current + 3) * rowHeight - element.clientHeight;
     element.scrollTop = Math.min(Math.max(element.scrollTop, least), (current - 1) * rowHeight);
     measure();
-  }, [current, steps]);
+  }, [current, steps, rows]);
   useEffect(() => onRange?.({ from, to }), [from, to]);
 
-  const longestName = layout.lanes.reduce((longest, name) => Math.max(longest, name.length), 0);
-  const laneWidth = Math.min(96, Math.max(36, 7 * longestName + 6));
-  const indent = laneWidth * layout.lanes.length + lassoWidth;
+  const indent = layout.lanes.reduce((sum, name) => sum + laneWidth(name), lassoWidth);
   const row = (step: TraceStep, index: number): VNode => (
     <div
       key={index}
@@ -122,11 +120,13 @@ export function TraceList(props: TraceListProps): VNode {
       onScroll={measure}
     >
       <div
-        style={`--indent:${indent}px;--lane:${laneWidth}px;--columns:${columns.length};height:${(steps.length + 1) * rowHeight}px`}
+        style={`--indent:${indent}px;--columns:${columns.length};height:${(steps.length + 1) * rowHeight}px`}
       >
         <div class="lanes" aria-hidden="true">
           {layout.lanes.map((name) => (
-            <span title={shortened(name, 500)}>{shortened(name, 40)}</span>
+            <span style={`width:${laneWidth(name)}px`} title={shortened(name, 500)}>
+              {shortened(name, 40)}
+            </span>
           ))}
           <div />
           {columns.map(({ title }) => (
@@ -147,7 +147,7 @@ export function TraceList(props: TraceListProps): VNode {
           {steps.slice(from, to).map((step, offset) => row(step, from + offset))}
           <Diagram
             layout={layout}
-            laneWidth={laneWidth}
+
             range={{ from, to }}
             current={current}
             lasso={lasso}

@@ -3,10 +3,10 @@ import { rowHeight } from './diagram.tsx';
 
 const list = `
 .run{overflow:auto;overflow-anchor:none;outline-offset:-2px;isolation:isolate}
-.run>div{min-width:calc(var(--indent) + 150px + var(--columns)*110px)}
+.run>div{min-width:calc(var(--indent) + 170px + var(--columns)*84px)}
 .lanes,.rows>div{display:flex;align-items:center;height:${rowHeight}px;white-space:nowrap}
 .lanes{position:sticky;top:0;z-index:1;background:var(--paper);border-bottom:1px solid var(--line);color:var(--muted);font:11px var(--mono)}
-.lanes span{flex:none;width:var(--lane);text-align:center}
+.lanes span{flex:none;text-align:center}
 .lanes div{flex:1}
 .lanes span,.rows .action,.changed,.cell{overflow:hidden;text-overflow:ellipsis}
 .rows{position:relative;cursor:pointer}
@@ -15,10 +15,11 @@ const list = `
 .rows>[aria-selected=true],.rows>[aria-selected=true]:hover{background:var(--accent-soft);box-shadow:inset 2px 0 var(--accent)}
 .rows .badge{margin-left:6px;font-size:11px}
 .number{flex:none;min-width:2ch;margin-right:8px;text-align:right;color:var(--muted);font:11px var(--mono)}
-.action{font-weight:600}
+.action{font-size:12px;font-weight:600}
 .args{margin-left:2px;color:var(--muted);font:11.5px var(--mono)}
+.changed:empty{padding:0}
 .changed{flex:1 1 0;padding:0 8px;text-align:right;color:var(--muted);font-size:11.5px}
-.cell{flex:none;width:110px;padding:0 8px;border-left:1px solid var(--line);font:11.5px/${rowHeight}px var(--mono);height:100%;white-space:nowrap}
+.cell{flex:none;width:84px;padding:0 8px;border-left:1px solid var(--line);font:11.5px/${rowHeight}px var(--mono);height:100%;white-space:nowrap}
 .rows .cell:not(.muted){font-weight:700}
 `;
 
@@ -47,15 +48,17 @@ const detail = `
 .detail thead th{color:var(--muted);font-size:11.5px;font-weight:500}
 .detail thead th:first-child{width:108px}
 .detail tbody th{padding-right:2px;font:11.5px/1.55 var(--mono);color:var(--muted)}
+.detail .divider td{border-left:0;background:var(--raised);color:var(--muted);font-size:11.5px}
 .detail .updated th{color:var(--ink);font-weight:700;box-shadow:inset 2px 0 var(--good)}
 .detail .differs th{color:var(--bad);font-weight:700;box-shadow:inset 2px 0 var(--bad)}
 .divergence{margin:0 10px 8px;border:1px solid var(--bad);border-radius:6px;overflow:hidden}
 .divergence p{color:var(--bad);background:var(--bad-soft);font-weight:600}
 .value,.change{display:block;font:11.5px/1.55 var(--mono);white-space:pre-wrap;overflow-wrap:anywhere}
+.field{white-space:pre}
 .entry{display:inline-block;vertical-align:top}
 .value :is(ins,del,mark){border-radius:3px;padding:0 2px}
 .value ins{color:var(--good);background:var(--good-soft);text-decoration:none;font-weight:700}
-.value del{color:var(--muted)}
+.value del{color:var(--muted);text-decoration-color:#e5484d99}
 .value mark{color:var(--bad);background:var(--bad-soft);font-weight:700}
 button.link{border:0;padding:0;background:none;color:var(--accent);font:inherit}
 `;

@@ -25,9 +25,17 @@ function more(label: string, { expand }: Rendering): VNode {
   );
 }
 
+/** Browsers would otherwise break a line inside `|->`. */
+function withWholeFields(text: string): ComponentChildren {
+  if (text.length <= unbrokenMax) return text;
+  return text
+    .split(/(\w{1,12} \|->(?: [\w"]{1,8}(?![\w"]))?)/)
+    .map((part, index) => (index % 2 === 0 ? part : <span class="field">{part}</span>));
+}
+
 function limited(text: string, rendering: Rendering): ComponentChildren {
-  if (rendering.expand === undefined || text.length <= entryTextMax) return text;
-  return [text.slice(0, entryTextMax), more('show all', rendering)];
+  if (text.length <= entryTextMax) return withWholeFields(text);
+  return rendering.expand ? [text.slice(0, entryTextMax), more('show all', rendering)] : text;
 }
 
 function marked({ label, value: diff }: Entry<Diff>, rendering: Rendering): ComponentChildren {

@@ -18,7 +18,7 @@ const hasJava = await findJava().then(
   () => true,
   () => false,
 );
-const patience = { timeout: 60_000 };
+const patience = { timeout: 25_000 };
 
 describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', () => {
   let folder: string;
