@@ -98,11 +98,11 @@ function writeRing(length: number): string {
   const spec = String.raw`---- MODULE Ring ----
 EXTENDS Naturals
 VARIABLES seen, msgs
-Init == seen = [p \in 0..4 |-> 0] /\ msgs = {[to |-> 0, hops |-> 0]}
+Init == seen = [p \in 0..4 |-> 0] /\ msgs = {[type |-> "token", to |-> 0, hops |-> 0]}
 Pass(p) == \E m \in msgs :
   /\ m.to = p
   /\ seen' = [seen EXCEPT ![p] = m.hops]
-  /\ msgs' = {[to |-> (p + 1) % 5, hops |-> m.hops + 1]}
+  /\ msgs' = {[type |-> "token", to |-> (p + 1) % 5, hops |-> m.hops + 1]}
 Next == \E p \in 0..4 : Pass(p)
 ====`;
   const scenario = {

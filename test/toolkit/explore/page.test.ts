@@ -54,7 +54,10 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
         Array.from({ length: 1_999 }, () => ({ action: 'Tick' })),
       ),
     ];
-    [server, browser] = await Promise.all([startExplorer(scenarios), launchChromium()]);
+    [server, browser] = await Promise.all([
+      startExplorer([join(folder, 'binding.ts'), ...scenarios]),
+      launchChromium(),
+    ]);
     page = await browser.newPage({ viewport: { width: 1_280, height: 720 } });
     problems = watchProblems(page);
   });

@@ -4,7 +4,7 @@ EXTENDS Naturals
 VARIABLES phase, msgs, clock
 
 Process == {"a", "b"}
-Letter(p) == [from |-> p, text |-> "<img src=x onerror=alert(2)>"]
+Letter(p) == [from |-> p, type |-> "<img src=x onerror=alert(2)>"]
 
 Init == phase = [p \in Process |-> "idle"] /\ msgs = {} /\ clock = 0
 

@@ -3,11 +3,11 @@ import type { Binding } from '../../../../conformance/binding/binding.ts';
 
 interface Post {
   readonly phase: Readonly<Record<string, string>>;
-  readonly msgs: readonly { from: string; text: string }[];
+  readonly msgs: readonly { from: string; type: string }[];
   readonly clock: number;
 }
 
-const text = '<img src=x onerror=alert(2)>';
+const type = '<img src=x onerror=alert(2)>';
 
 export const binding: Binding<Post> = {
   name: 'post',
@@ -19,7 +19,7 @@ export const binding: Binding<Post> = {
   actions: {
     Send: (s, { p }: { p: string }) =>
       s.phase[p] !== 'sent' && s.msgs.length === 0
-        ? { ...s, phase: { ...s.phase, [p]: 'sent' }, msgs: [{ from: p, text }] }
+        ? { ...s, phase: { ...s.phase, [p]: 'sent' }, msgs: [{ from: p, type }] }
         : undefined,
     Receive: (s, { p }: { p: string }) =>
       s.phase[p] === 'idle' && s.msgs.length > 0
