@@ -28,10 +28,14 @@ export function shownBehaviour(tlc: Found, o: ShownOptions = {}): ShownBehaviour
     ...plainStep(action, args ?? [], state, o),
     ...(reads === undefined ? {} : { reads }),
   }));
+  const unaliased = (tlc.trace ?? []).map((step) => step.unaliased);
   return {
     title: o.title ?? titleOf(tlc),
     reason: o.reason ?? reasonOf(tlc),
     steps: shownSteps(steps),
+    ...(unaliased.some(Boolean) && {
+      modelSteps: steps.map((step, i) => ({ ...step, state: unaliased[i] ?? step.state })),
+    }),
     ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
     ...(tlc.back === undefined ? {} : { back: backStep(tlc.back, o) }),
     ...(o.repeat === undefined ? {} : { repeat: o.repeat }),

@@ -44,6 +44,8 @@ export interface TlcTraceStep {
   readonly location?: TlcLocation;
   /** Each variable's value as TLA+ text. */
   readonly state: Readonly<Record<string, string>>;
+  /** The variables, if the engine replaced `state` with the cfg's ALIAS. */
+  readonly unaliased?: Readonly<Record<string, string>>;
 }
 
 export interface TlcCoverage {

@@ -80,7 +80,7 @@ export class HostedModel {
         const fields = record.domain.set
           .ordered(this.host.order)
           .map((key) => [(key as Atom).text, textOf(record.apply(key))] as const);
-        return { ...steps[i], state: Object.fromEntries(fields) };
+        return { ...steps[i], state: Object.fromEntries(fields), unaliased: steps[i]!.state };
       } catch (error) {
         if (!(error instanceof NoValue)) throw error;
         onError(`in state ${i + 1}: ${error.message}`);

@@ -1,0 +1,131 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { withExploreCommands } from '../../../conformance/explore/results/exploreCommands.ts';
+import {
+  storedFailuresMax,
+  storeFailure,
+} from '../../../conformance/explore/results/failureStore.ts';
+import { openTargets } from '../../../conformance/explore/results/openTargets.ts';
+import { packSteps, unpackSteps } from '../../../conformance/explore/results/savedSteps.ts';
+import type { FailureOrigin } from '../../../conformance/report/failureOrigin.ts';
+import type { Outcome } from '../../../conformance/report/outcome.ts';
+import { ToyProject, toyFiles } from '../toyProject.ts';
+
+const loud = "throw new Error('this file was loaded');";
+const toy = new ToyProject({
+  'unlisted.ts': loud,
+  'other/bisim.config.ts': loud,
+  'other/Register.tla': toyFiles['specs/Register.tla'],
+});
+afterAll(() => toy.remove());
+
+const cwd = toy.root;
+const model = { spec: 'specs/MCRegister.tla', cfg: 'specs/MCRegister.cfg' };
+const scenario = { title: 'A title', description: '', model, steps: [{}] };
+const file = { schema: 'bisim.scenario.1', ...scenario };
+const withModel = (change: object): object => ({ ...file, model: { ...model, ...change } });
+
+function open(content: string | object, ...others: string[]): ReturnType<typeof openTargets> {
+  toy.write({ 'result.json': content });
+  return openTargets([...others, 'result.json'], { cwd });
+}
+
+function failed(change: Partial<FailureOrigin>, cache = toy.cache, count = 1): Outcome {
+  const origin = { spec: join(cwd, model.spec), cfg: join(cwd, model.cfg), ...change };
+  const steps = [{ args: [], state: { x: '1' }, changed: [] }];
+  const counterexamples = Array.from({ length: count }, (_, i) => ({
+    title: `Inv${i}`,
+    reason: '',
+    steps,
+    origin,
+  }));
+  const verdict = 'violation';
+  const page = { title: '', verdict, facts: [], counterexamples } as const;
+  return withExploreCommands(
+    { exitCode: 1, report: { schema: 'bisim.check.1', verdict }, text: '', cases: [], page },
+    { cwd, environment: { BISIM_CACHE: cache } },
+  );
+}
+
+describe('saving failures', () => {
+  it('quotes the command for a shell, and keeps the adapter out of the file', async () => {
+    const exec = `node "it's here.js" $HOME`;
+    const { text } = failed({ spec: join(cwd, '-a b/M.tla'), exec });
+    const script = `printf '%s\\n' ${/^explore: (.*)/m.exec(text)![1]}`;
+    const words = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n');
+    expect(words).toEqual(['bisim', 'explore', './-a b/M.tla', expect.any(String), '--exec', exec]);
+    expect((await openTargets([words[3]!], { cwd })).target.exec).toBeUndefined();
+  });
+
+  it('keeps the verdict and a usable report if the cache is unwritable', async () => {
+    const { exitCode, text, report } = failed({}, join(cwd, 'package.json'));
+    expect(exitCode).toBe(1);
+    expect(text).toContain('without a writable cache');
+    const { scenarios } = await open(report);
+    expect(scenarios).toMatchObject([{ steps: [{ state: { x: '1' }, problem: 'Inv0' }] }]);
+  });
+
+  it('prints ten commands, and reports all failures', async () => {
+    const { text, report } = failed({}, toy.cache, 60);
+    expect(text.match(/explore: /g)).toHaveLength(10);
+    expect(text).toContain('50 more');
+    expect((await open(report)).scenarios).toHaveLength(60);
+  });
+
+  it('evicts old failures, and no other files', () => {
+    toy.write({ 'store/notes.json': '' });
+    const folder = join(cwd, 'store');
+    for (let i = 0; i < storedFailuresMax + 5; i++)
+      expect(existsSync(storeFailure(folder, { ...scenario, title: `${i}` }, cwd))).toBe(true);
+    expect(readdirSync(folder)).toHaveLength(storedFailuresMax + 1);
+    expect(readdirSync(folder)).toContain('notes.json');
+  });
+
+  it('restores whole, partial and omitted states', () => {
+    const state = fc.dictionary(fc.constantFrom('x', 'y'), fc.constantFrom('1', '2'));
+    const property = fc.property(fc.array(fc.option(state, { nil: undefined })), (states) => {
+      const steps = states.map((each) => ({ args: [], state: each }));
+      expect(unpackSteps(packSteps(steps))).toEqual(steps);
+    });
+    fc.assert(property, { seed: 1 });
+  });
+});
+
+describe('opening a result', () => {
+  it('uses a binding only if the config or the command line names it', async () => {
+    const listed = await open(withModel({ binding: 'test/register.ts' }));
+    expect(listed.target.path).toBe(join(cwd, 'test/register.ts'));
+    const unlisted = withModel({ binding: 'unlisted.ts', path: 'unlisted.ts', exec: 'true' });
+    const { target, scenarios } = await open(unlisted);
+    expect(target).toMatchObject({ path: join(cwd, model.spec), exec: undefined });
+    expect(scenarios[0]!.description).toContain('add unlisted.ts to the command');
+    expect((await open(unlisted, 'unlisted.ts')).target.path).toBe(join(cwd, 'unlisted.ts'));
+  });
+
+  it.each<[string, string | object]>([
+    ['not a JSON object', '{"schema":'],
+    ['not a bisim result', {}],
+    ['invalid at "schema"', { ...file, schema: 'bisim.scenario.2' }],
+    ['invalid at "steps"', { ...file, steps: [] }],
+    ['loops back to step 2 of 1', { ...file, lasso: 2 }],
+    ['contains no failure', { schema: 'bisim.check.1', verdict: 'ok' }],
+    ['needs a spec or binding', { vars: [], states: [] }],
+    ['not a .tla file', withModel({ spec: 'unlisted.ts' })],
+    ['invalid value for N', withModel({ constants: { N: '1 INIT Other' } })],
+    ['refers to another project', withModel({ spec: 'other/Register.tla' })],
+    ['would run', withModel({ binding: 'test/register.ts', cfg: 'other/Register.cfg' })],
+  ])('rejects bad input: %s', async (message, content) => {
+    await expect(open(content)).rejects.toThrow(message);
+  });
+
+  it('reads the model values and the loop of an ITF trace', async () => {
+    toy.write({ 'specs/Register.cfg': 'SPECIFICATION Spec CONSTANT Clients = {c1}' });
+    const trace = { vars: ['value'], states: [{ value: 'none' }, { value: 'c1' }], loop: 0 };
+    const { scenarios } = await open(trace, 'specs/Register');
+    const steps = [{ state: { value: '"none"' } }, { state: { value: 'c1' } }];
+    expect(scenarios).toMatchObject([{ steps, lasso: 1 }]);
+  });
+});
