@@ -1,35 +1,65 @@
 // What the explorer needs to show a rejection: the run's constants and the steps that led to it.
 
-import { textOf } from '../engine/tlaValues.ts';
+import { parseValue, textOf } from '../engine/tlaValues.ts';
+import { patternOf } from '../recording/pattern.ts';
 import type { Values } from '../recording/recording.ts';
 import type { ModelStep } from '../report/reportPage.ts';
 import { ValueTable } from '../value/table.ts';
+import type { TlaValue } from '../value/value.ts';
 import type { SearchResult } from './orderSearch.ts';
 import type { EventPlace, Rejection } from './rejection.ts';
 import { rejectionLine } from './rejectionText.ts';
 import { argumentTexts } from './tracePlan.ts';
+import type { Judgement } from './verdict.ts';
+import { updaterOf } from './matching.ts';
+import { ifEvaluable } from './probedAction.ts';
 
 export interface RejectedRun {
   /** Those that the recording sets, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
   /** The last steps up to the rejection's state; empty if they are not known. */
   readonly prefix: readonly ModelStep[];
+  /** The values that the rejected event gives to variables. */
+  readonly recorded: Readonly<Record<string, string>>;
 }
 
 const prefixStepsMax = 1_000;
 const prefixCharsMax = 4 << 20;
 
-export function rejectedRun(constants: Values, prefix: readonly ModelStep[] = []): RejectedRun {
+function tlaText(value: TlaValue): string {
   const table = new ValueTable();
-  const texts = [...constants].map(
-    ([name, value]) => [name, table.format(table.intern(value))] as const,
-  );
-  return { constants: Object.fromEntries(texts), prefix };
+  return table.format(table.intern(value));
+}
+
+export function rejectedRun(constants: Values, judgement?: Judgement): RejectedRun {
+  const texts = [...constants].map(([name, value]) => [name, tlaText(value)] as const);
+  return {
+    constants: Object.fromEntries(texts),
+    prefix: judgement?.prefix ?? [],
+    recorded: judgement === undefined ? {} : recordedValues(judgement),
+  };
+}
+
+function recordedValues({ trace, matched, rejection }: Judgement): Record<string, string> {
+  const values: Record<string, string> = {};
+  for (const [name, change] of trace.events[matched]?.event.changed ?? []) {
+    const before = rejection?.state?.[name] ?? '';
+    if (change.kind === 'is') {
+      const pattern = patternOf(change.value);
+      if (pattern.kind === 'is') values[name] = tlaText(pattern.value);
+    } else if (isValue(before)) {
+      const after = ifEvaluable(() => updaterOf(change.parts)(parseValue(before)));
+      if (after !== undefined) values[name] = textOf(after);
+    }
+  }
+  return values;
 }
 
 const callOf = ({ actions, args }: Pick<EventPlace, 'actions' | 'args'>): ModelStep => ({
-  action: actions.join(' then '),
-  args: Object.entries(args).map(([name, value]) => ({ name, value })),
+  ...(actions.length > 0 && { action: actions.join(' then ') }),
+  args: Object.entries(args)
+    .map(([name, value]) => ({ name, value }))
+    .filter(({ value }) => isValue(value)),
 });
 
 export function matchedPrefix(
@@ -57,18 +87,24 @@ export function matchedPrefix(
 }
 
 /** The prefix, followed by the rejected event. */
-export function rejectedSteps(rejection: Rejection, prefix: readonly ModelStep[]): ModelStep[] {
+export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined): ModelStep[] {
   const { event, state, differences } = rejection;
   if (state === undefined) return [];
   const problem = rejectionLine(rejection);
   const recorded = differences.map((each) => [each.variable, each.recorded] as const);
-  const values = Object.fromEntries(recorded.filter(([, text]) => isValue(text)));
+  const values = {
+    ...run?.recorded,
+    ...Object.fromEntries(recorded.filter(([, text]) => isValue(text))),
+  };
   if (event === undefined) return [{ state: { ...state, ...values }, problem }];
   const start = { state, label: 'the state before the rejected event' };
-  return [...(prefix.length > 0 ? prefix : [start]), { ...callOf(event), state: values, problem }];
+  return [
+    ...(run?.prefix.length ? run.prefix : [start]),
+    { ...callOf(event), state: values, problem },
+  ];
 }
 
-/** A difference may describe a pattern or a change instead. */
+/** An argument or a difference may describe a pattern instead. */
 function isValue(text: string): boolean {
   try {
     new ValueTable().parse(text);

@@ -238,8 +238,7 @@ async function validated(
   const doubts = judgements.map((each) => doubtsAbout(plan, each));
   const traces = judgements.map((each, i) => ({
     ...validatedTrace(each, doubts[i]!.length > 0),
-    ...(o.keepRuns &&
-      each.rejection && { run: rejectedRun(each.trace.trace.constants, each.prefix) }),
+    ...(o.keepRuns && each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
   const { rejected, total } = knownBadOf(tlc.runs);
   const knownBad = {

@@ -260,7 +260,7 @@ function shownRejection(
   };
   const reason = rejectionLines(rejection).join('\n');
   const origin = { ...model, constants: run?.constants, isUnconstrained: true };
-  const modelSteps = rejectedSteps(rejection, run?.prefix ?? []);
+  const modelSteps = rejectedSteps(rejection, run);
   return [{ title: name, reason, steps: [...before, after], origin, modelSteps }];
 
   function place(of: typeof event): { action?: string; args: ReturnType<typeof named> } {
