@@ -1,0 +1,87 @@
+/** A tank that overflows, in its spec, in three kinds of code and in a recording. */
+
+const spec = String.raw`---- MODULE Tank ----
+EXTENDS Naturals
+CONSTANT Max
+ASSUME Max \in Nat /\ Max > 0
+VARIABLES level, last
+Init == level = 0 /\ last = "none"
+Fill(n) == level + n <= Max /\ level' = level + n /\ last' = "fill"
+Drain == level > 0 /\ level' = 0 /\ last' = "drain"
+Next == Drain \/ \E n \in {1} : Fill(n)
+Spec == Init /\ [][Next]_<<level, last>> /\ WF_level(Next)
+TypeOK == level \in 0..Max /\ last \in {"none", "fill", "drain"}
+Low == level < 2
+Small == level < 5
+Inv == TypeOK /\ Small
+Settles == <>[](level = 0)
+Percent == [level |-> level * 50]
+====
+`;
+
+const cfg = 'SPECIFICATION Spec\nCONSTANT Max = 2\n';
+const header = "name: 'tank', spec: 'specs/Tank.tla', hidden: ['last']";
+
+/** Drains only one unit. */
+const pure = `export default {
+  ${header},
+  init: () => ({ level: 0 }),
+  view: (tank) => tank,
+  actions: {
+    Fill: ({ level }) => (level < 2 ? { level: level + 1 } : undefined),
+    Drain: ({ level }) => (level > 0 ? { level: level - 1 } : undefined),
+  },
+};`;
+
+const running = `export default {
+  ${header},
+  start: () => ({ level: 0 }),
+  observe: (tank) => ({ ...tank }),
+  actions: {
+    Fill: (tank) => tank.level < 2 && void tank.level++,
+    Drain(tank) {
+      if (tank.level === 2) throw new Error('the valve is stuck');
+      return tank.level > 0 && void tank.level--;
+    },
+  },
+};`;
+
+/** Fills beyond the maximum. */
+const adapter = `import { createInterface } from 'node:readline';
+const reply = (message) => console.log('@bisim ' + JSON.stringify(message));
+let level;
+for await (const line of createInterface({ input: process.stdin })) {
+  const { bisim, start, steps = [] } = JSON.parse(line);
+  if (bisim) reply({ version: 1, actions: ['Fill', 'Drain'], hidden: ['last'] });
+  if (start) reply({ state: { level: (level = 0) } });
+  for (const { action } of steps) {
+    const refused = action === 'Drain' && level === 0;
+    level = action === 'Fill' ? level + 1 : 0;
+    reply({ refused, state: { level } });
+  }
+}`;
+
+const recording = [
+  { bisim: 'trace', version: 1, process: 'pump', constants: { Max: 3 } },
+  ...[1, 2, 3, 4].map((level) => ({ action: 'Fill', args: { n: 1 }, changed: { level } })),
+];
+
+export const failingFiles = {
+  'bisim.config.ts':
+    "export default { rooms: [{ specs: 'specs', binding: 'pure.ts' }], libraries: [] };",
+  'specs/Tank.tla': spec,
+  'specs/Tank.cfg': cfg,
+  'specs/Low.cfg': `${cfg}INVARIANT Low`,
+  'specs/Alias.cfg': `${cfg}INVARIANT Low ALIAS Percent`,
+  'specs/Live.cfg': `${cfg}PROPERTY Settles`,
+  'specs/models.json': {
+    models: [
+      { model: 'Tank', cfg: 'Tank.cfg', mode: 'check', replay: true, expect: { verdict: 'ok' } },
+    ],
+  },
+  'specs/mutants.json': [],
+  'pure.ts': pure,
+  'running.ts': running,
+  'the adapter.js': adapter,
+  'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
+};

@@ -1,0 +1,123 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { commandHere } from '../commandHere.ts';
+import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { ToyProject } from '../toyProject.ts';
+import { failingFiles } from './failingProject.ts';
+import { startExplorer } from './server.ts';
+
+interface Case {
+  readonly command: string;
+  /** The model's `level` along the path. */
+  readonly levels: readonly number[];
+  /** Text that the page shows at once, by panel. */
+  readonly shows: Readonly<Record<string, string>>;
+  readonly codeLevel?: string;
+  /** Whether the spec forbids the last step. */
+  readonly isForbidden?: boolean;
+}
+
+const overflow = { levels: [0, 1, 2], shows: { Invariants: 'Low is FALSE' } };
+const halfDrained = {
+  levels: [0, 1, 2, 0],
+  codeLevel: '1',
+  shows: { State: 'Drain reaches a state' },
+};
+
+const cases: readonly Case[] = [
+  { command: 'check specs/Tank.tla --config Alias', ...overflow },
+  {
+    command: 'check specs/Tank.tla --config Live',
+    levels: [0, 1, 0],
+    shows: { Trace: 'back to step 2' },
+  },
+  { command: 'simulate specs/Tank.tla --config Low --depth 3 --num 50', ...overflow },
+  { command: 'replay pure.ts', ...halfDrained },
+  { command: 'replay running.ts', levels: [0, 1, 2, 0], shows: { State: 'the valve is stuck' } },
+  {
+    command: `replay specs/Tank.tla --exec "node 'the adapter.js'"`,
+    levels: [0, 1, 2, 3],
+    codeLevel: '3',
+    isForbidden: true,
+    shows: { State: 'the code can do Fill' },
+  },
+  {
+    command: 'validate specs/Tank.tla run.ndjson',
+    levels: [0, 1, 2, 3, 4],
+    isForbidden: true,
+    shows: { State: 'level + n <= Max' },
+  },
+  {
+    command: 'prove specs/Tank.tla --invariant Inv',
+    levels: [0, 1, 2, 3, 4, 5],
+    shows: { Invariants: 'Small is FALSE' },
+  },
+  { command: 'verify', ...halfDrained },
+];
+
+const shellWords = (line: string): string[] =>
+  execFileSync('sh', ['-c', `printf '%s\\n' ${line}`], { encoding: 'utf8' })
+    .trimEnd()
+    .split('\n');
+
+describe.skipIf(!hasJava || executablePath === undefined)(
+  'the printed command opens the failure',
+  { timeout: 120_000 },
+  () => {
+    let toy: ToyProject;
+    let browser: Browser;
+    beforeAll(async () => {
+      toy = new ToyProject(failingFiles);
+      browser = await launchChromium();
+    }, 60_000);
+    afterAll(async () => {
+      await browser.close();
+      toy.remove();
+    });
+
+    /** Runs a failing command, and returns the arguments of the `bisim explore` that it prints. */
+    async function printedBy(command: string): Promise<string[]> {
+      const args = shellWords(`${command} --reporter json=out.json --reporter html=out.html`);
+      const { exitCode, stdout, stderr } = await commandHere(toy, args);
+      expect(exitCode, stdout + stderr).toBe(1);
+      expect(stdout).toContain('explore: bisim explore ');
+      const printed = /explore: (.*)/.exec(stdout)![1]!;
+      const words = shellWords(printed).slice(2);
+      const read = (file: string): string => readFileSync(join(toy.root, file), 'utf8');
+      expect(JSON.parse(read('out.json'))).toMatchObject({ explore: [{ command: printed }] });
+      expect(read('out.html')).toContain(words[1]);
+      return words;
+    }
+
+    it.each(cases)(
+      '$command',
+      async ({ command, levels, shows, codeLevel, isForbidden = false }) => {
+        const { positionals, values } = parseArgs({
+          args: await printedBy(command),
+          options: { exec: { type: 'string' } },
+          allowPositionals: true,
+        });
+        const { url, api, close } = await startExplorer(positionals, { ...values, cwd: toy.root });
+        const page = await browser.newPage();
+        onTestFinished(() => page.close().then(close));
+        const problems = watchProblems(page);
+        await page.goto(url);
+        for (const [name, text] of Object.entries(shows))
+          expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
+        expect(problems).toEqual([]);
+
+        const { steps } = await api.scenario({ index: 0 });
+        const views = await Promise.all(steps.map(({ node }) => api.view({ node })));
+        expect(views.map(({ step }) => Number(step!.state['level']))).toEqual(levels);
+        expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
+        expect(steps.at(-1)!.problem!.includes('The spec does not allow')).toBe(isForbidden);
+        expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
+      },
+    );
+  },
+);

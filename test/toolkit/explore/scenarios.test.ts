@@ -1,0 +1,66 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasJava } from '../tlcPresent.ts';
+import { startExplorer, type StartedExplorer } from './server.ts';
+
+const cwd = fileURLToPath(new URL('../../..', import.meta.url));
+const { scripts } = JSON.parse(readFileSync(`${cwd}/package.json`, 'utf8')) as {
+  scripts: { explore: string };
+};
+const files = scripts.explore.split(' ').filter((word) => word.endsWith('.json'));
+
+const goals = Object.entries({
+  'Leader failover': [
+    '~alive["r1"]',
+    'Serving("r2")',
+    'calls["put1"].status = "ok"',
+    'calls["read1"].value = "put1"',
+  ],
+  'Healing by a log replica': [
+    '"e" \\notin Storage',
+    '{r \\in members["a"] : alive[r]} = {"a", "e"}',
+    'lin[Len(lin)] = "put1"',
+    'log["e"] = lin',
+  ],
+  'A burst under global admission control': [
+    'spent = BucketCap',
+    'spent > Rate',
+    'bucket = 0',
+    'ENABLED Throttle("r1", 1)',
+  ],
+});
+
+describe.skipIf(!hasJava)('npm run explore', () => {
+  let explorer: StartedExplorer;
+  beforeAll(async () => {
+    explorer = await startExplorer(files, { cwd });
+  }, 120_000);
+  afterAll(() => explorer.close());
+
+  it.each(goals)(
+    '%s reaches its goal in spec and code',
+    { timeout: 120_000 },
+    async (title, goal) => {
+      const { api } = explorer;
+      const index = (await api.overview({})).scenarios.findIndex((each) => each.title === title);
+      const { steps } = await api.scenario({ index });
+      const saved = JSON.parse(readFileSync(`${cwd}/${files[index]}`, 'utf8')) as {
+        steps: { action?: string }[];
+      };
+      expect(steps.map(({ action, problem }) => ({ action, problem }))).toEqual(
+        saved.steps.map(({ action }) => ({ action })),
+      );
+
+      const { node } = steps.at(-1)!;
+      const { step, code } = await api.view({ node });
+      expect(code).toEqual({ state: expect.any(Object) as unknown });
+      expect(step!.apart).toBeUndefined();
+      const expression = goal.join(' /\\ ');
+      expect(await api.evaluate({ expression, nodes: [steps[0]!.node, node] })).toEqual([
+        { value: 'FALSE' },
+        { value: 'TRUE' },
+      ]);
+    },
+  );
+});
