@@ -37,7 +37,7 @@ function abridged(step: ShownStep): ShownStep {
 }
 
 function article(behaviour: ShownBehaviour, id: string): VNode {
-  const { title, reason, steps, lasso, back, repeat } = behaviour;
+  const { title, reason, steps, lasso, back, repeat, explore } = behaviour;
   const data: TraceData = { id, steps: steps.map(abridged), lasso };
   const [summary = '', ...rest] = shortened(reason, valueMax).split('\n');
   const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
@@ -59,6 +59,11 @@ function article(behaviour: ShownBehaviour, id: string): VNode {
       {repeat !== undefined && (
         <p class="repeat">
           Repeat: <code>{repeat}</code>
+        </p>
+      )}
+      {explore !== undefined && (
+        <p class="repeat">
+          Explore: <code>{explore}</code>
         </p>
       )}
     </article>
