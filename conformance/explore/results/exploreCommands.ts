@@ -53,7 +53,9 @@ function scenarioOf(shown: ShownBehaviour, origin: FailureOrigin, cwd: string): 
   const { exec: _, execDirectory: __, spec, cfg, libraries, binding, ...settings } = origin;
   const local = (path: string): string => relative(cwd, path) || '.';
   const steps = packSteps(modelSteps);
-  steps.at(-1)!.problem ??= title;
+  // The mark outlives a fix, so it must not read like one of the explorer's own findings.
+  const last = steps.at(-1)!;
+  last.problem = `Saved failure: ${last.problem ?? title}.`;
   const model = {
     spec: local(spec),
     cfg: local(cfg),

@@ -29,7 +29,7 @@ export async function itfScenario(
     action,
     args,
     state,
-    ...(isFailure && i === trace.length - 1 && { problem: description }),
+    ...(isFailure && i === trace.length - 1 && { problem: `Saved failure: ${description}.` }),
   }));
   return { title, description, target, watches: [], steps, lasso: shown.lasso };
 }

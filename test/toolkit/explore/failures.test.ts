@@ -18,8 +18,6 @@ interface Case {
   /** Text that the page shows at once, by panel. */
   readonly shows: Readonly<Record<string, string>>;
   readonly codeLevel?: string;
-  /** Whether the spec forbids the last step. */
-  readonly isForbidden?: boolean;
 }
 
 const overflow = { levels: [0, 1, 2], shows: { Invariants: 'Low is FALSE' } };
@@ -43,13 +41,11 @@ const cases: readonly Case[] = [
     command: `replay specs/Tank.tla --exec "node 'the adapter.js'"`,
     levels: [0, 1, 2, 3],
     codeLevel: '3',
-    isForbidden: true,
     shows: { State: 'the code can do Fill' },
   },
   {
     command: 'validate specs/Tank.tla run.ndjson',
     levels: [0, 1, 2, 3, 4],
-    isForbidden: true,
     shows: { State: 'level + n <= Max' },
   },
   {
@@ -94,30 +90,26 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       return words;
     }
 
-    it.each(cases)(
-      '$command',
-      async ({ command, levels, shows, codeLevel, isForbidden = false }) => {
-        const { positionals, values } = parseArgs({
-          args: await printedBy(command),
-          options: { exec: { type: 'string' } },
-          allowPositionals: true,
-        });
-        const { url, api, close } = await startExplorer(positionals, { ...values, cwd: toy.root });
-        const page = await browser.newPage();
-        onTestFinished(() => page.close().then(close));
-        const problems = watchProblems(page);
-        await page.goto(url);
-        for (const [name, text] of Object.entries(shows))
-          expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
-        expect(problems).toEqual([]);
+    it.each(cases)('$command', async ({ command, levels, shows, codeLevel }) => {
+      const { positionals, values } = parseArgs({
+        args: await printedBy(command),
+        options: { exec: { type: 'string' } },
+        allowPositionals: true,
+      });
+      const { url, api, close } = await startExplorer(positionals, { ...values, cwd: toy.root });
+      const page = await browser.newPage();
+      onTestFinished(() => page.close().then(close));
+      const problems = watchProblems(page);
+      await page.goto(url);
+      for (const [name, text] of Object.entries(shows))
+        expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
+      expect(problems).toEqual([]);
 
-        const { steps } = await api.scenario({ index: 0 });
-        const views = await Promise.all(steps.map(({ node }) => api.view({ node })));
-        expect(views.map(({ step }) => Number(step!.state['level']))).toEqual(levels);
-        expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
-        expect(steps.at(-1)!.problem!.includes('The spec does not allow')).toBe(isForbidden);
-        expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
-      },
-    );
+      const { steps } = await api.scenario({ index: 0 });
+      const views = await Promise.all(steps.map(({ node }) => api.view({ node })));
+      expect(views.map(({ step }) => Number(step!.state['level']))).toEqual(levels);
+      expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
+      expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
+    });
   },
 );

@@ -65,7 +65,9 @@ describe('saving failures', () => {
     expect(exitCode).toBe(1);
     expect(text).toContain('without a writable cache');
     const { scenarios } = await open(report);
-    expect(scenarios).toMatchObject([{ steps: [{ state: { x: '1' }, problem: 'Inv0' }] }]);
+    expect(scenarios).toMatchObject([
+      { steps: [{ state: { x: '1' }, problem: 'Saved failure: Inv0.' }] },
+    ]);
   });
 
   it('prints ten commands, and reports all failures', async () => {
