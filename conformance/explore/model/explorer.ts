@@ -19,7 +19,7 @@ import { Comparison, messageOf } from './comparison.ts';
 import type { Compiled, ModelData, State } from './compiled.ts';
 import { Expressions, type Compile } from './expressions.ts';
 import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';
-import { limitMessage, outcomeOf } from './limits.ts';
+import { allowance, limitMessage, outcomeOf } from './limits.ts';
 import { matchingSteps, matchPath, patternOf, type MatchedStep } from './matchPath.ts';
 import { Model } from './model.ts';
 import { pathItf } from './pathItf.ts';
@@ -161,16 +161,14 @@ export class Explorer implements ExplorerApi {
   async evaluate(request: Request<'evaluate'>): Promise<readonly Evaluation[]> {
     const nodes = request.nodes.map((id) => this.#tree.node(id));
     const expression = await this.#expressions.get(request.expression);
-    let isTooSlow = false;
+    const deadline = performance.now() + allowance.timeoutMs;
     return nodes.map((node): Evaluation => {
       if (node === undefined) return { error: 'no state is selected' };
       if (expression.isAction && !node.parent) return { error: 'no step leads to the first state' };
-      if (isTooSlow) return { error: limitMessage };
-      const result = outcomeOf(() =>
+      if (performance.now() > deadline) return { error: limitMessage };
+      return outcomeOf(() =>
         this.#presenter.text(expression.value(node.parent?.step.state, node.step.state)),
       );
-      isTooSlow = result.error === limitMessage;
-      return result;
     });
   }
 
@@ -248,6 +246,13 @@ export class Explorer implements ExplorerApi {
   }
 
   #import({ steps }: GivenPath): TreeNode[] {
+    const { variables } = this.#model.data;
+    const given = Object.keys(steps[0]?.state ?? {});
+    // Unknown variables are ignored, so any path would fit the trace of another spec.
+    if (given.length > 0 && !given.some((name) => variables.includes(name)))
+      throw new Error(
+        `The path has the variables ${given.join(', ')}, but the spec has ${variables.join(', ')}.`,
+      );
     const patterns = steps.map((step, i) => {
       const { value, error } = outcomeOf(() => patternOf(this.#presenter, step));
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);

@@ -69,7 +69,7 @@ export class TrailWriter implements Instrumentation {
     body: (scope: Scope) => void,
   ): void {
     const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
-    const held = this.#attempt(c, { ...(binders[0]?.domain?.span ?? span), endLine, endColumn });
+    const held = this.#attempt(c, { ...span, endLine, endColumn });
     const params = binders.flatMap((binder) => binder.params);
     each(c, binders, scope, (inner) => {
       c.code.add(held);

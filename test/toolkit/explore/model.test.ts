@@ -1,0 +1,349 @@
+/** The explorer's model, without a server or a page. All cfgs share one module, which is parsed once. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { NodeId, Path, SearchResult } from '../../../conformance/explore/api.ts';
+import type { CodeSide } from '../../../conformance/explore/model/codeSide.ts';
+import { Explorer, type ExplorerOptions } from '../../../conformance/explore/model/explorer.ts';
+import { loadExplorerModel } from '../../../conformance/explore/model/loadModel.ts';
+import { readItf } from '../../../conformance/graph/traces/itf.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn, folder } = writtenSpecs();
+
+const body = String.raw`EXTENDS Naturals, TLC
+CONSTANTS Node, Max, Stride
+ASSUME Stride > 0
+VARIABLES x, y
+Init == x = 0 /\ y = {}
+Send(from, to) == from # to /\ y' = y \cup {[type |-> "ping", to |-> to]} /\ UNCHANGED x
+Receive(n) == \E m \in y : x' = x + Stride /\ m.to = n /\ x < Max /\ UNCHANGED y
+Network == \E n \in Node : Receive(n) \/ \E other \in Node : Send(n, other)
+Add == x < Max /\ x' = x + Stride /\ UNCHANGED y
+Twin == x < Max /\ x' \in {x + Stride} /\ (y' = y \/ UNCHANGED y)
+Count == Add \/ Twin
+Either == (x = 7 /\ UNCHANGED <<x, y>>) \/ (x = 8 /\ UNCHANGED <<x, y>>)
+Each == \A i \in {0, 1} : x = i /\ UNCHANGED <<x, y>>
+Broken == x' = 1 \div x /\ UNCHANGED y
+Stuck == Either \/ Each \/ Broken
+WideInit == x \in 1..2000 /\ y \in 1..2000
+Wide == x' \in 1..2000 /\ y' \in 1..2000
+Hide == x = 0 /\ x' = 1 /\ y' \in {{5}, {6}, {7}}
+Reveal == x' \in y /\ UNCHANGED y
+Guess == Hide \/ Reveal
+RandomInit == x = RandomElement({1, 2}) /\ y = {}
+Small == x < 2
+AtMax == x = Max
+Never == x > Max
+Unbounded == \E z : z = x
+Deep == x < TLCGet("level")
+Short == [][x' < 3]_x
+Finishes == <>AtMax`;
+
+const cfg = (next: string, { init = 'Init', max = 3, stride = 1 } = {}): string =>
+  `CONSTANTS Node = {a, b} Max = ${max} Stride = ${stride}\nINIT ${init}\nNEXT ${next}`;
+
+async function open(cfgText: string, options: Partial<ExplorerOptions> = {}): Promise<Explorer> {
+  const loaded = await loadExplorerModel({
+    module: await specIn('Toy', body),
+    cfg: 'Toy.cfg',
+    cfgText,
+  });
+  return new Explorer({ ...loaded, title: 'Toy', ...options });
+}
+
+/** Takes the first step of each action. */
+async function walk(explorer: Explorer, ...actions: string[]): Promise<Path> {
+  let path: Path = { steps: [] };
+  for (const action of ['Init', ...actions]) {
+    const { items } = await explorer.successors({ node: endOf(path), action, offset: 0, limit: 1 });
+    path = await explorer.follow({ from: 0, keys: [...keysOf(path), items[0]!.key] });
+  }
+  return path;
+}
+
+const endOf = ({ steps }: Path): NodeId => steps.at(-1)?.node ?? 0;
+const keysOf = ({ steps }: Path): string[] => steps.map(({ key }) => key);
+const problemsOf = ({ steps }: Path): (string | undefined)[] => steps.map(({ problem }) => problem);
+const valuesOfX = (explorer: Explorer, path: Path): string =>
+  explorer
+    .pathTo(endOf(path))
+    .map(({ state }) => state['x'])
+    .join(' ');
+
+async function falseGuards(explorer: Explorer, ...taken: string[]): Promise<string[]> {
+  const { actions } = await explorer.view({ node: endOf(await walk(explorer, ...taken)) });
+  return actions.flatMap((action) =>
+    action.falseGuards.map(({ span, args }) => {
+      const text = body.split('\n')[span.line - 2]!.slice(span.column - 1, span.endColumn);
+      return `${action.name}(${args.map(({ value }) => value).join()}): ${text}`;
+    }),
+  );
+}
+
+async function search(explorer: Explorer, goal?: string, from = 0): Promise<SearchResult> {
+  for (;;) {
+    const result = await explorer.search({ from, ...(goal && { goal }) });
+    if (result.status !== 'running') return result;
+  }
+}
+
+describe.skipIf(!hasJava)('stepping', () => {
+  it('names arguments, lanes and messages, including one that is only read', async () => {
+    const { steps } = await walk(await open(cfg('Network')), 'Send', 'Receive');
+    const ping = '[to |-> b, type |-> "ping"]';
+    expect(steps.slice(1)).toMatchObject([
+      {
+        args: [
+          { name: 'from', value: 'a' },
+          { name: 'to', value: 'b' },
+        ],
+        process: 'a',
+        sent: [ping],
+        changed: ['y'],
+      },
+      { action: 'Receive', process: 'b', received: [ping], changed: ['x'] },
+    ]);
+  });
+
+  it('keeps two actions with one successor apart, and lists a step once', async () => {
+    const explorer = await open(cfg('Count'));
+    const [add, twin] = [await walk(explorer, 'Add'), await walk(explorer, 'Twin')];
+    expect([add.steps[1]!.action, twin.steps[1]!.action]).toEqual(['Add', 'Twin']);
+    const page = await explorer.successors({
+      node: endOf(add),
+      action: 'Twin',
+      offset: 0,
+      limit: 5,
+    });
+    expect(page).toMatchObject({
+      items: [{ changes: [{ before: '1', after: '2' }] }],
+      hasMore: false,
+    });
+  });
+
+  it('blames the guard that no choice passes, and never an effect', async () => {
+    const explorer = await open(cfg('Network', { max: 1 }));
+    const sends = ['Send(a,a): from # to', 'Send(b,b): from # to'];
+    expect(await falseGuards(explorer)).toEqual([
+      String.raw`Receive(a): \E m \in y`,
+      String.raw`Receive(b): \E m \in y`,
+      ...sends,
+    ]);
+    expect(await falseGuards(explorer, 'Send')).toEqual(['Receive(a): m.to = n', ...sends]);
+    expect(await falseGuards(explorer, 'Send', 'Receive')).toContain('Receive(b): x < Max');
+  });
+
+  it('explains each disjunct, and reports an evaluation error as such', async () => {
+    const explorer = await open(cfg('Stuck'));
+    expect(await falseGuards(explorer)).toEqual([
+      'Either(): x = 7',
+      'Either(): x = 8',
+      'Each(): x = i',
+    ]);
+    const { actions } = await explorer.view({ node: endOf(await walk(explorer)) });
+    expect(actions.filter(({ error }) => error).map(({ name }) => name)).toEqual(['Broken']);
+  });
+
+  it('checks invariants and action properties at every step', async () => {
+    const explorer = await open(cfg('Count INVARIANT Small PROPERTY Short'));
+    expect(problemsOf(await walk(explorer, 'Add', 'Add', 'Add'))).toEqual([
+      undefined,
+      undefined,
+      'Small is violated.',
+      'Small is violated. Short is violated.',
+    ]);
+  });
+
+  it('pages four million initial states and successors', async () => {
+    const explorer = await open(cfg('Wide', { init: 'WideInit' }));
+    for (const node of [0, endOf(await walk(explorer))]) {
+      const [status] = (await explorer.view({ node })).actions;
+      expect(status).toMatchObject({ isEnabled: true, error: undefined });
+      const keys = new Set<string>();
+      for (const offset of [0, 150, 300]) {
+        const page = await explorer.successors({ node, action: status!.name, offset, limit: 150 });
+        expect(page.hasMore).toBe(true);
+        for (const { key } of page.items) keys.add(key);
+      }
+      expect(keys.size).toBe(450);
+    }
+  });
+
+  it('follows keys in a changed model as far as their actions are enabled', async () => {
+    const keys = keysOf(await walk(await open(cfg('Count')), 'Add', 'Twin', 'Add'));
+    const changed = await open(cfg('Count', { stride: 2 }));
+    const path = await changed.follow({ from: 0, keys });
+    expect(valuesOfX(changed, path)).toBe('0 2 4');
+    expect(path.note).toContain('3 of its 4');
+    for (const key of ['', '_', '__proto__', 'z'.repeat(16)])
+      expect((await changed.follow({ from: 0, keys: [key] })).steps).toEqual([]);
+  });
+
+  it('rejects a false assumption and names an unsupported operator', async () => {
+    await expect(open(cfg('Count', { stride: 0 }))).rejects.toThrow(
+      'Toy.tla:4:8: this ASSUME is false',
+    );
+    await expect(open(cfg('Count', { init: 'RandomInit' }))).rejects.toThrow('RandomElement');
+  });
+});
+
+describe.skipIf(!hasJava)('search', () => {
+  it.each([
+    ['Count INVARIANT Small', 'found', 'Small is violated', 3],
+    ['Count PROPERTY Short', 'found', 'Short is violated', 4],
+    ['Count PROPERTY AtMax', 'found', 'AtMax is violated', 1],
+    ['Count', 'found', 'Deadlock', 4],
+    ['Stuck', 'found', 'cannot be evaluated', 1],
+    ['Count INVARIANT Small CONSTRAINT Small', 'found', 'Small is violated', 3],
+    ['Count CONSTRAINT Small', 'limit', 'the constraint Small', undefined],
+    ['Count ACTION_CONSTRAINT Small', 'limit', 'the constraint Small', undefined],
+    ['Count INVARIANT Deep', 'limit', 'TLCGet', undefined],
+    ['Wide', 'limit', '500 states', undefined],
+    ['Count PROPERTY Finishes CHECK_DEADLOCK FALSE', 'exhausted', 'Finishes, deadlock', undefined],
+  ])('of %s ends with %s', async (next, status, note, length) => {
+    const result = await search(await open(cfg(next), { statesMax: 500 }));
+    expect([result.status, result.path?.steps.length]).toEqual([status, length]);
+    expect(result.note).toContain(note);
+  });
+
+  it('finds the shortest path to a goal from a given state', async () => {
+    const explorer = await open(cfg('Network INVARIANT Small'));
+    const { path } = await search(explorer, 'AtMax', endOf(await walk(explorer, 'Send')));
+    expect(path!.steps.map(({ action }) => action)).toEqual(['Receive', 'Receive', 'Receive']);
+    expect(await search(explorer, 'AtMax', endOf(path!))).toMatchObject({ path: { steps: [] } });
+    expect(await search(explorer, 'Never')).toMatchObject({ status: 'exhausted', states: 13 });
+    expect((await search(explorer, 'x')).note).toContain('TRUE or FALSE');
+  });
+
+  it('resumes after other requests have used the model', async () => {
+    const explorer = await open(cfg('Count', { max: 50_000 }));
+    let result = await explorer.search({ from: 0, goal: 'Never' });
+    while (result.status === 'running') {
+      await walk(explorer, 'Add');
+      result = await explorer.search({ from: 0, goal: 'Never' });
+    }
+    expect(result).toMatchObject({ status: 'exhausted', states: 50_001 });
+  });
+});
+
+describe.skipIf(!hasJava)('imported paths', () => {
+  const states = (...values: number[]): { state: Record<string, string> }[] =>
+    values.map((x) => ({ state: { x: `${x}` } }));
+
+  it('infers hidden variables from later steps', async () => {
+    const explorer = await open(cfg('Guess'));
+    for (const last of [5, 6, 7]) {
+      const path = await explorer.importPath({ steps: states(0, 1, 1, last) });
+      expect(path.steps.map(({ action }) => action)).toEqual([
+        undefined,
+        'Hide',
+        'Stuttering',
+        'Reveal',
+      ]);
+      expect(problemsOf(path).filter(Boolean)).toEqual([]);
+    }
+  });
+
+  it('keeps an unreachable first state and a rejected step, also in a link', async () => {
+    const scenarios = [{ title: '', description: '', steps: states(1, 2, 9) }];
+    const path = await (await open(cfg('Count'), { scenarios })).scenario({ index: 0 });
+    expect(problemsOf(path)).toEqual([
+      'This is not an initial state.',
+      undefined,
+      'The spec does not allow this step.',
+    ]);
+    const other = await open(cfg('Count'), { scenarios });
+    expect(valuesOfX(other, await other.follow({ from: 0, keys: keysOf(path) }))).toBe('1 2 9');
+  });
+
+  it('rejects wrong arguments, unknown actions and the trace of another spec', async () => {
+    const explorer = await open(cfg('Network'));
+    const args = ['from', 'to'].map((name) => ({ name, value: 'a' }));
+    for (const step of [{ action: 'Send', args }, { action: 'Typo' }])
+      expect(problemsOf(await explorer.importPath({ steps: [{}, step] }))[1]).toContain(
+        'not allow',
+      );
+    await expect(explorer.importPath({ steps: [{ state: { z: '1' } }] })).rejects.toThrow(
+      'the spec has x, y',
+    );
+    await expect(explorer.importPath({ steps: [{ state: { x: '{' } }] })).rejects.toThrow(
+      'state 1',
+    );
+  });
+
+  it('imports, follows and exports 10,000 steps', async () => {
+    const model = cfg('Count', { max: 10_000 });
+    const path = await (await open(model)).importPath({ steps: states(...Array(10_001).keys()) });
+    const other = await open(model);
+    const trace = readItf(other.itf(endOf(await other.follow({ from: 0, keys: keysOf(path) }))));
+    expect([trace.length, trace.labels.at(-1)?.action]).toEqual([10_001, 'Add']);
+  });
+});
+
+describe.skipIf(!hasJava)('expressions', () => {
+  it('evaluates primes on the step into a state, even after the file has broken', async () => {
+    const explorer = await open(cfg('Count'));
+    const nodes = (await walk(explorer, 'Add', 'Add')).steps.map(({ node }) => node);
+    await specIn('Toy', 'broken');
+    const results = await explorer.evaluate({
+      expression: String.raw`<<x' \div x, y>> \* ratio`,
+      nodes,
+    });
+    expect(results.map((each) => ('value' in each ? each.value : 'error'))).toEqual([
+      'error',
+      'error',
+      '<<2, {}>>',
+    ]);
+  });
+
+  it('cannot start a program', async () => {
+    const explorer = await open(cfg('Count'));
+    const file = join(folder, 'touched');
+    const expression = `LET IO == INSTANCE IOUtils IN IO!IOExec(<<"touch", "${file}">>)`;
+    const nodes = [endOf(await walk(explorer))];
+    expect(JSON.stringify(await explorer.evaluate({ expression, nodes }))).toContain(
+      'does not know IOExec',
+    );
+    expect(existsSync(file)).toBe(false);
+  });
+
+  it.each([
+    ['x) ELSE 0\n====', 'not a single expression'],
+    ['missing + 1', 'Unknown operator'],
+    [' ', 'empty'],
+  ])('rejects %j', async (expression, message) => {
+    await expect((await open(cfg('Count'))).evaluate({ expression, nodes: [] })).rejects.toThrow(
+      message,
+    );
+  });
+
+  it('offers compiled definitions without a parser', async () => {
+    const explorer = await open(cfg('Count'), { compile: undefined });
+    const nodes = [endOf(await walk(explorer))];
+    expect((await explorer.overview()).definitions).not.toContain('Unbounded');
+    expect(await explorer.evaluate({ expression: 'Small', nodes })).toEqual([{ value: 'TRUE' }]);
+    await expect(explorer.evaluate({ expression: 'x + 1', nodes })).rejects.toThrow('offline');
+  });
+});
+
+describe.skipIf(!hasJava)('the code side', () => {
+  it('shows a difference, and only those steps of the code that the spec forbids', async () => {
+    const code: CodeSide = {
+      at: ({ action, state }) =>
+        Promise.resolve({ state: { x: action === 'Twin' ? '5' : state['x']! } }),
+      steps: ({ state }) =>
+        Promise.resolve([{ action: 'Add', args: [], state: { x: `${Number(state['x']) + 1}` } }]),
+    };
+    const explorer = await open(cfg('Count', { max: 1 }), { code });
+    const twin = await explorer.view({ node: endOf(await walk(explorer, 'Twin')) });
+    expect(twin.step?.apart?.parts).toEqual([{ at: 'x', code: '5', model: '1' }]);
+    expect((await explorer.view({ node: endOf(await walk(explorer)) })).codeOnly).toEqual([]);
+    const from = endOf(await walk(explorer, 'Add'));
+    const keys = (await explorer.view({ node: from })).codeOnly.map(({ key }) => key);
+    expect(problemsOf(await explorer.follow({ from, keys }))[0]).toContain(
+      'The code takes this step',
+    );
+  });
+});

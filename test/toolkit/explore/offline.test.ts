@@ -1,0 +1,154 @@
+/** The offline page, opened from a file in Chromium. */
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { NodeView } from '../../../conformance/explore/api.ts';
+import {
+  loadExplorerModel,
+  type LoadedModel,
+} from '../../../conformance/explore/model/loadModel.ts';
+import { bundleBinding } from '../../../conformance/explore/offline/bundleBinding.ts';
+import { offlinePage } from '../../../conformance/explore/offline/offlinePage.ts';
+import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn, folder } = writtenSpecs();
+const markup = '</script><img src=x onerror=alert(1)>';
+
+beforeAll(() => {
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(resolve('.'), join(folder, 'node_modules/bisim'), 'junction');
+});
+
+function written(name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+async function counter(watches: readonly string[] = []): Promise<LoadedModel> {
+  const body = String.raw`EXTENDS Naturals
+CONSTANT Node
+VARIABLES count, last
+Init == count = 0 /\ last = "${markup}"
+Add(n) == count' = count + 1 /\ last' = n
+Next == \E n \in Node : Add(n)`;
+  const cfg = written('Counter.cfg', 'INIT Init NEXT Next CONSTANT Node = {a}');
+  return loadExplorerModel({ module: await specIn('Counter', body), cfg, watches });
+}
+
+/** Its second step is wrong. */
+const counterBinding = (name: string, preamble = ''): string =>
+  written(
+    name,
+    `import { defineBinding, modelValue } from 'bisim';
+    ${preamble}
+    export default defineBinding({
+      name: 'counter',
+      spec: 'Counter.tla',
+      init: () => ({ count: 0, last: '${markup}' }),
+      view: (state: object) => state,
+      actions: { Add: () => ({ count: 1, last: modelValue('a') }) },
+    });`,
+  );
+
+describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () => {
+  let browser: Browser;
+  let page: Page;
+  let problems: string[];
+  beforeAll(async () => {
+    browser = await launchChromium();
+    page = await browser.newPage({ offline: true });
+    problems = watchProblems(page);
+  });
+  afterAll(() => browser.close());
+
+  const show = (name: string, html: string): Promise<unknown> =>
+    page.goto(pathToFileURL(written(name, html)).href);
+  const shown = (text: string): Promise<void> => page.getByText(text).first().waitFor();
+
+  async function take(...actions: string[]): Promise<void> {
+    for (const [i, name] of actions.entries()) {
+      await page.getByRole('group', { name, exact: true }).locator('.choice').first().click();
+      await page.waitForURL(({ hash }) => hash.split('.').length === i + 2);
+    }
+  }
+
+  it('runs Replication with its code in under 1.5 MB, and keeps the path in its URL', async () => {
+    const loaded = await loadExplorerModel({
+      module: resolve('specs/replication/MCReplication.tla'),
+      cfg: resolve('specs/replication/MCReplication-Election.cfg'),
+      libraryPaths: [resolve('specs/library')],
+    });
+    const html = await offlinePage({
+      loaded,
+      title: 'Replication',
+      binding: resolve('test/conformance/replication.ts'),
+    });
+    expect(Buffer.byteLength(html)).toBeLessThan(1_500_000);
+    expect(html.includes(resolve('.'))).toBe(false);
+    await show('replication.html', html);
+    await take('StartElection', 'Promise');
+    const link = page.url();
+    await page.goto('about:blank');
+    await page.goto(link);
+    await shown('StartElection');
+    // The page has followed the link, so the third node is the end of its path.
+    const { step, code } = await page.evaluate<NodeView>('bisimExplorer.view({ node: 3 })');
+    expect(step?.action).toBe('Promise');
+    expect(code?.error).toBeUndefined();
+    expect(code?.state?.['promised']).toBe(step!.state['promised']);
+    expect([step?.apart, page.url(), problems]).toEqual([undefined, link, []]);
+  });
+
+  it('shows markup in a spec as text, evaluates watches and allows only its own scripts', async () => {
+    const html = await offlinePage({ loaded: await counter(['count + 4710']), title: markup });
+    expect(html).toMatch(/default-src 'none'.*script-src( 'sha256-[^']+')+;/);
+    await show('spec.html', html);
+    await shown(`"${markup}"`);
+    await take('Add');
+    await shown('4711');
+    expect([await page.locator('img').count(), problems]).toEqual([0, []]);
+  });
+
+  it('shows where a binding differs from the model', async () => {
+    await show(
+      'code.html',
+      await offlinePage({
+        loaded: await counter(),
+        title: 'Counter',
+        binding: counterBinding('wrong.ts'),
+      }),
+    );
+    await take('Add', 'Add');
+    await shown('The code differs from the model at count.');
+    expect(problems).toEqual([]);
+  });
+
+  it('says so if the binding needs a global of Node', async () => {
+    const binding = counterBinding('global.ts', 'process.cwd();');
+    await show(
+      'global.html',
+      await offlinePage({ loaded: await counter(), title: 'Counter', binding }),
+    );
+    await shown('The binding does not load in a browser: process is not defined');
+    expect(problems).toEqual([]);
+  });
+});
+
+describe('bundling a binding', () => {
+  it('names the file that imports a Node module', async () => {
+    written('disk.ts', "import { existsSync } from 'node:fs'; existsSync('.');");
+    await expect(bundleBinding(counterBinding('node.ts', "import './disk.ts';"))).rejects.toThrow(
+      'disk.ts imports node:fs',
+    );
+  });
+
+  it('rejects a running binding', async () => {
+    const text =
+      "export default { name: 'live', spec: 'Counter.tla', start() {}, observe() {}, actions: {} };";
+    await expect(bundleBinding(written('live.ts', text))).rejects.toThrow('is a running binding');
+  });
+});
