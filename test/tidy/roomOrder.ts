@@ -21,6 +21,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['explore'],
     ['commands'],
   ],
+  'conformance/explore/': [['model', 'page'], ['code', 'offline', 'results'], ['server']],
   'src/services/': [
     ['region'],
     ['admission', 'availability'],

@@ -152,6 +152,9 @@ export class Compiler {
   /** Set where one state stands for others: TLC keeps the first that it finds, so the order of a search counts. */
   isInTlcOrder = false;
 
+  /** Wraps the array from which `x' \in S` chooses, to reorder it. */
+  choices: (items: string) => string = (items) => items;
+
   /** Set where the program can call the operators of host/operators.ts. */
   hasHost = false;
 

@@ -381,7 +381,7 @@ export class Steps {
         code.block(`if (isIn(n${variable}, ${set}))`, next);
       });
       const items = (this.#isInOrder ? inTlcOrder : inAnyOrder)(this.#c, term.args[1]!, set);
-      code.block(`else for (const each of ${items})`, () => {
+      code.block(`else for (const each of ${this.#c.choices(items)})`, () => {
         code.add(`spend(1); n${variable} = each;`);
         next();
         code.add(`n${variable} = undefined;`);

@@ -36,6 +36,8 @@ export interface ModelData extends UnitData {
   readonly parameterNames: Readonly<Record<string, readonly string[]>>;
   /** Indexed by the numbers that a `Trail` receives. */
   readonly conjuncts: readonly Span[];
+  /** The variables from which some action picks an element with `\E`. */
+  readonly pickedFrom: readonly string[];
   readonly constants: readonly Entry[];
   readonly assumptions: readonly Entry[];
   readonly invariants: readonly Entry[];
@@ -59,6 +61,18 @@ export interface Compiled<Data extends UnitData = UnitData> {
   readonly factory: Factory;
 }
 
+const sortedNumbers = new WeakMap<readonly Value[], readonly Value[]>();
+
+/** The engine orders a set by hash, in which no one could page to a given number. */
+function ascending(items: readonly Value[]): readonly Value[] {
+  if (typeof items[0] !== 'number') return items;
+  if (!sortedNumbers.has(items)) {
+    const areNumbers = items.every((item) => typeof item === 'number');
+    sortedNumbers.set(items, areNumbers ? items.toSorted((a, b) => a - b) : items);
+  }
+  return sortedNumbers.get(items)!;
+}
+
 /** The spec gets no access to files, the environment or other programs. */
 export function instantiate({ data, order, factory }: Compiled, next: Value[] = []): Functions {
   const { literals, objects } = decodeLiterals(data);
@@ -70,5 +84,5 @@ export function instantiate({ data, order, factory }: Compiled, next: Value[] = 
     const [module, operator] = name.split('.');
     throw new Refused(`${operator} of module ${module}`);
   };
-  return factory(runtime, literals, objects, next, tlcOrder, { call });
+  return factory(runtime, literals, objects, next, tlcOrder, { call, ascending });
 }

@@ -59,7 +59,7 @@ export class Explorer implements ExplorerApi {
 
   constructor(private readonly options: ExplorerOptions) {
     this.#model = new Model(options.model);
-    this.#presenter = new Presenter(this.#model.data.variables);
+    this.#presenter = new Presenter(this.#model.data.variables, this.#model.data.pickedFrom);
     this.#tree = new Tree(this.#presenter);
     this.#expressions = new Expressions(this.#model, options.compile);
     for (const unit of options.precompiled ?? []) this.#expressions.add(unit);
@@ -67,7 +67,11 @@ export class Explorer implements ExplorerApi {
     this.#comparison =
       options.code && new Comparison(options.code, this.#model, this.#presenter, this.#allowed);
     const [first] = matchingSteps(this.#model, undefined, { args: [], state: [] }).steps;
-    if (first) this.#presenter.chooseLanes(this.#survey(first.state).flatMap(({ calls }) => calls));
+    if (first)
+      this.#presenter.chooseLanes(
+        first.state,
+        this.#survey(first.state).flatMap(({ calls }) => calls),
+      );
   }
 
   async overview(_request?: Request<'overview'>): Promise<Overview> {

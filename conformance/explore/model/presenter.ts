@@ -1,14 +1,14 @@
 // Converts between the engine's values and the text that the page shows.
 
 import { fromTla } from '../../engine/fromTla.ts';
-import { elements } from '../../engine/value/sets.ts';
-import { Composite, FcnLike, isRecord, type Value } from '../../engine/value/value.ts';
+import { Atom, Fcn, SetValue, type Value } from '../../engine/value/value.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import type { ShownStep } from '../../report/reportPage.ts';
 import { laneOf, shownStep, TextReader, type Lane } from '../../report/shownSteps.ts';
 import { isMessage } from '../../value/message.ts';
 import { rowDifferences } from '../../value/rowDifference.ts';
 import type { StateText, Successor } from '../api.ts';
+import { changedParts } from './changedParts.ts';
 import type { PartialState, State } from './compiled.ts';
 import { isSameValue, type Step } from './model.ts';
 import type { NamedValue } from './trail.ts';
@@ -23,23 +23,31 @@ class TextCache {
   characters = 0;
 }
 
-function containsRecord(value: Value): boolean {
-  if (!(value instanceof Composite)) return false;
-  if (!(value instanceof FcnLike)) return elements(value).some(containsRecord);
-  const { domain, values } = value.made();
-  if (values.some(containsRecord)) return true;
-  return !domain.isSequence && (isRecord(domain) || domain.keys.some(containsRecord));
-}
-
 export class Presenter {
   #cache = new TextCache();
   #lane: Lane | undefined;
+  #processes: ReadonlySet<string> = new Set();
 
-  constructor(private readonly variables: readonly string[]) {}
+  constructor(
+    private readonly variables: readonly string[],
+    private readonly pickedFrom: readonly string[],
+  ) {}
 
-  /** Decides once which kind of argument names a process, so that all paths have the same lanes. */
-  chooseLanes(calls: readonly Pick<ShownStep, 'args'>[]): void {
-    this.#lane ??= laneOf(calls, this.#cache.reader);
+  /**
+   * Decides once which arguments name a process, so that all paths have the same lanes. Strings and
+   * numbers also serve other purposes, so those that index a variable are preferred.
+   */
+  chooseLanes(state: State, calls: readonly Pick<ShownStep, 'args'>[]): void {
+    this.#lane = laneOf(calls, this.#cache.reader);
+    if (this.#lane === 'model value') return;
+    const indices = new Set(
+      state
+        .flatMap((value) => (value instanceof Fcn ? value.domain.keys : []))
+        .filter((key) => (this.#lane === 'string' ? key instanceof Atom : typeof key === 'number'))
+        .map((key) => this.text(key)),
+    );
+    if (calls.some(({ args }) => args.some(({ value }) => indices.has(value))))
+      this.#processes = indices;
   }
 
   text(value: Value): string {
@@ -100,13 +108,17 @@ export class Presenter {
     return { ...shown, changes };
   }
 
-  /** Formats only the variables that can hold messages, which keeps long paths cheap. */
+  /** Formats only the changed parts of the state, which keeps long paths cheap. */
   summary(from: State | undefined, step: Step): Omit<ShownStep, 'state' | 'changes'> {
     const changed = this.#changed(from, step);
-    const columns = changed.filter(
-      (i) => from !== undefined && (containsRecord(from[i]!) || containsRecord(step.state[i]!)),
-    );
-    const { state: _state, changes: _changes, ...shown } = this.#describe(from, step, columns);
+    const [before, state] = [from && [...from], [...step.state]];
+    if (before)
+      for (const i of changed) [before[i], state[i]] = changedParts(before[i]!, state[i]!);
+    const {
+      state: _state,
+      changes: _changes,
+      ...shown
+    } = this.#describe(before, { ...step, state }, changed);
     return { ...shown, changed: changed.map((i) => this.variables[i]!) };
   }
 
@@ -139,12 +151,35 @@ export class Presenter {
       state: this.state(step.state, columns),
     };
     const previous = from && { state: this.state(from, columns) };
-    const shown = shownStep(plain, previous, reader, this.#lane ?? laneOf([plain], reader));
+    const lane = this.#lane ?? laneOf([plain], reader);
+    const {
+      process: guessed,
+      received: taken = [],
+      ...shown
+    } = shownStep(plain, previous, reader, lane);
+    const process =
+      this.#processes.size === 0
+        ? guessed
+        : plain.args.find(({ value }) => this.#processes.has(value))?.value;
     // A step that chooses a message reads it, unless it chose what to send.
-    const read = this.named(step.picked)
+    const read = [...plain.args, ...this.named(step.picked)]
       .map(({ value }) => value)
       .filter((text) => isMessage(reader.value(text)) && !shown.sent?.includes(text));
-    if (read.length === 0) return shown;
-    return { ...shown, received: [...new Set([...(shown.received ?? []), ...read])] };
+    const received = [
+      ...new Set([...read, ...taken.filter((text) => !this.#needsPick(from, text))]),
+    ];
+    return {
+      ...shown,
+      ...(process !== undefined && { process }),
+      ...(received.length > 0 && { received }),
+    };
+  }
+
+  /** Where receivers pick from a set, a message that leaves it unpicked is merely discarded. */
+  #needsPick(from: State | undefined, message: string): boolean {
+    return this.pickedFrom.some((name) => {
+      const set = from?.[this.variables.indexOf(name)];
+      return set instanceof SetValue && set.find(this.parse(message)) >= 0;
+    });
   }
 }

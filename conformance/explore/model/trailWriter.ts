@@ -1,6 +1,6 @@
 // Instruments actions so that they report their arguments, choices and conjuncts to a `Trail`.
 
-import { each } from '../../engine/compile/bindings.ts';
+import { eachAmong } from '../../engine/compile/bindings.ts';
 import type { Compiler } from '../../engine/compile/compiler.ts';
 import {
   hasDefinition,
@@ -31,6 +31,7 @@ function argumentsOf(c: Compiler, action: Term, scope: Scope): string[] {
 
 export class TrailWriter implements Instrumentation {
   readonly conjuncts: Span[] = [];
+  readonly pickedFrom = new Set<string>();
 
   /** `actions` are the terms in Next that name a step. */
   constructor(private readonly actions: ReadonlySet<Term>) {}
@@ -71,7 +72,9 @@ export class TrailWriter implements Instrumentation {
     const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
     const held = this.#attempt(c, { ...span, endLine, endColumn });
     const params = binders.flatMap((binder) => binder.params);
-    each(c, binders, scope, (inner) => {
+    for (const { domain } of binders)
+      if (domain?.kind === 'variable') this.pickedFrom.add(domain.name);
+    const write = (inner: Scope): void => {
       c.code.add(held);
       for (const param of params) {
         const value = c.value(parameter(param, span), inner);
@@ -79,7 +82,8 @@ export class TrailWriter implements Instrumentation {
       }
       body(inner);
       c.code.add(`trail.unpick(${params.length});`);
-    });
+    };
+    eachAmong(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
   }
 
   /** Reports that a conjunct is reached, and returns the statement that reports its success. */

@@ -52,6 +52,7 @@ class UnitWriter {
     this.writer = new Writer(compilerFor(syntax, declared), names.length);
     // With a host, an operator such as TLCGet fails only the formula that evaluates it.
     this.writer.c.hasHost = true;
+    this.writer.c.choices = (items) => `host.ascending(${items})`;
   }
 
   /** State formulas read the second state of a step. */
@@ -114,7 +115,7 @@ function writeDisjuncts(
   { reader, writer, exported }: UnitWriter,
   next: Part,
   named: ModelParts['disjuncts'],
-): Pick<ModelData, 'disjuncts' | 'conjuncts' | 'parameterNames'> {
+): Pick<ModelData, 'disjuncts' | 'conjuncts' | 'pickedFrom' | 'parameterNames'> {
   const terms = named?.map(({ leaf }) => reader.term(leaf.expression)) ?? [withinInstances(next)];
   const own = terms.map((term) => ({ given: [], term }));
   const leaves = named?.map(({ leaf }, i) => ({ leaf, given: [], instead: own[i]! }));
@@ -128,6 +129,7 @@ function writeDisjuncts(
       entry: entries[i]!,
     })),
     conjuncts: trail.conjuncts,
+    pickedFrom: [...trail.pickedFrom],
     parameterNames: Object.fromEntries(
       named?.map(({ action, params }) => [action, params]) ?? [['Next', []]],
     ),

@@ -32,6 +32,10 @@ Wide == x' \in 1..2000 /\ y' \in 1..2000
 Hide == x = 0 /\ x' = 1 /\ y' \in {{5}, {6}, {7}}
 Reveal == x' \in y /\ UNCHANGED y
 Guess == Hide \/ Reveal
+Clear(n) == y' = {} /\ UNCHANGED x
+Lossy == Network \/ \E n \in Node : Clear(n)
+NamedInit == x = [n \in {"p"} |-> 0] /\ y = {}
+Named == \E n \in {"none", "p"} : Clear(n)
 RandomInit == x = RandomElement({1, 2}) /\ y = {}
 Small == x < 2
 AtMax == x = Max
@@ -107,6 +111,15 @@ describe.skipIf(!hasJava)('stepping', () => {
     ]);
   });
 
+  it('draws no arrow for a discarded message, and no lane for a string that indexes nothing', async () => {
+    const { steps } = await walk(await open(cfg('Lossy')), 'Send', 'Clear');
+    expect(steps[2]).not.toHaveProperty('received');
+    const explorer = await open(cfg('Named', { init: 'NamedInit' }));
+    const node = endOf(await walk(explorer));
+    const { items } = await explorer.successors({ node, action: 'Clear', offset: 0, limit: 5 });
+    expect(items.map(({ process }) => process)).toEqual([undefined, '"p"']);
+  });
+
   it('keeps two actions with one successor apart, and lists a step once', async () => {
     const explorer = await open(cfg('Count'));
     const [add, twin] = [await walk(explorer, 'Add'), await walk(explorer, 'Twin')];
@@ -165,6 +178,7 @@ describe.skipIf(!hasJava)('stepping', () => {
       for (const offset of [0, 150, 300]) {
         const page = await explorer.successors({ node, action: status!.name, offset, limit: 150 });
         expect(page.hasMore).toBe(true);
+        expect(page.items[1]!.changes!.at(-1)!.after).toBe(`${offset + 2}`);
         for (const { key } of page.items) keys.add(key);
       }
       expect(keys.size).toBe(450);
