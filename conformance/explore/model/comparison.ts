@@ -74,7 +74,8 @@ export class Comparison {
     const bare = this.model.actions.map(({ name }): OfferedCall => ({ action: name, args: [] }));
     const distinct = new Map<string, OfferedCall>();
     for (const { action, args, isEnabled = false } of [...calls, ...bare]) {
-      const names = this.model.data.parameterNames[action]!;
+      const names = this.model.data.parameterNames[action];
+      if (names === undefined) continue;
       const call = { action, args: args.filter(({ name }) => names.includes(name)) };
       const key = JSON.stringify(call);
       if (call.args.length === names.length && !distinct.get(key)?.isEnabled)

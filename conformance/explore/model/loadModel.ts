@@ -23,6 +23,7 @@ import type { SpecSource } from '../../spec/sany.ts';
 import { firstOf, readSources } from '../../spec/sourceText.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { placeOf, type SpecSyntax } from '../../spec/syntax.ts';
+import { isTerminating } from '../../spec/terminating.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import type { ModelSignature } from './codeSide.ts';
 import type { Compiled, Factory, ModelData, UnitData } from './compiled.ts';
@@ -78,7 +79,10 @@ async function namedDisjuncts(
     const leaves = nextLeaves(syntax, next, names);
     return readNext(syntax, next, names).map(({ action, params }, i) => ({
       action,
-      params,
+      params:
+        files.bound?.includes(action) === false && isTerminating(syntax, action)
+          ? undefined
+          : params,
       leaf: leaves[i]!,
     }));
   } catch (error) {

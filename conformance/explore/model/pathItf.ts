@@ -26,7 +26,8 @@ export function pathItf(path: readonly TreeNode[], options: ItfOptions): string 
   const isCall = ({ parent, action = '' }: TreeNode): boolean =>
     parent !== undefined && Object.hasOwn(parameterNames, action);
   const forbidden = path.find((node) => hasCode && node.step.isForeign && isCall(node));
-  const isStuttering = ({ step }: TreeNode): boolean => step.isForeign === true && !step.problem;
+  const isStuttering = (node: TreeNode): boolean =>
+    node.parent !== undefined && !isCall(node) && !node.step.problem;
   const nodes = path
     .slice(0, forbidden && path.indexOf(forbidden))
     .filter((node) => !(hasCode && isStuttering(node)));

@@ -25,7 +25,8 @@ export interface Source<Data> {
 export interface NamedDisjunct {
   readonly leaf: Leaf;
   readonly action: string;
-  readonly params: readonly string[];
+  /** Undefined for PlusCal's `Terminating`, if the binding omits it. */
+  readonly params: readonly string[] | undefined;
 }
 
 export interface ModelParts {
@@ -131,7 +132,7 @@ function writeDisjuncts(
     conjuncts: trail.conjuncts,
     pickedFrom: [...trail.pickedFrom],
     parameterNames: Object.fromEntries(
-      named?.map(({ action, params }) => [action, params]) ?? [['Next', []]],
+      named?.flatMap(({ action, params }) => (params ? [[action, params]] : [])) ?? [['Next', []]],
     ),
   };
 }

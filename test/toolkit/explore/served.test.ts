@@ -90,7 +90,9 @@ Init == coin = 0 /\\ shown = 0
 Toss == coin = 0 /\\ coin' \\in {1, 2} /\\ UNCHANGED shown
 Show == coin # shown /\\ shown' = coin /\\ UNCHANGED coin
 Win(n) == coin = n /\\ shown' = n /\\ UNCHANGED coin
-Next == Toss \\/ Show \\/ \\E n \\in {1, 2} : Win(n)
+vars == <<coin, shown>>
+Terminating == shown = 2 /\\ UNCHANGED vars
+Next == Terminating \\/ Toss \\/ Show \\/ \\E n \\in {1, 2} : Win(n)
 ====`,
       'Coin.cfg': 'INIT Init NEXT Next',
       'coin.mjs': `export default {
@@ -105,6 +107,11 @@ Next == Toss \\/ Show \\/ \\E n \\in {1, 2} : Win(n)
     });
     const api = await open(project, { file: 'coin.mjs' });
     expect((await api.view(await walk(api, 'Toss 1'))).codeOnly).toEqual([]);
+    // A binding need not implement the last step of a PlusCal algorithm.
+    const end = await walk(api, 'Toss 2', 'Show', 'Terminating');
+    expect((await api.view(end)).code).toEqual({ state: { shown: '2' } });
+    await api.save({ ...end, format: 'itf', file: 'end.itf.json' });
+    expect(JSON.parse(read(project, 'end.itf.json'))).toHaveProperty('states.length', 3);
     for (const action of ['Show', 'Win']) {
       const step = await walk(api, 'Toss 1', action);
       expect(step.problem).toBeUndefined();
