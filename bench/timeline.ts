@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- timeline [--operations N]`: the cost of a long history's timeline in Chromium.
+ * `npm run bench -- timeline [--operations N] [--chromium PATH]`: the cost of a long timeline.
  * For each input it reports the main thread's CPU time (script, layout and paint) and the wall time
  * until the next frame has been drawn.
  */
@@ -9,12 +9,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { chromium } from 'playwright-core';
 import type { Page } from 'playwright-core';
-import { executablePath, launchChromium, noBrowser } from '../test/toolkit/report/chromium.ts';
 import { generate, setName } from './history/generate.ts';
 import type { GeneratedSet } from './history/generate.ts';
 
-const { values } = parseArgs({ options: { operations: { type: 'string', default: '100000' } } });
+const { values } = parseArgs({
+  options: {
+    operations: { type: 'string', default: '100000' },
+    chromium: { type: 'string', default: '/usr/bin/chromium' },
+  },
+});
 const common = { clients: 10, operations: Number(values.operations), seed: 1 };
 const sets: GeneratedSet[] = [
   { ...common, kind: 'unique', keys: 1, info: 0, bug: 'stale' },
@@ -65,9 +70,8 @@ async function interact(page: Page, file: string): Promise<void> {
   await measure('switch the axis', 4, press('Enter'));
 }
 
-if (executablePath === undefined) throw new Error(noBrowser);
+const browser = await chromium.launch({ executablePath: values.chromium, args: ['--disable-gpu'] });
 const folder = mkdtempSync(join(tmpdir(), 'bisim-timeline-'));
-const browser = await launchChromium();
 try {
   console.log('Milliseconds, median / maximum');
   for (const set of sets) {

@@ -80,7 +80,7 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
   const offender = offenders.get(operation);
   const left = clipped(view, bar.left);
   const width = clipped(view, bar.right) - left;
-  const isNarrow = width < 32;
+  const isNarrow = width < (offender ? 32 : 22);
   const point = toScreen(view, bar.point);
   const classes = [
     `tl-bar tl-${outcomeOf(data, operation)}`,
@@ -97,7 +97,7 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
         onClick={() => onSelect(operation)}
       >
         {offender && !isNarrow && <span class="tl-number">{offender.number}</span>}
-        {data.label[operation]}
+        {!isNarrow && data.label[operation]}
       </div>
       {offender?.isInvolved && isNarrow && (
         <span class="tl-number" style={{ left: px(left + width + 7), top: px(top + 3) }}>

@@ -35,6 +35,7 @@ export function visibleRows(
   const byRow = new Array<SceneRow | undefined>(layout.rows.length);
   const rowAt = (row: number): SceneRow => (byRow[row] ??= { row, bars: [], runs: [] });
   if (layout.rows.length <= fixedRowsMax) layout.rows.forEach((_, row) => rowAt(row));
+  const widthMin = layout.bars.length <= barsMax ? 0 : barWidthMin;
   let drawn = 0;
   for (const bar of layout.bars) {
     if (bar.right < view.left) continue;
@@ -42,7 +43,7 @@ export function visibleRows(
     if (left > view.width) break;
     const right = toScreen(view, bar.right);
     const row = rowAt(bar.row);
-    if (pinned.has(bar.operation) || (right - left >= barWidthMin && drawn < barsMax)) {
+    if (pinned.has(bar.operation) || (right - left >= widthMin && drawn < barsMax)) {
       row.bars.push(bar);
       drawn += 1;
     } else addRun(row.runs, left, right);

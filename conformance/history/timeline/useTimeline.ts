@@ -67,7 +67,7 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
   const barOf = (wanted: number | undefined): Bar | undefined =>
     wanted === undefined ? undefined : layout.bars.find(({ operation }) => operation === wanted);
   const [firstOffender] = offenders.keys();
-  const current = barOf(selected) ?? barOf(firstOffender) ?? (layout.bars[0] as Bar);
+  const current = (barOf(selected) ?? barOf(firstOffender) ?? layout.bars[0]) as Bar;
 
   const available = useWidth(container);
   const nameLength = data.clients.reduce((most, name) => Math.max(most, name.length), 6);

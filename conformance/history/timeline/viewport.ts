@@ -48,7 +48,7 @@ export function reveal(view: Viewport, bar: Bar | undefined): Viewport {
   const [left, right] = [toScreen(view, bar.left), toScreen(view, bar.right)];
   if (left >= 0 && right <= view.width) return view;
   const spare = view.width - (right - left);
-  if (spare >= 0) return pan(view, left - 0.75 * spare);
+  if (spare >= 0) return pan(view, left - 0.9 * spare);
   const focus = Number.isNaN(bar.point) ? right : toScreen(view, bar.point);
   return pan(view, focus - (Number.isNaN(bar.point) ? 0.9 : 0.25) * view.width);
 }

@@ -6,7 +6,7 @@ import type { Section } from './section.ts';
 import { badge } from './tables.ts';
 
 /** Timelines beyond this total stay static, so that the report's size cap does not drop them. */
-const dataBytesMax = 5_000_000;
+const dataBytesMax = 7_000_000;
 
 const staticNote = markup`<p class="cut">This timeline is static because the report is capped in size. For an interactive one, run <code>bisim linearize FILE --html PAGE</code>.</p>`;
 

@@ -171,7 +171,7 @@ describe('timeline page', () => {
   });
 
   it("spends a report's space on failures first", () => {
-    const bands = [{ from: 90, to: 99, label: 'x'.repeat(3_000_000) }];
+    const bands = [{ from: 90, to: 99, label: 'x'.repeat(4_000_000) }];
     const shown = [[put], stale].map((history) => {
       const result = checkLinearizable(history, kv);
       return {
