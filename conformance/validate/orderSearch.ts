@@ -59,6 +59,16 @@ interface Place {
   readonly at: readonly number[];
 }
 
+interface Furthest {
+  readonly number: number;
+  readonly place: Place;
+  readonly matched: number;
+  readonly states: State[];
+  /** The tables that hold its path, which the search may have dropped while backtracking. */
+  readonly seen: StateTable;
+  readonly parents: Int32List;
+}
+
 /** Where no way leads back, what was seen before is forgotten from so many places on. */
 const seenMax = 20_000;
 /** Between looks at the clock. */
@@ -69,11 +79,11 @@ export class OrderSearch {
   readonly #width: number;
   #seen: StateTable;
   readonly #bases: StateTable;
-  readonly #parents = new Int32List();
+  #parents = new Int32List();
   /** Places under way, and how many of the ways on from each were taken. */
   readonly #open: { readonly number: number; way: number }[] = [];
   readonly #row: Value[] = [];
-  #furthest: { number: number; place: Place; matched: number; states: State[] } | undefined;
+  #furthest: Furthest | undefined;
   /** By recording: the most events that any order has matched. */
   readonly #most: number[] = [];
 
@@ -145,14 +155,15 @@ export class OrderSearch {
   }
 
   *#pathBack(isEnd: (state: State) => boolean): Generator<PathState> {
-    const end = this.#furthest?.place.at ?? [];
+    if (this.#furthest === undefined) return;
+    const { place: end, seen, parents } = this.#furthest;
     const fits = ({ at, state }: Place): boolean =>
-      at.every((count, lane) => count === end[lane]) && isEnd(state);
-    let number = 0;
-    while (number < this.#seen.size && !fits(this.#place(number))) number++;
-    if (number === this.#seen.size) return;
-    for (; number >= 0; number = this.#parents.items[number]!) {
-      const { state, at, part, silent } = this.#place(number);
+      at.every((count, lane) => count === end.at[lane]) && isEnd(state);
+    let { number } = this.#furthest;
+    while (number < seen.size && !fits(this.#place(number, seen))) number++;
+    if (number === seen.size) return;
+    for (; number >= 0; number = parents.items[number]!) {
+      const { state, at, part, silent } = this.#place(number, seen);
       const matched = at.reduce((sum, count) => sum + count, 0);
       yield { state, matched, endsEvent: part === 0 && silent === 0 };
     }
@@ -167,7 +178,14 @@ export class OrderSearch {
     }
     const furthest = this.#furthest;
     if (furthest === undefined || matched > furthest.matched)
-      this.#furthest = { number, place, matched, states: [state] };
+      this.#furthest = {
+        number,
+        place,
+        matched,
+        states: [state],
+        seen: this.#seen,
+        parents: this.#parents,
+      };
     else if (at.every((count, lane) => count === furthest.place.at[lane]))
       furthest.states.push(state);
   }
@@ -185,12 +203,12 @@ export class OrderSearch {
 
   #forget(): void {
     this.#seen = new StateTable(this.#width + facts + this.#o.recordings.length);
-    this.#parents.length = 0;
+    this.#parents = new Int32List();
   }
 
-  #place(number: number): Place {
+  #place(number: number, seen = this.#seen): Place {
     const row = this.#row;
-    this.#seen.read(number, row);
+    seen.read(number, row);
     const width = this.#width;
     const [part, lane, base, silent, ...at] = row.slice(width) as number[];
     return {

@@ -111,5 +111,17 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
       expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
     });
+
+    it('keeps the end of a long recording, with its silent steps', async () => {
+      const fill = (level: number): string => `{"action":"Fill","changed":{"level":${level}}}\n`;
+      const header = '{"bisim":"trace","version":1,"process":"pump"}\n';
+      toy.write({ 'long.ndjson': header + fill(1).repeat(11_000) + fill(7) });
+      await printedBy('validate specs/Tank.tla long.ndjson --silent Drain');
+      const { api, close } = await startExplorer('out.json', { cwd: toy.root });
+      onTestFinished(close);
+      const { steps } = await api.scenario({ index: 0 });
+      expect(steps.findIndex(({ problem }) => problem)).toBe(1_000);
+      expect(steps.filter(({ action }) => action === 'Drain').length).toBeGreaterThan(490);
+    });
   },
 );
