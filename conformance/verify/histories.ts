@@ -8,7 +8,6 @@ import { edgeTours, pathTree } from '../graph/tour.ts';
 import { kv } from '../history/models/kv.ts';
 import type { HistoryResult } from '../history/linearizability.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
-import { timelineHtml } from '../history/timeline/timelineHtml.tsx';
 import type { Operation } from '../history/operation.ts';
 import { historyOf } from '../history/operation.ts';
 import { BehaviourRunner, lineOf } from '../replay/pure/behaviours.ts';
@@ -167,18 +166,18 @@ class Checking {
 
   async takeAll<Behaviour>(behaviours: Iterable<Behaviour>, run: Run<Behaviour>): Promise<void> {
     for (const behaviour of behaviours) {
-      if (!this.take(await run(behaviour))) return;
+      if (!(await this.take(await run(behaviour)))) return;
       if (this.behaviours % 500 === 0) await pause();
     }
   }
 
   /** False: enough was seen. */
-  private take({ events, failure, verdict }: Ran): boolean {
+  private async take({ events, failure, verdict }: Ran): Promise<boolean> {
     this.behaviours += 1;
     if (verdict === 'unknown') this.unknowns += 1;
     if (failure !== undefined) this.violated(failure.text);
     const operations = historyOf(events);
-    if (operations.length > 0) this.check(operations);
+    if (operations.length > 0) await this.check(operations);
     if (this.behaviours % 500 === 0) {
       this.options.tools.detail(`${this.behaviours} behaviours, ${this.histories} histories`);
     }
@@ -186,7 +185,7 @@ class Checking {
     return this.violations < enough && !this.options.tools.signal.aborted;
   }
 
-  private check(operations: readonly Operation[]): void {
+  private async check(operations: readonly Operation[]): Promise<void> {
     this.histories += 1;
     this.operations += operations.length;
     this.readable ??= operations.some(isRead) ? operations : undefined;
@@ -194,13 +193,14 @@ class Checking {
     if (checked.verdict === 'violation') {
       const involved = checked.operationsInvolved ?? operations;
       const shown = involved.map((operation) => JSON.stringify(operation));
-      this.show(operations, checked);
+      await this.show(operations, checked);
       this.violated(['history is not linearizable', checked.reason ?? '', ...shown].join('\n'));
     }
     if (checked.verdict === 'unknown') this.unknowns += 1;
   }
 
-  private show(operations: readonly Operation[], checked: HistoryResult): void {
+  private async show(operations: readonly Operation[], checked: HistoryResult): Promise<void> {
+    const { timelineHtml } = await import('../history/timeline/timelineHtml.tsx');
     const title = `${this.model}, behaviour ${this.behaviours}`;
     const timeline = timelineHtml(operations, checked, { title, model: kv });
     const { verdict, reason } = checked;
