@@ -1,3 +1,3 @@
 import { httpClient } from './httpClient.ts';
 
-Object.assign(globalThis, { bisimExplorer: httpClient(location.href) });
+Object.assign(globalThis, { bisimExplorer: httpClient(window.location.href) });

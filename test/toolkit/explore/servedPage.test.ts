@@ -35,7 +35,7 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
   async function take(...groups: string[]): Promise<void> {
     for (const name of groups) {
       const choices = page.getByRole('group', { name, exact: true }).locator('.choice');
-      const button = (await choices.last().elementHandle())!;
+      const button = await choices.last().elementHandle();
       await button.click();
       await button.waitForElementState('hidden');
     }
