@@ -119,7 +119,7 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
         kind: 'parsed',
         parse: plainText,
         brief:
-          'With --distributed: host name at which remote workers reach this machine (default: ' +
+          'With --distributed: host name at which remote workers reach this machine, without authentication (default: ' +
           'loopback)',
         optional: true,
       },

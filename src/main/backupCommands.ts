@@ -167,7 +167,8 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
       },
       allowPartial: {
         kind: 'boolean',
-        brief: 'Restore what an incomplete archive has, and exit with 3 (requires --to)',
+        brief:
+          'Restore an incomplete archive, which can lose items and tear transactions, and exit with 3 (requires --to)',
         optional: true,
         withNegated: false,
       },
