@@ -37,11 +37,12 @@ const random = (bound) => (seed = (seed * 48271) % 2147483647) % bound;
 const timed = (selector, act) => new Promise((resolve) => {
   const before = one(selector).textContent;
   const start = performance.now();
-  const check = () => one(selector).textContent === before
-    ? requestAnimationFrame(check)
-    : setTimeout(() => resolve(performance.now() - start));
+  new MutationObserver((_, observer) => {
+    if (one(selector).textContent === before) return;
+    observer.disconnect();
+    requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start)));
+  }).observe(one(selector), { subtree: true, childList: true, characterData: true });
   act();
-  requestAnimationFrame(check);
 });
 const move = (label) => timed('output', () => one('[aria-label="' + label + '"]').click());
 globalThis.gestures = {
@@ -50,6 +51,8 @@ globalThis.gestures = {
     const choices = document.querySelectorAll('.choice');
     const choice = choices[random(choices.length)];
     choice.focus();
+    // The focus moves when the button is pressed, some frames before the click.
+    await new Promise((resolve) => setTimeout(resolve, 50));
     return timed('output', () => choice.click());
   },
   back: () => move('Previous step'),
@@ -60,6 +63,8 @@ globalThis.gestures = {
 };`;
 
 async function measure(page: Page, title: string, gesture: string): Promise<void> {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
   const times: number[] = [];
   for (let i = 0; i < Number(flags.steps); i += 1)
     times.push(await page.evaluate(`gestures.${gesture}()`));
@@ -68,7 +73,14 @@ async function measure(page: Page, title: string, gesture: string): Promise<void
     const ms = times[Math.ceil(share * times.length) - 1]!;
     return `${name} ${(ms / frameMs).toFixed(1)} frames (${ms.toFixed(0)} ms)`;
   });
+  const { metrics } = await devtools.send('Performance.getMetrics');
+  await devtools.detach();
+  const cpuMs = (metric: string): string =>
+    ((1_000 * metrics.find(({ name }) => name === metric)!.value) / times.length).toFixed(1);
   console.log(`  ${title}: ${figures.join(', ')}`);
+  console.log(
+    `    the page's CPU: ${cpuMs('TaskDuration')} ms each, with ${cpuMs('LayoutDuration')} of layout and ${cpuMs('RecalcStyleDuration')} of styles`,
+  );
 }
 
 async function open(page: Page, title: string, url: string, step = 1): Promise<void> {

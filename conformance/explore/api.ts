@@ -59,6 +59,7 @@ export interface ActionStatus {
   readonly isEnabled: boolean;
   /** Also for an enabled action: the guards that rule out its other arguments. */
   readonly falseGuards: readonly FalseGuard[];
+  readonly firstPage?: Awaited<ReturnType<ExplorerApi['successors']>> | undefined;
   readonly error?: string | undefined;
 }
 
@@ -101,7 +102,8 @@ export interface ExplorerApi {
   scenario(request: { index: number }): Promise<Path>;
   /** Takes as many of the steps as are possible, and returns those. */
   follow(request: { from: NodeId; keys: readonly StepKey[] }): Promise<Path>;
-  view(request: { node: NodeId }): Promise<NodeView>;
+  /** With `limit`, a server includes each enabled action's `firstPage`, which saves round trips. */
+  view(request: { node: NodeId; limit?: number | undefined }): Promise<NodeView>;
   successors(request: {
     node: NodeId;
     action: string;

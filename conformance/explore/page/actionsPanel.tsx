@@ -1,6 +1,6 @@
 /** The steps that can be taken from the current state, and why the others cannot. */
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { argumentText } from '../../report/trace/traceList.tsx';
 import { Change } from '../../report/trace/value.tsx';
 import type { ActionStatus, FalseGuard, Successor } from '../api.ts';
@@ -101,7 +101,15 @@ function EnabledAction({ navigation, snapshot, onInspect, action }: ActionProps)
   );
 }
 
-function DisabledAction({
+/** Most steps leave most guards as they were. */
+function DisabledAction(props: ActionProps): VNode {
+  return useMemo(
+    () => falseGuardList(props),
+    [props.modules, props.onInspect, JSON.stringify(props.action)],
+  );
+}
+
+function falseGuardList({
   modules,
   onInspect,
   action: { name, falseGuards, error },

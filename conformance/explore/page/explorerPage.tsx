@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ExplorerApi } from '../api.ts';
 import { ActionsPanel } from './actionsPanel.tsx';
 import type { NavigationState } from './navigation.ts';
@@ -26,7 +26,12 @@ function Workspace(props: PanelProps): VNode {
     [overview.revision],
   );
   const [inspected, setInspected] = useState<{ subject: Subject; node: number }>();
-  const inspect = (subject: Subject): void => setInspected({ subject, node });
+  const shownNode = useRef(node);
+  shownNode.current = node;
+  const inspect = useCallback(
+    (subject: Subject) => setInspected({ subject, node: shownNode.current }),
+    [],
+  );
   // A guard stays selected along the trace. Otherwise the source follows the current step.
   const subject =
     inspected?.node === node || inspected?.subject.guard ? inspected.subject : undefined;

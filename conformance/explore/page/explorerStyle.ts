@@ -21,7 +21,7 @@ h1 span{margin-right:6px}
 .tools button,form button{flex:none}
 .banner{flex:none;max-height:22vh;overflow:auto;padding:6px 10px;border-bottom:1px solid var(--line)}
 .banner pre{white-space:pre-wrap;overflow-wrap:anywhere}
-.busy{position:fixed;z-index:3;height:2px;width:0;background:var(--accent);animation:busy 8s .2s ease-out forwards}
+.busy{position:fixed;z-index:3;height:2px;width:0;background:var(--accent);animation:busy 8s ease-out forwards}
 @keyframes busy{from{width:20%}to{width:95%}}
 main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,19fr) minmax(0,42fr) minmax(0,39fr);gap:1px;background:var(--line)}
 .column{display:flex;flex-direction:column;gap:1px}
@@ -31,7 +31,7 @@ main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,19fr)
 .panel-head{flex:none;display:flex;align-items:center;gap:10px;height:33px;padding:0 10px;background:var(--raised);border-bottom:1px solid var(--line);white-space:nowrap;font-size:12px}
 .panel-head h2{margin-right:auto;font-size:11px;letter-spacing:.06em;text-transform:uppercase}
 .panel-head>span{overflow:hidden;text-overflow:ellipsis}
-.panel-body,.run{flex:1;min-height:0;overflow:auto}
+.panel-body,.run{background:var(--paper);flex:1;min-height:0;overflow:auto}
 .panel form{display:flex;gap:6px;padding:6px 10px}
 .panel form input{flex:1;font:11.5px var(--mono)}
 .note{flex:none;max-height:6.5em;overflow:auto}
@@ -51,6 +51,7 @@ const actions = `
 .choice .badge{float:right;padding-block:0;line-height:1.3}
 .choice .rest{position:absolute;right:8px;bottom:3px;font-size:11px}
 .guard:not(:focus) .cases{display:none}
+.disabled{content-visibility:auto;contain-intrinsic-size:auto 70px}
 .enabled{border-bottom:1px solid var(--line)}
 #actions .disabled h3{padding-bottom:0;color:var(--muted)}
 .pager{display:flex;gap:16px;padding:0 24px 4px}
@@ -59,7 +60,8 @@ const actions = `
 `;
 
 const panels = `
-#source code{display:block;min-width:max-content}
+#source code{display:block}
+#source code>span{display:block;content-visibility:auto}
 [data-line]{display:block;height:${lineHeight}px;line-height:${lineHeight}px;padding-right:10px}
 [data-line]::before{content:attr(data-line);display:inline-block;width:36px;margin-right:12px;text-align:right;color:var(--muted)}
 [data-line].selected{background:var(--raised);box-shadow:inset 2px 0 var(--accent)}
@@ -102,7 +104,7 @@ header{column-gap:8px}
 h1 span,.tools kbd,.tools .badge{display:none}
 .detail thead th:first-child{width:96px}
 .detail td{padding-inline:4px}
-.field{white-space:inherit}
+.detail .field{display:inline-block;white-space:inherit}
 }
 `;
 

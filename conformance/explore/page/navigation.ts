@@ -56,6 +56,7 @@ export interface NavigationState {
 const root = 0;
 const firstPageSize = 5;
 export const pageSize = 25;
+const busyAfterMs = 300;
 const retryMs = 2_000;
 
 export const messageOf = (error: unknown): string =>
@@ -177,8 +178,9 @@ export class Navigation {
 
   private enqueue(operation: () => Promise<void>): void {
     this.queue = this.queue.then(async () => {
-      this.update({ isBusy: true });
+      const timer = setTimeout(() => this.update({ isBusy: true }), busyAfterMs);
       const error = await operation().then(() => undefined, messageOf);
+      clearTimeout(timer);
       this.update({ isBusy: false, error });
     });
   }
@@ -292,7 +294,13 @@ export class Navigation {
     const view = await this.view(node, overview);
     const pages = view.actions
       .filter(({ isEnabled }) => isEnabled)
-      .map(async ({ name }) => [name, await this.page(node, name, 0, firstPageSize)] as const);
+      .map(
+        async ({ name, firstPage }) =>
+          [
+            name,
+            firstPage ? { ...firstPage, offset: 0 } : await this.page(node, name, 0, firstPageSize),
+          ] as const,
+      );
     const snapshot = {
       ...position,
       current,
@@ -312,7 +320,7 @@ export class Navigation {
       if (shown.previous && shown.branch.steps[shown.current - 1]?.node === node)
         return shown.previous;
     }
-    return this.api.view({ node });
+    return this.api.view({ node, limit: firstPageSize });
   }
 
   private async page(

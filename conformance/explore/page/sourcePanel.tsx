@@ -17,6 +17,7 @@ export interface Subject {
 }
 
 export const lineHeight = 18;
+const blockLines = 16;
 
 export const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
   [module, line, column, endLine, endColumn].join();
@@ -84,6 +85,30 @@ function withMarks(
   return [...parts, highlighted(tokens, done)];
 }
 
+interface BlockProps extends Pick<Highlight, 'definition' | 'marks'> {
+  readonly lines: readonly (readonly Token[])[];
+  readonly from: number;
+  readonly tone: Highlight['tone'];
+}
+
+/** Some lines, which are rendered again only if their marks change, and laid out only when in view. */
+function Block({ lines, from, definition, marks, tone }: BlockProps): VNode {
+  const line = (tokens: readonly Token[], offset: number): VNode => {
+    const number = from + offset + 1;
+    const covers = (span: Span): boolean => span.line <= number && number <= span.endLine;
+    const ranges = marks.filter(covers).map((span) => columnsOn(span, number));
+    return (
+      <span data-line={number} class={definition && covers(definition) ? 'selected' : undefined}>
+        {withMarks(tokens, ranges, tone)}
+      </span>
+    );
+  };
+  return useMemo(() => {
+    const own = lines.slice(from, from + blockLines);
+    return <span style={`height:${own.length * lineHeight}px`}>{own.map(line)}</span>;
+  }, [lines, definition && spanKey(definition), marks.map((span) => spanKey(span) + tone).join()]);
+}
+
 interface SourcePanelProps {
   readonly modules: Modules;
   readonly view: NodeView;
@@ -97,33 +122,30 @@ export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode
   const names = [...modules.keys()];
   const module = chosen?.during === highlight ? chosen.module : (target?.module ?? names[0] ?? '');
   const lines = useMemo(() => tokenize(modules.get(module) ?? []), [modules, module]);
-  // Preact skips elements that it has rendered before, so a step redraws only the marked lines.
-  const plain = useMemo(
-    () =>
-      lines.map((tokens, index) => (
-        <span key={index} data-line={index + 1}>
-          {highlighted(tokens)}
-        </span>
-      )),
+  const width = useMemo(
+    () => (modules.get(module) ?? []).reduce((most, text) => Math.max(most, text.length), 0),
     [lines],
   );
+  const blocks = Array.from({ length: Math.ceil(lines.length / blockLines) }, (_, index) => {
+    const from = index * blockLines;
+    const isHere = (span: Span | undefined): boolean =>
+      span?.module === module && span.line <= from + blockLines && from < span.endLine;
+    return (
+      <Block
+        lines={lines}
+        from={from}
+        definition={isHere(definition) ? definition : undefined}
+        marks={marks.filter(isHere)}
+        tone={tone}
+      />
+    );
+  });
   const scroller = useRef<HTMLPreElement>(null);
   const targetLine = target?.module === module ? target.line : 0;
   useLayoutEffect(() => {
     scroller.current!.scrollTop = (targetLine - 5) * lineHeight;
   }, [module, targetLine, subject]);
 
-  const line = (tokens: readonly Token[], index: number): VNode | undefined => {
-    const covers = (span: Span | undefined): boolean =>
-      span?.module === module && span.line <= index + 1 && index < span.endLine;
-    const ranges = marks.filter(covers).map((span) => columnsOn(span, index + 1));
-    if (ranges.length === 0 && !covers(definition)) return plain[index];
-    return (
-      <span key={index} data-line={index + 1} class="selected">
-        {withMarks(tokens, ranges, tone)}
-      </span>
-    );
-  };
   const tools = (
     <>
       {marks.length > 0 && <span class={`badge ${tone}`}>{legend}</span>}
@@ -143,7 +165,7 @@ export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode
   return (
     <Panel title="Source" tools={tools}>
       <pre class="panel-body" tabIndex={0} ref={scroller}>
-        <code>{lines.map(line)}</code>
+        <code style={`min-width:${width + 9}ch`}>{blocks}</code>
       </pre>
     </Panel>
   );

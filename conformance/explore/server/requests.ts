@@ -15,7 +15,7 @@ export const requestSchemas = {
   }),
   scenario: z.object({ index: count }),
   follow: z.object({ from: count, keys: z.array(name).max(200_000) }),
-  view: z.object({ node: count }),
+  view: z.object({ node: count, limit: count.max(100).optional() }),
   successors: z.object({ node: count, action: name, offset: count, limit: count.max(10_000) }),
   evaluate: z.object({ expression, nodes: z.array(count).max(200_000) }),
   search: z.object({ from: count, goal: expression.optional() }),

@@ -109,8 +109,18 @@ export class Session implements ExplorerApi {
     );
   }
 
-  view({ node }: Request<'view'>): Promise<NodeView> {
-    return this.#ask(({ explorer }) => explorer.view({ node: this.#localId(node) }));
+  view({ node: id, limit }: Request<'view'>): Promise<NodeView> {
+    return this.#ask(async ({ explorer }) => {
+      const node = this.#localId(id);
+      const view = await explorer.view({ node });
+      const actions = view.actions.map(async (action) => {
+        if (limit === undefined || !action.isEnabled) return action;
+        const page = explorer.successors({ node, action: action.name, offset: 0, limit });
+        // An error recurs when the page asks for the missing successors.
+        return { ...action, firstPage: await page.catch(() => undefined) };
+      });
+      return { ...view, actions: await Promise.all(actions) };
+    });
   }
 
   successors(request: Request<'successors'>): ReturnType<ExplorerApi['successors']> {

@@ -36,23 +36,43 @@ export function laneLayout(steps: readonly TraceStep[]): LaneLayout {
   return { lanes, laneOfStep, flights: flightsOf(steps) };
 }
 
+interface MessageKeys {
+  readonly sent: readonly string[];
+  readonly received: readonly string[];
+}
+
+/** A growing trace is laid out again after each step. */
+const knownKeys = new WeakMap<TraceStep, MessageKeys>();
+
 /** Where messages stay on the network for ever, the receiving step names one in its arguments. */
+function messageKeys(step: TraceStep): MessageKeys {
+  let keys = knownKeys.get(step);
+  if (keys === undefined) {
+    const { args, received = [], sent = [] } = step;
+    const named = [...received, ...args.map(({ value }) => value)];
+    keys = { sent: sent.map(compact), received: [...new Set(named.map(compact))] };
+    knownKeys.set(step, keys);
+  }
+  return keys;
+}
+
 function flightsOf(steps: readonly TraceStep[]): Flight[] {
-  const sends: { message: string; from: number; receivers: number[] }[] = [];
-  const receiversOfLatest = new Map<string, number[]>();
-  steps.forEach(({ args, received = [], sent = [] }, index) => {
-    for (const text of [...received, ...args.map(({ value }) => value)]) {
-      const receivers = receiversOfLatest.get(compact(text));
-      if (receivers && receivers.at(-1) !== index && receivers.length < receiversMax)
-        receivers.push(index);
+  const flights: Flight[] = [];
+  /** The latest sending of each message: its index in `flights`, and how often it was received. */
+  const latest = new Map<string, { readonly index: number; receivers: number }>();
+  steps.forEach((step, at) => {
+    const { sent, received } = messageKeys(step);
+    for (const key of received) {
+      const sending = latest.get(key);
+      if (sending === undefined || sending.receivers === receiversMax) continue;
+      const { message, from } = flights[sending.index]!;
+      flights[sending.receivers === 0 ? sending.index : flights.length] = { message, from, to: at };
+      sending.receivers += 1;
     }
-    for (const message of sent) {
-      const receivers: number[] = [];
-      sends.push({ message, from: index, receivers });
-      receiversOfLatest.set(compact(message), receivers);
-    }
+    step.sent?.forEach((message, index) => {
+      latest.set(sent[index]!, { index: flights.length, receivers: 0 });
+      flights.push({ message, from: at });
+    });
   });
-  return sends.flatMap(({ message, from, receivers }) =>
-    receivers.length === 0 ? [{ message, from }] : receivers.map((to) => ({ message, from, to })),
-  );
+  return flights;
 }

@@ -77,7 +77,7 @@ function composite(
   if (items.length === 0) return open + close;
   return items.map((item, index) => [
     index > 0 && ' ',
-    <span class="entry">
+    <span class={typeof item === 'string' && item.length <= unbrokenMax ? 'field' : 'entry'}>
       {index === 0 && open}
       {item}
       {index === items.length - 1 ? close : separator}

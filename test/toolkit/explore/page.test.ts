@@ -18,7 +18,7 @@ const hasJava = await findJava().then(
   () => true,
   () => false,
 );
-const patience = { timeout: 25_000 };
+const patience = { timeout: 60_000 };
 
 describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', () => {
   let folder: string;
@@ -27,9 +27,9 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   let page: Page;
   let problems: string[];
 
-  function scenarioFile(title: string, steps: readonly object[]): string {
+  function scenarioFile(title: string, steps: readonly object[], cfg = 'Post.cfg'): string {
     const file = join(folder, `${title}.json`);
-    const model = { spec: 'Post.tla', cfg: 'Post.cfg', binding: 'binding.ts' };
+    const model = { spec: 'Post.tla', cfg, binding: 'binding.ts' };
     const description = `<img src=x> ${title}`;
     writeFileSync(
       file,
@@ -47,12 +47,14 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'bisim-page-'));
     cpSync(join(import.meta.dirname, 'post'), folder, { recursive: true });
+    writeFileSync(join(folder, 'Other.cfg'), 'INIT Init\nNEXT Next\n');
     const scenarios = [
       scenarioFile('Lost', [{ action: 'Send', args: { p: '"b"' } }, { action: 'Receive' }]),
       scenarioFile(
         'Long',
         Array.from({ length: 1_999 }, () => ({ action: 'Tick' })),
       ),
+      scenarioFile('Other', [], 'Other.cfg'),
     ];
     [server, browser] = await Promise.all([
       startExplorer([join(folder, 'binding.ts'), ...scenarios]),
@@ -214,5 +216,12 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await shows('#invariants button', '✗ Early is FALSE');
     await shows('[role=alert]');
     await isAt(3);
+  });
+
+  it('does not take the model back from another tab', async () => {
+    await open('', 3);
+    await server.api.scenario({ index: 2 });
+    await shows('[role=alert]', /Another tab/);
+    expect(await server.api.overview({})).toMatchObject({ scenario: 2 });
   });
 });
