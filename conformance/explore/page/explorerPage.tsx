@@ -131,7 +131,11 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
         />
       )}
       {error !== undefined && <Banner title="The request failed." text={error} />}
-      {description && <Description text={description} />}
+      {description && (
+        <aside aria-label="Description">
+          <Description text={description} />
+        </aside>
+      )}
       {workspace ?? (error === undefined && <p class="muted">Loading…</p>)}
     </div>
   );

@@ -96,6 +96,7 @@ main{grid-template:auto/minmax(0,2fr) minmax(0,3fr)}
 .column:nth-child(3){grid-column:1/-1}
 #actions,#trace{flex:1 0 26rem}
 #source{flex:0 0 15rem}
+#source code>span{content-visibility:visible}
 #state{flex:none;contain:none;max-height:80vh}
 }
 @media (max-width:40rem){

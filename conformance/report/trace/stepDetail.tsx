@@ -44,7 +44,7 @@ function Divergence({ model, parts }: NonNullable<ShownStep['apart']>): VNode {
   );
   return (
     <div class="divergence">
-      <p>Code and model diverge here (model: {model})</p>
+      <p>Code and model diverge here{model !== 'model' && ` (model: ${model})`}</p>
       {parts.length > 0 && (
         <table>
           {headings('Part', 'Model', 'Code')}
