@@ -47,8 +47,9 @@ const timed = (selector, act) => new Promise((resolve) => {
 const move = (label) => timed('output', () => one('[aria-label="' + label + '"]').click());
 globalThis.gestures = {
   async step() {
-    if (!one('.choice')) await move('First step');
-    const choices = document.querySelectorAll('.choice');
+    // Stuttering steps would be too easy to draw.
+    if (!one('.choice:has(.change)')) await move('First step');
+    const choices = document.querySelectorAll('.choice:has(.change)');
     const choice = choices[random(choices.length)];
     choice.focus();
     // The focus moves when the button is pressed, some frames before the click.

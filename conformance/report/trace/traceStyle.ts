@@ -59,7 +59,7 @@ const detail = `
 .value :is(ins,del,mark){border-radius:3px;padding:0 2px}
 .value ins{color:var(--good);background:var(--good-soft);text-decoration:none;font-weight:700}
 .value del{color:var(--muted);text-decoration-color:#e5484d99}
-.value del+ins::before{content:'→';margin-right:2px;font-weight:400}
+.value del+ins{margin-left:4px}
 .value mark{color:var(--bad);background:var(--bad-soft);font-weight:700}
 button.link{border:0;padding:0;background:none;color:var(--accent);font:inherit}
 `;
