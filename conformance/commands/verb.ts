@@ -102,7 +102,7 @@ async function explorable(outcome: Outcome): Promise<Outcome> {
   return withExploreCommands(outcome, { cwd: process.cwd(), environment: process.env });
 }
 
-const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate']);
+const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate', 'explore']);
 
 /** Keeps what the code under test prints out of the report. Worker threads write through this too. */
 async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {

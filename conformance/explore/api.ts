@@ -76,6 +76,8 @@ export interface NodeView {
   readonly actions: readonly ActionStatus[];
   /** Steps that the code takes here although the spec forbids them. */
   readonly codeOnly: readonly Successor[];
+  /** Why `codeOnly` may be incomplete. */
+  readonly unchecked?: string | undefined;
 }
 
 export interface Successor extends Omit<ShownStep, 'state' | 'apart'> {

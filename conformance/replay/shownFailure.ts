@@ -11,6 +11,7 @@ type Arguments = readonly { readonly name: string; readonly value: string }[];
 
 /** A failure as replay has it, or as its report in JSON. */
 interface FailedReplay {
+  readonly kind: string;
   readonly summary: string;
   readonly text: string;
   readonly action?: string | undefined;
@@ -27,6 +28,7 @@ interface FailedReplay {
   readonly after?: State | undefined;
   readonly differences: readonly {
     readonly variable: string;
+    readonly code: string;
     readonly model: string;
     readonly parts: readonly {
       readonly at: string;
@@ -63,17 +65,21 @@ export function shownFailure(
   return { title, reason: failure.text, steps: parted(steps, failure), modelSteps, repeat };
 }
 
-/** Ends in the model's successor if there is one, since the explorer runs the code beside it. */
+/** Ends in the state that only one side reaches, since the explorer asks the other side for it. */
 function modelPath(
   before: readonly ModelStep[],
   call: ModelStep,
   failure: FailedReplay,
 ): ModelStep[] {
-  const { summary: problem, state, after, differences, comparedWith } = failure;
+  const { summary: problem, state, after, differences, kind } = failure;
+  if (kind === 'init' && problem.startsWith('the code starts')) {
+    const actual = Object.fromEntries(differences.map(({ variable, code }) => [variable, code]));
+    return [{ state: after ?? actual, problem }];
+  }
   const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
   const path = before.length > 0 ? before : [{ state: state ?? expected }];
   if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });
-  const isForbidden = comparedWith === 'the state before the step';
+  const isForbidden = kind === 'forbidden';
   return [...path, { ...call, state: isForbidden ? after : { ...after, ...expected }, problem }];
 }
 

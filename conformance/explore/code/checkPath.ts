@@ -23,8 +23,15 @@ export async function checkPath(
     await specFiles({ spec, from, libraries, ...(model && { cfg: model }) }),
   );
   const explorer = new Explorer({ ...loaded, title: spec });
-  const follow = async (given: readonly GivenStep[]): Promise<PathVerdict> =>
-    explorer.verdict((await explorer.importPath({ steps: given })).steps.at(-1)!.node);
+  const follow = async (given: readonly GivenStep[]): Promise<PathVerdict> => {
+    const { node } = (await explorer.importPath({ steps: given })).steps.at(-1)!;
+    const reason = explorer.obsoleteReason(node);
+    if (reason !== undefined)
+      throw new ConformanceError(
+        `the path no longer fits ${spec}: ${reason}. Save it again or delete the test.`,
+      );
+    return explorer.verdict(node);
+  };
   const { allowed, violations } = await follow(steps);
   if (allowed === steps.length) return { allowed, violations };
   const loose = await follow(steps.map((step, i) => (i < allowed ? step : { ...step, state: {} })));

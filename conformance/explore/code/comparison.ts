@@ -14,6 +14,12 @@ import type { Call, CodeResult, ModelSignature, PathNode } from '../model/codeSi
 
 export const leftEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
 
+const unboundNote = 'the binding does not run';
+
+/** Why the code is not compared after a step that it did not follow. */
+export const resultAfter = (before: CodeResult): CodeResult =>
+  before.note?.startsWith(unboundNote) ? before : leftEarlier;
+
 /** The steps up to `node` that come after the last known one, in order. */
 export function stepsAfter(isKnown: (node: PathNode) => boolean, node: PathNode): PathNode[] {
   const steps: PathNode[] = [];
@@ -104,7 +110,7 @@ export class Comparison {
   }
 
   unbound({ action = 'this step' }: PathNode): CodeResult {
-    return { note: `the binding does not run ${action}` };
+    return { note: `${unboundNote} ${action}` };
   }
 
   notEnabled(label: EdgeLabel): string {

@@ -16,7 +16,7 @@ import type {
   ModelSignature,
   PathNode,
 } from '../model/codeSide.ts';
-import { Comparison, leftEarlier, stepsAfter } from './comparison.ts';
+import { Comparison, resultAfter, stepsAfter } from './comparison.ts';
 
 interface CodeState {
   readonly state: unknown;
@@ -93,16 +93,16 @@ class PureCode implements CodeSide {
     const states: readonly unknown[] = Array.isArray(made) ? made : [made];
     if (states.length === 0) return { result: { error: 'the code has no initial state' } };
     comparison.checkView(attempt('view', () => binding.view(states[0])));
-    return this.#best(
-      comparison.modelRow(node),
-      states.map((state) => this.#viewed(state)),
-    );
+    const viewed = states.map((state) => this.#viewed(state));
+    const best = this.#best(comparison.modelRow(node), viewed);
+    const initial = viewed.map(({ row }) => comparison.text(row));
+    return { ...best, result: { ...best.result, initial } };
   }
 
   #step(node: PathNode): Position {
     const comparison = this.#comparison;
     const before = this.#positions.get(node.parent!)!;
-    if (before.code === undefined) return { result: leftEarlier };
+    if (before.code === undefined) return { result: resultAfter(before.result) };
     if (comparison.isStuttering(node)) return before;
     const label = comparison.label(node);
     if (label === undefined) return this.#decoded(node);
@@ -110,7 +110,9 @@ class PureCode implements CodeSide {
     const results = this.#results(before.code, label, wanted);
     const best = results.length > 0 ? this.#best(wanted, results) : undefined;
     if (best?.code === undefined && comparison.isControlOnly(node)) return before;
-    return best ?? { result: { ...before.result, error: comparison.notEnabled(label) } };
+    return (
+      best ?? { result: { ...before.result, error: comparison.notEnabled(label), instead: false } }
+    );
   }
 
   /** Replay reaches the states after an ignored action through `decode`. */

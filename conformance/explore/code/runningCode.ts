@@ -18,7 +18,7 @@ import type {
   RunningTraits,
   PathNode,
 } from '../model/codeSide.ts';
-import { type Comparison, leftEarlier, stepsAfter } from './comparison.ts';
+import { type Comparison, resultAfter, stepsAfter } from './comparison.ts';
 import { LiveCode, type Move, type Position } from './liveCode.ts';
 
 export interface Offer {
@@ -151,7 +151,7 @@ export class RunningCode implements CodeSide {
   async #step(node: PathNode): Promise<Reached> {
     const { comparison } = this;
     const before = this.#reached.get(node.parent!)!;
-    if (before.position === undefined) return { result: leftEarlier };
+    if (before.position === undefined) return { result: resultAfter(before.result) };
     if (comparison.isStuttering(node)) return before;
     const label = comparison.label(node);
     if (label === undefined) return { result: comparison.unbound(node) };

@@ -13,6 +13,8 @@ export interface Survey {
   readonly status: ActionStatus;
   /** The arguments that were tried, enabled or not. */
   readonly calls: readonly OfferedCall[];
+  /** Whether a limit may have cut `calls` short. */
+  readonly isPartial: boolean;
 }
 
 /** Of an action's argument lists, and of its successors. */
@@ -65,7 +67,16 @@ export function survey(
   return {
     status: { name, span, isEnabled: successors > 0, falseGuards, error },
     calls: [...calls.values()],
+    isPartial: Math.max(successors, trail.attempts.length) >= surveyedMax,
   };
+}
+
+/** Names the actions for which the code is not offered every call. */
+export function uncheckedCalls(surveys: readonly Survey[]): string | undefined {
+  const names = surveys.filter(({ isPartial }) => isPartial).map(({ status }) => status.name);
+  return names.length === 0
+    ? undefined
+    : `At most ${surveyedMax.toLocaleString('en')} calls of ${names.join(', ')} were checked for forbidden steps. Run bisim replay to check more.`;
 }
 
 export function successorPage(

@@ -27,7 +27,9 @@ export interface CodeResult {
   readonly error?: string;
   /** Why the code is not compared here, such as an ignored action. It is not a failure. */
   readonly note?: string;
-  /** What running code did in place of the step: the action that it took, or false for a refusal. */
+  /** All initial states of pure code. */
+  readonly initial?: readonly StateText[];
+  /** What the code did in place of the step: the action that it took, or false for a refusal. */
   readonly instead?: string | false;
 }
 

@@ -4,6 +4,7 @@ import type { ShownStep } from '../../report/reportPage.ts';
 import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
 import { foreignStep, patternOf, type MatchedStep } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
+import type { State } from './compiled.ts';
 import type { Model } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
@@ -11,7 +12,12 @@ import { treeKey, type TreeNode } from './tree.ts';
 export interface Compared {
   readonly code: CodeResult;
   readonly apart?: ShownStep['apart'];
+  /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
+  readonly modelState?: State;
+  readonly takesForbidden?: boolean;
 }
+
+const initialStatesMax = 1_000;
 
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);
@@ -86,7 +92,10 @@ export class Comparison {
 
   async #compare(node: TreeNode): Promise<Compared> {
     try {
-      const { instead, ...code } = await this.code.at(node);
+      const { instead, initial, ...code } = await this.code.at(node);
+      const rejected = this.#compareRejected(node, code, instead);
+      if (rejected !== undefined) return rejected;
+      const note = node.parent ? undefined : this.#extraInitial(initial);
       const { state = {} } = code;
       if (
         instead !== undefined &&
@@ -95,10 +104,53 @@ export class Comparison {
         const what = instead === false ? 'refuses this step' : 'takes another step';
         return { code: { state, note: `the code ${what}, which the spec allows` } };
       }
-      return { code, apart: code.state && this.presenter.apart(code.state, node.step.state) };
+      return {
+        code: { ...code, ...(note && { note }) },
+        apart: code.state && this.presenter.apart(code.state, node.step.state),
+      };
     } catch (error) {
       return { code: { error: messageOf(error) } };
     }
+  }
+
+  #extraInitial(states: CodeResult['initial'] = []): string | undefined {
+    if (states.length > initialStatesMax)
+      return 'the code has too many initial states to check here; bisim replay checks them';
+    const extra = states.find((state) => {
+      const { steps, doubt } = this.allowed.matching(
+        undefined,
+        patternOf(this.presenter, { state }),
+      );
+      return steps.length === 0 && doubt === undefined;
+    });
+    if (extra === undefined) return undefined;
+    const values = Object.entries(extra).map(([name, value]) => `${name} = ${value}`);
+    return `the code has an initial state that the spec forbids: ${values.join(', ')}`;
+  }
+
+  /** The state of a rejected step is not the model's, so agreeing with it is the failure. */
+  #compareRejected(
+    { parent, step, label }: TreeNode,
+    code: CodeResult,
+    instead: CodeResult['instead'],
+  ): Compared | undefined {
+    const { state } = code;
+    if (!step.problem || state === undefined || (label && !parent)) return undefined;
+    const call = this.allowed.callOf(step);
+    const exact = this.allowed.matching(parent, {
+      ...call,
+      state: this.presenter.parseState(state),
+    });
+    const { steps } = exact.steps.length > 0 ? exact : this.allowed.matching(parent, call);
+    const distance = (each: MatchedStep): number =>
+      this.presenter.apart(state, each.state)?.parts.length ?? 0;
+    const modelState = (steps.toSorted((a, b) => distance(a) - distance(b))[0] ?? parent?.step)
+      ?.state;
+    if (modelState === undefined || exact.doubt !== undefined) return undefined;
+    if (instead === false && steps.length === 0)
+      return { code: { state, note: 'the code refuses this step too' }, modelState };
+    const takesForbidden = instead !== false && exact.steps.length === 0;
+    return { code, modelState, takesForbidden, apart: this.presenter.apart(state, modelState) };
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {

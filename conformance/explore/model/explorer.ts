@@ -12,7 +12,7 @@ import type {
   StepKey,
   Successor,
 } from '../api.ts';
-import { initialStatus, successorPage, survey, type Survey } from './actions.ts';
+import { initialStatus, successorPage, survey, uncheckedCalls, type Survey } from './actions.ts';
 import { AllowedSteps } from './allowedSteps.ts';
 import type { CodeSide, PathNode } from './codeSide.ts';
 import { Comparison, messageOf } from './comparison.ts';
@@ -22,6 +22,7 @@ import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';
 import { allowance, limitMessage, outcomeOf } from './limits.ts';
 import { matchingSteps, matchPath, patternOf, type MatchedStep } from './matchPath.ts';
 import { Model } from './model.ts';
+import { importNote, missingPart } from './pathFit.ts';
 import { pathItf } from './pathItf.ts';
 import { Presenter } from './presenter.ts';
 import { Search } from './search.ts';
@@ -45,6 +46,8 @@ export interface ExplorerOptions {
 type Request<Method extends keyof ExplorerApi> = Parameters<ExplorerApi[Method]>[0];
 
 const pageMax = 1_000;
+const unreproduced =
+  'Not reproduced here: it is fixed, or needs a check that only bisim replay makes.';
 
 export class Explorer implements ExplorerApi {
   readonly #model: Model;
@@ -98,7 +101,8 @@ export class Explorer implements ExplorerApi {
 
   /** Steps that the spec does not allow are kept, and marked with a problem. */
   async importPath(path: GivenPath): Promise<Path> {
-    return { steps: await this.#describe(this.#import(path)), lasso: path.lasso, note: path.note };
+    const note = importNote(path, this.#model.data.variables);
+    return { steps: await this.#describe(this.#import(path)), lasso: path.lasso, note };
   }
 
   async follow({ from, keys }: Request<'follow'>): Promise<Path> {
@@ -127,7 +131,10 @@ export class Explorer implements ExplorerApi {
     const compared = await this.#comparison?.at(node);
     const view = {
       step: {
-        ...this.#presenter.step(parent?.step.state, step),
+        ...this.#presenter.step(parent?.step.state, {
+          ...step,
+          state: compared?.modelState ?? step.state,
+        }),
         ...(label !== undefined && { label }),
         ...(compared?.apart && { apart: compared.apart }),
       },
@@ -137,6 +144,7 @@ export class Explorer implements ExplorerApi {
       },
       invariants: this.#properties(node),
       actions: surveys.map(({ status }) => status),
+      unchecked: compared && uncheckedCalls(surveys),
     };
     try {
       const forbidden = await this.#forbiddenSteps(node, surveys);
@@ -182,8 +190,13 @@ export class Explorer implements ExplorerApi {
     const goal = text === undefined ? undefined : await this.#expressions.get(text);
     const request = JSON.stringify([from, text]);
     const { statesMax = 1_000_000, code } = this.options;
+    const before = node?.parent?.step.state;
+    const checksEntry = !goal && (before !== undefined || !node?.step.isForeign);
     if (this.#search?.request !== request)
-      this.#search = { request, run: new Search(this.#model, { start, goal, statesMax }) };
+      this.#search = {
+        request,
+        run: new Search(this.#model, { start, before, checksEntry, goal, statesMax }),
+      };
     const end = this.#search.run.resume();
     const { states } = this.#search.run;
     if (end === undefined) return { status: 'running', states };
@@ -199,10 +212,13 @@ export class Explorer implements ExplorerApi {
       start,
       path.map((state) => ({ args: [], state })),
     );
+    const isRejected = this.#tree.pathTo(from).some(({ step }) => step.problem);
     return {
       status,
       states,
-      note,
+      note: isRejected
+        ? `This state may be unreachable: the spec does not allow the path to it. ${note}`
+        : note,
       path: { steps: await this.#describe(this.#tree.addPath(node, steps)) },
     };
   }
@@ -249,14 +265,23 @@ export class Explorer implements ExplorerApi {
     return { allowed: allowed.length, violations: [...new Set(violations)] };
   }
 
+  /** Why the path to `node` no longer means anything in this spec. */
+  obsoleteReason(node: NodeId): string | undefined {
+    return this.#tree
+      .pathTo(node)
+      .map((each) => missingPart(this.#model, this.#presenter, each))
+      .find(Boolean);
+  }
+
+  /** Whether a saved failure ends at `id` although neither the code nor the spec fails there. */
+  async isUnreproduced(id: NodeId): Promise<boolean> {
+    const node = this.#tree.node(id);
+    if (node?.givenProblem === undefined || this.#comparison === undefined) return false;
+    const { code, apart, takesForbidden } = await this.#comparison.at(node);
+    return !code.error && !apart && !takesForbidden && this.verdict(id).violations.length === 0;
+  }
+
   #import({ steps }: GivenPath): TreeNode[] {
-    const { variables } = this.#model.data;
-    const given = Object.keys(steps[0]?.state ?? {});
-    // Unknown variables are ignored, so any path would fit the trace of another spec.
-    if (given.length > 0 && !given.some((name) => variables.includes(name)))
-      throw new Error(
-        `The path has the variables ${given.join(', ')}, but the spec has ${variables.join(', ')}.`,
-      );
     const patterns = steps.map((step, i) => {
       const { value, error } = outcomeOf(() => patternOf(this.#presenter, step));
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
@@ -332,8 +357,10 @@ export class Explorer implements ExplorerApi {
   async #problem(node: TreeNode): Promise<string | undefined> {
     const compared = await this.#comparison?.at(node);
     const problems = [
+      node.givenProblem,
+      (await this.isUnreproduced(node.id)) ? unreproduced : undefined,
       // A label already says that a first state is arbitrary.
-      node.givenProblem ?? (node.label && !node.parent ? undefined : node.step.problem),
+      node.label && !node.parent ? undefined : node.step.problem,
       ...this.#properties(node).map(({ name, result }) => {
         if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
         const isNews = result.value === 'FALSE' && !node.givenProblem?.split(/\W/).includes(name);

@@ -20,6 +20,10 @@ export interface SearchEnd {
 export interface SearchOptions {
   /** Undefined: from the initial states. */
   readonly start: State | undefined;
+  /** The state before `start`. Undefined if that is a first state. */
+  readonly before: State | undefined;
+  /** Whether the cfg's properties apply to the step into `start`. */
+  readonly checksEntry: boolean;
   /** Undefined: a violation, a deadlock or an evaluation error. */
   readonly goal: Expression | undefined;
   readonly statesMax: number;
@@ -67,11 +71,12 @@ export class Search {
   }
 
   *#run(): Generator<undefined, SearchEnd> {
-    const { start, goal } = this.options;
+    const { start, before, checksEntry, goal } = this.options;
     if (start !== undefined) {
       this.#add(start);
       this.#current = 0;
-      const finding = this.#checkState(start);
+      const finding =
+        this.#checkState(start) ?? (checksEntry ? this.#checkStep(before, start) : undefined);
       if (finding !== undefined) return this.#found(finding);
     }
     for (; this.#current < this.states; this.#current++) {

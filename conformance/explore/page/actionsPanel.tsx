@@ -161,7 +161,7 @@ function restoreFocus(list: HTMLElement, group: Element | null): void {
 
 export function ActionsPanel(props: ActionsProps): VNode {
   const { navigation, snapshot } = props;
-  const { actions, codeOnly } = snapshot.view;
+  const { actions, codeOnly, unchecked } = snapshot.view;
   const enabled = actions.filter(({ isEnabled }) => isEnabled);
   const failed = actions.filter(({ isEnabled, error }) => !isEnabled && error !== undefined);
   const disabled = actions.filter(({ isEnabled, error }) => !isEnabled && error === undefined);
@@ -188,6 +188,7 @@ export function ActionsPanel(props: ActionsProps): VNode {
         ref={list}
         onKeyDown={(event) => moveFocus(event, event.currentTarget)}
       >
+        {unchecked && <p class="warn">{unchecked}</p>}
         {codeOnly.length > 0 && (
           <div role="group" aria-label="Only in the code">
             <h3 class="bad">The code allows, the spec forbids</h3>

@@ -1,7 +1,7 @@
 /** Searches from the current state for a violation or a goal. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { SearchResult } from '../api.ts';
+import type { NodeId, SearchResult } from '../api.ts';
 import { messageOf, pause } from './navigation.ts';
 import type { PanelProps } from './panel.tsx';
 import { Panel } from './panel.tsx';
@@ -11,6 +11,8 @@ interface Progress {
   readonly tone: 'muted' | 'good' | 'warn' | 'bad';
   readonly note?: string | undefined;
   readonly isRunning?: boolean;
+  /** A result is shown only on branches through this node. */
+  readonly node?: NodeId;
 }
 
 function progressOf({ status, states, path }: SearchResult, goal: string, step: number): Progress {
@@ -53,7 +55,8 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
     let result: SearchResult = { status: 'running', states: 0 };
     try {
       while (latest.current === own) {
-        setProgress({ ...progressOf(result, goal, snapshot.current + 1), note: result.note });
+        const node = result.path?.steps.at(-1)?.node ?? snapshot.node;
+        setProgress({ ...progressOf(result, goal, snapshot.current + 1), note: result.note, node });
         if (result.status === 'found' && result.path) navigation.append(snapshot, result.path);
         if (result.status !== 'running') return;
         // An offline search runs on the page's thread, which must draw and take input in between.
@@ -69,6 +72,8 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
     if (progress?.isRunning) cancel();
     else void search(draft.trim());
   };
+  const isOnBranch =
+    !progress?.node || snapshot.branch.steps.some(({ node }) => node === progress.node);
   return (
     <Panel title="Search" tools={progress?.isRunning && <progress aria-label="Searching" />}>
       <form onSubmit={submit}>
@@ -85,7 +90,7 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
         <button class="primary">{progress?.isRunning ? 'Cancel' : 'Search from here'}</button>
       </form>
       <div role="status" aria-busy={progress?.isRunning === true}>
-        {progress && (
+        {progress && (isOnBranch || progress.isRunning) && (
           <p class={`note ${progress.tone}`} tabIndex={0}>
             {progress.text} {progress.note}
           </p>

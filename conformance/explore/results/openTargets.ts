@@ -36,6 +36,13 @@ export async function openTargets(
   const paths = args.map((path) =>
     existsSync(resolve(cwd, `${path}.tla`)) ? `${path}.tla` : path,
   );
+  const stray = paths.find((path) => path.endsWith('.cfg'));
+  if (stray !== undefined)
+    throw new UsageError(
+      'arguments',
+      `${stray} is a model configuration`,
+      `Pass it as --config ${stray}.`,
+    );
   const [model, another] = paths.filter(isModel);
   if (another !== undefined)
     throw new UsageError('arguments', `${model} and ${another} cannot be opened together`, usage);

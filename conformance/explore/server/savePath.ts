@@ -68,6 +68,8 @@ async function testText(
     : exec && { spec, exec, cwd: near(cwd) };
   const steps = explorer.pathTo(node).map(({ action, args, state }) => ({ action, args, state }));
   if (!code || violations.length > 0) return specTest({ title, spec, steps, violations, options });
+  if (await explorer.isUnreproduced(node))
+    throw new Error('A test of this path would not reproduce the saved failure. Use bisim replay.');
   // Correct code may leave a path, and its test could then never pass.
   const reason = (await explorer.view({ node })).code?.error;
   if (reason && (await explorer.importPath({ steps })).steps.every(({ problem }) => !problem))

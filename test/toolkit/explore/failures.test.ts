@@ -39,7 +39,7 @@ const cases: readonly Case[] = [
   { command: 'replay running.ts', levels: [0, 1, 2, 0], shows: { State: 'the valve is stuck' } },
   {
     command: `replay specs/Tank.tla --exec "node 'the adapter.js'"`,
-    levels: [0, 1, 2, 3],
+    levels: [0, 1, 2, 2],
     codeLevel: '3',
     shows: { State: 'the code can do Fill' },
   },

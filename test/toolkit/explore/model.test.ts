@@ -7,6 +7,7 @@ import type { CodeSide } from '../../../conformance/explore/model/codeSide.ts';
 import { Explorer, type ExplorerOptions } from '../../../conformance/explore/model/explorer.ts';
 import { loadExplorerModel } from '../../../conformance/explore/model/loadModel.ts';
 import { readItf } from '../../../conformance/graph/traces/itf.ts';
+import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
 
@@ -231,6 +232,13 @@ describe.skipIf(!hasJava)('search', () => {
     expect((await search(explorer, 'x')).note).toContain('TRUE or FALSE');
   });
 
+  it('checks properties at its start', async () => {
+    const explorer = await open(cfg('Count PROPERTY AtMax'));
+    expect((await search(explorer, undefined, endOf(await walk(explorer)))).note).toBe(
+      'AtMax is violated.',
+    );
+  });
+
   it('resumes after other requests have used the model', async () => {
     const explorer = await open(cfg('Count', { max: 50_000 }));
     let result = await explorer.search({ from: 0, goal: 'Never' });
@@ -284,6 +292,34 @@ describe.skipIf(!hasJava)('imported paths', () => {
     );
     await expect(explorer.importPath({ steps: [{ state: { x: '{' } }] })).rejects.toThrow(
       'state 1',
+    );
+  });
+
+  it('says what no longer holds of a saved failure', async () => {
+    const explorer = await open(cfg('Count INVARIANT Small'));
+    const path = await explorer.importPath({
+      steps: [{}, { state: { x: '9' }, problem: 'Saved.' }],
+      lasso: 1,
+    });
+    expect(problemsOf(path)[1]).toContain('Saved. The spec does not allow');
+    expect(path.note).toContain('not rechecked');
+    expect((await search(explorer, undefined, endOf(path))).note).toContain('unreachable');
+  });
+
+  it('distinguishes a disabled step from renamed values, actions and variables', async () => {
+    const explorer = await open(cfg('Network'));
+    const receive = (value: string) => [{}, { action: 'Receive', args: [{ name: 'n', value }] }];
+    const reasons = [];
+    for (const steps of [receive('a'), receive('c'), states(1), [{}, { action: 'Old' }]])
+      reasons.push(explorer.obsoleteReason(endOf(await explorer.importPath({ steps }))));
+    expect(reasons).toEqual([
+      undefined,
+      'Receive is never called with n = c',
+      'its first state is not an initial state',
+      'there is no action Old',
+    ]);
+    await expect(explorer.importPath({ steps: [{ state: { x: '0', z: '1' } }] })).rejects.toThrow(
+      'the spec has x, y',
     );
   });
 
@@ -343,6 +379,46 @@ describe.skipIf(!hasJava)('expressions', () => {
 });
 
 describe.skipIf(!hasJava)('the code side', () => {
+  it.each([
+    { kind: 'init', summary: 'the code starts elsewhere', model: '0' },
+    {
+      kind: 'forbidden',
+      summary: 'extra',
+      model: '1',
+      action: 'Add',
+      initial: { x: '0' },
+      after: { x: '7' },
+    },
+  ])(
+    'shows an extra state ($kind) as a difference until it is fixed',
+    async ({ model, ...failure }) => {
+      const differences = [{ variable: 'x', code: '7', model, parts: [] }];
+      const { modelSteps } = shownFailure(
+        { ...failure, text: '', differences },
+        { title: '', repeat: '' },
+      );
+      for (const isFixed of [false, true]) {
+        const code: CodeSide = {
+          at: ({ state }) => Promise.resolve({ state: isFixed ? { x: model } : state }),
+        };
+        const explorer = await open(cfg('Count'), { code });
+        const node = endOf(await explorer.importPath({ steps: modelSteps! }));
+        const { step } = await explorer.view({ node });
+        expect(step!.state['x']).toBe(model);
+        expect(step!.apart?.parts).toEqual(isFixed ? undefined : [{ at: 'x', code: '7', model }]);
+        expect(await explorer.isUnreproduced(node)).toBe(isFixed);
+      }
+    },
+  );
+
+  it('reports extra initial states and unchecked calls', async () => {
+    const code: CodeSide = { at: ({ state }) => Promise.resolve({ state, initial: [{ x: '7' }] }) };
+    const explorer = await open(cfg('Wide'), { code });
+    const view = await explorer.view({ node: endOf(await walk(explorer)) });
+    expect(view.code?.error).toContain('forbids: x = 7');
+    expect(view.unchecked).toContain('1,000 calls of Wide');
+  });
+
   it('shows a difference, and only those steps of the code that the spec forbids', async () => {
     const code: CodeSide = {
       at: ({ action, state }) =>

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { startExplorer, type StartedExplorer } from './server.ts';
 
@@ -61,6 +62,20 @@ describe.skipIf(!hasJava)('npm run explore', () => {
         { value: 'FALSE' },
         { value: 'TRUE' },
       ]);
+
+      if (executablePath === undefined) return;
+      const browser = await launchChromium();
+      onTestFinished(() => browser.close());
+      const page = await browser.newPage();
+      const problems = watchProblems(page);
+      await page.goto(explorer.url);
+      await page.getByRole('combobox', { name: 'Scenario' }).selectOption({ label: title });
+      await page
+        .getByRole('region', { name: 'Trace', exact: true })
+        .getByText(steps.at(-1)!.action!)
+        .first()
+        .waitFor();
+      expect(problems).toEqual([]);
     },
   );
 });

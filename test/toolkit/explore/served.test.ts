@@ -298,8 +298,18 @@ describe('bisim explore', suite, () => {
     expect(read(project, 'tmp/log')).toBe('start\nstop\nclose\n');
   });
 
+  it('keeps what a binding prints out of the report of --out', async () => {
+    const project = newProject();
+    project.write({ 'mail.mjs': `console.log('from the code');${mailCode()}` });
+    const { stdout } = await ended(
+      project.start(['explore', 'pure.mjs', '--json', '--out=a.html']),
+    );
+    expect(exploreReportSchema.safeParse(JSON.parse(stdout)).success).toBe(true);
+  });
+
   it.each([
     ['None.tla', 'None.tla'],
+    ['Mail.tla Mail.cfg', '--config Mail.cfg'],
     ['mail.mjs', 'exports 0 bindings'],
     ['pure.mjs --exec x', '--exec replaces a binding'],
     ['Mail.tla --exec x --out a.html', '--exec needs a server'],

@@ -62,6 +62,18 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
     expect(problems).toEqual([]);
   });
 
+  it('hides a search result on another branch', async () => {
+    const project = mailProject();
+    onTestFinished(() => project.remove());
+    await open(project, 'pure');
+    await page.getByRole('button', { name: 'Search from here' }).click();
+    await shows('Found a violation');
+    await page.keyboard.press('ArrowLeft');
+    await shows('✓ Small');
+    await take('Send');
+    expect(await page.getByText('Found a violation').count()).toBe(0);
+  });
+
   it('takes a step that only an adapter allows, and saves it without overwriting', async () => {
     const project = mailProject(acceptsOld);
     onTestFinished(() => project.remove());
