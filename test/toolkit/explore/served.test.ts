@@ -71,6 +71,17 @@ describe('the code beside the model', suite, () => {
     expect((await walk(api, 'Send 1', 'Receive 1')).problem).toBeUndefined();
   });
 
+  it('does not blame the code after an ignored action', async () => {
+    const project = newProject();
+    project.write({
+      'ignoring.mjs': `import { mail } from './pure.mjs';
+        export default { ...mail, ignored: ['Send'], actions: { Receive: mail.actions.Receive } };`,
+    });
+    const api = await open(project, { file: 'ignoring.mjs' });
+    const { code } = await api.view(await walk(api, 'Send 1', 'Receive 1'));
+    expect(code?.error).toBe('the binding does not run Send');
+  });
+
   it('restarts running code only to go back', async () => {
     const project = newProject();
     const api = await open(project, mailKinds.running);
