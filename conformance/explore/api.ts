@@ -103,7 +103,12 @@ export interface ExplorerApi {
   /** Switches to the scenario's model if it has another, which starts a new revision. */
   scenario(request: { index: number }): Promise<Path>;
   /** Takes as many of the steps as are possible, and returns those. */
-  follow(request: { from: NodeId; keys: readonly StepKey[] }): Promise<Path>;
+  follow(request: {
+    from: NodeId;
+    keys: readonly StepKey[];
+    /** Lets a server save a round trip by adding the last step's `view` with this limit. */
+    limit?: number;
+  }): Promise<Path & { readonly view?: NodeView }>;
   /** With `limit`, a server includes each enabled action's `firstPage`, which saves round trips. */
   view(request: { node: NodeId; limit?: number | undefined }): Promise<NodeView>;
   successors(request: {

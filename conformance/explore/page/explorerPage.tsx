@@ -52,6 +52,16 @@ function Workspace(props: PanelProps): VNode {
     }),
     [snapshot],
   );
+  const definitions = useMemo(
+    () => (
+      <datalist id="definitions">
+        {overview.definitions.map((name) => (
+          <option value={name} />
+        ))}
+      </datalist>
+    ),
+    [overview.definitions],
+  );
   return (
     <main>
       <div class="column">{actions}</div>
@@ -64,11 +74,7 @@ function Workspace(props: PanelProps): VNode {
         <InvariantsPanel invariants={view.invariants} onInspect={inspect} />
         <SearchPanel {...props} />
       </div>
-      <datalist id="definitions">
-        {overview.definitions.map((name) => (
-          <option value={name} />
-        ))}
-      </datalist>
+      {definitions}
     </main>
   );
 }

@@ -25,7 +25,7 @@ h1 span{margin-right:6px}
 @keyframes busy{from{width:20%}to{width:95%}}
 main{flex:1;min-height:0;display:grid;grid-template:minmax(0,1fr)/minmax(0,19fr) minmax(0,42fr) minmax(0,39fr);gap:1px;background:var(--line)}
 .column{display:flex;flex-direction:column;gap:1px}
-.panel{display:flex;flex-direction:column;background:var(--paper)}
+.panel{contain:content;display:flex;flex-direction:column;background:var(--paper)}
 #actions,#trace,#state{flex:3;contain:strict}
 #source{flex:2;contain:strict}
 .panel-head{flex:none;display:flex;align-items:center;gap:10px;height:33px;padding:0 10px;background:var(--raised);border-bottom:1px solid var(--line);white-space:nowrap;font-size:12px}
@@ -52,7 +52,7 @@ const actions = `
 .choice .rest{position:absolute;right:8px;bottom:3px;font-size:11px}
 .guard:not(:focus) .cases{display:none}
 .disabled{content-visibility:auto;contain-intrinsic-size:auto 70px}
-.enabled{border-bottom:1px solid var(--line)}
+.enabled{contain:content;border-bottom:1px solid var(--line)}
 #actions .disabled h3{padding-bottom:0;color:var(--muted)}
 .pager{display:flex;gap:16px;padding:0 24px 4px}
 .pager button{min-height:24px}

@@ -243,13 +243,17 @@ export class Navigation {
   }
 
   private async takeStep(snapshot: Snapshot, key: StepKey): Promise<void> {
-    const path = await this.api.follow({ from: snapshot.node, keys: [key] });
+    const { view, ...path } = await this.api.follow({
+      from: snapshot.node,
+      keys: [key],
+      limit: firstPageSize,
+    });
     if (path.steps.length === 0) throw new Error(path.note ?? 'This step is no longer possible.');
-    await this.extend(snapshot, path);
+    await this.extend(snapshot, path, view);
   }
 
   /** Continues after the current step: along a known branch, at this one's end, or on a new one. */
-  private async extend(position: Position, path: Path): Promise<void> {
+  private async extend(position: Position, path: Path, view?: NodeView): Promise<void> {
     const { overview, branches, branch: old } = position;
     const kept = position.current + 1;
     const steps = [...old.steps.slice(0, kept), ...path.steps];
@@ -257,7 +261,7 @@ export class Navigation {
     const { scenario } = old.route;
     const index = branches.indexOf(old);
     if (index >= 0 && startsWith(old.steps, steps)) {
-      await this.show({ ...position, current });
+      await this.show({ ...position, current }, view);
       return;
     }
     const known = branches.find(
@@ -276,22 +280,25 @@ export class Navigation {
       scenarioSteps,
       fork: isAtEnd ? old.fork : kept,
     };
-    await this.show({
-      overview,
-      branches: isAtEnd ? branches.with(index, branch) : [...branches, branch],
-      branch,
-      current,
-    });
+    await this.show(
+      {
+        overview,
+        branches: isAtEnd ? branches.with(index, branch) : [...branches, branch],
+        branch,
+        current,
+      },
+      view,
+    );
   }
 
-  private async show(position: Position): Promise<Snapshot> {
+  private async show(position: Position, knownView?: NodeView): Promise<Snapshot> {
     const { overview, branch } = position;
     const current = Math.min(position.current, branch.steps.length - 1);
     const node = branch.steps[current]?.node ?? root;
     const parent = branch.steps[current - 1]?.node;
     // The parent comes first: running code only moves forwards.
     const previous = parent === undefined ? undefined : await this.view(parent, overview);
-    const view = await this.view(node, overview);
+    const view = knownView ?? (await this.view(node, overview));
     const pages = view.actions
       .filter(({ isEnabled }) => isEnabled)
       .map(

@@ -14,7 +14,11 @@ export const requestSchemas = {
     wait: z.object({ revision: count, error: z.string().optional() }).optional(),
   }),
   scenario: z.object({ index: count }),
-  follow: z.object({ from: count, keys: z.array(name).max(200_000) }),
+  follow: z.object({
+    from: count,
+    keys: z.array(name).max(200_000),
+    limit: count.max(100).optional(),
+  }),
   view: z.object({ node: count, limit: count.max(100).optional() }),
   successors: z.object({ node: count, action: name, offset: count, limit: count.max(10_000) }),
   evaluate: z.object({ expression, nodes: z.array(count).max(200_000) }),

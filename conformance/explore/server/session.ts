@@ -103,10 +103,13 @@ export class Session implements ExplorerApi {
     });
   }
 
-  follow({ from, keys }: Request<'follow'>): Promise<Path> {
-    return this.#ask(async ({ explorer }) =>
+  async follow({ from, keys, limit }: Request<'follow'>): ReturnType<ExplorerApi['follow']> {
+    const path = await this.#ask(async ({ explorer }) =>
       this.#publicPath(await explorer.follow({ from: this.#localId(from), keys })),
     );
+    const node = path.steps.at(-1)?.node;
+    if (limit === undefined || node === undefined) return path;
+    return { ...path, view: await this.view({ node, limit }) };
   }
 
   view({ node: id, limit }: Request<'view'>): Promise<NodeView> {
