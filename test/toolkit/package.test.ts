@@ -124,7 +124,7 @@ describe('the packed package', () => {
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const meant = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
-      /^docs\/([\w/-]+\.(md|svg)|triad\/operating\/[\w@.-]+)$/,
+      /^docs\/([\w/-]+\.(md|png|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(browser|conformance|quick|src)\/.*\.(js|d\.ts)$/,
       /^dist\/quick-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
       /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
