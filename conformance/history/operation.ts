@@ -4,6 +4,7 @@
  * nobody knows is `info`: it may take effect at any time after its invoke, or never.
  */
 import { printable } from './printable.ts';
+import { shareClass } from '../value/sharedClass.ts';
 
 /**
  * An operation's outcome: `ok` took effect, `fail` had no effect, and `info` is unknown (it may
@@ -63,6 +64,7 @@ export class HistoryError extends Error {
     super(printable(message), options);
   }
 }
+shareClass(HistoryError, 'HistoryError');
 
 /** Thrown by a model that exceeds its own limits. The check is then inconclusive. */
 export class ModelLimit extends HistoryError {}

@@ -4,6 +4,7 @@
  */
 import { encodeValue, type JsonValue } from './encodeValue.ts';
 import type { TlaValue } from '../value/value.ts';
+import { shareClass } from '../value/sharedClass.ts';
 
 export type ChangeKind = 'put' | 'add' | 'remove' | 'append' | 'drop';
 
@@ -51,6 +52,7 @@ export class Change {
     return new Change([...this.parts, part]);
   }
 }
+shareClass(Change, 'Change');
 
 /** Starts a partial update, for example `{ log: change().put(['r1'], log) }`. */
 export function change(): Change {

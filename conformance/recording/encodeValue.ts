@@ -5,6 +5,7 @@
  * and what is no TLA+ value is refused, never rounded or dropped.
  */
 import { isModelValue, type TlaValue } from '../value/value.ts';
+import { shareClass } from '../value/sharedClass.ts';
 
 export type JsonValue =
   string | number | boolean | readonly JsonValue[] | { readonly [name: string]: JsonValue };
@@ -13,6 +14,7 @@ export type JsonValue =
 export class NotRecordableError extends Error {
   override readonly name = 'NotRecordableError';
 }
+shareClass(NotRecordableError, 'NotRecordableError');
 
 const depthMax = 200;
 

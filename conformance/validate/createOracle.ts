@@ -16,6 +16,7 @@ import { projectRoot } from '../model/specFiles.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { StepViews } from './stepViews.ts';
+import { shareClass } from '../value/sharedClass.ts';
 
 /** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
@@ -61,6 +62,7 @@ export class StepRefused extends Error {
     this.location = location;
   }
 }
+shareClass(StepRefused, 'StepRefused');
 
 /** Options for {@link createOracle}. */
 export interface OracleOptions {

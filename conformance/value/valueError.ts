@@ -2,6 +2,8 @@
  * The one error of the value room: text or a JavaScript value that is no TLA+ value.
  * `code` is stable and meant for programs, the message for people, `next` says what to do.
  */
+import { shareClass } from './sharedClass.ts';
+
 export type ValueErrorCode =
   'syntax' | 'depth' | 'duplicate-key' | 'infinite-set' | 'too-large' | 'not-a-value' | 'frozen';
 
@@ -16,3 +18,4 @@ export class ValueError extends Error {
     this.next = next;
   }
 }
+shareClass(ValueError, 'ValueError');

@@ -163,6 +163,16 @@ describe('the packed package', () => {
     expect(types.exit, types.out + types.err).toBe(0);
   }, 120_000);
 
+  it('shares its classes between the bundle and the modules', () => {
+    const script = `
+      const both = (name) => Promise.all([import('bisim/' + name), import('./node_modules/bisim/dist/quick/' + name + '.js')]);
+      const [[a, b], [c, d]] = [await both('recorder'), await both('history')];
+      const error = new c.HistoryError();
+      console.log([a.change() instanceof b.Change, error instanceof d.HistoryError, error instanceof d.HistoryFileError].join());`;
+    const { out } = run(process.execPath, ['--input-type=module', '-e', script], production);
+    expect(out.trim()).toBe('true,true,false');
+  });
+
   it('runs without dev dependencies: help, version, schemas, and every entry but that of vitest', () => {
     expect(bisim('--help').out).toContain('verify');
     expect(bisim('--version').out.trim()).toBe('0.2.0');

@@ -11,6 +11,7 @@ import { sortByTime } from '../search/partition.ts';
 import { Times } from './times.ts';
 import { withExactNumbers } from './exactNumbers.ts';
 import { seenByModel } from '../models/seenByModel.ts';
+import { shareClass } from '../../value/sharedClass.ts';
 
 /** Options for reading a history. */
 export interface ReadOptions {
@@ -37,6 +38,7 @@ export class HistoryFileError extends HistoryError {
     this.line = line;
   }
 }
+shareClass(HistoryFileError, 'HistoryFileError');
 
 interface EventLine {
   readonly type: 'invoke' | 'return';
