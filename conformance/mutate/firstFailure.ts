@@ -7,6 +7,7 @@ import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/l
 import { replayGraph, type ReplayOptions } from '../replay/pure/replayGraph.ts';
 import { runPhases } from '../replay/running/phases.ts';
 import { runningDefaults } from '../replay/shares/share.ts';
+import { withDeadline } from '../runtime/deadline.ts';
 
 /** Less than a replay takes, because every surviving mutant pays for it. */
 const walkSteps = 2_000;
@@ -30,7 +31,11 @@ interface Found {
   readonly pairs: number;
 }
 
-export async function firstFailure(graph: StateGraph, o: OnCode): Promise<Found> {
+export function firstFailure(graph: StateGraph, o: OnCode): Promise<Found> {
+  return withDeadline(o.signal, o.timeoutMs, (signal) => replayUntil(signal, graph, o));
+}
+
+async function replayUntil(signal: AbortSignal, graph: StateGraph, o: OnCode): Promise<Found> {
   const { binding, timeoutMs, mayStandStill = false } = o;
   const options = { ...o.replay(graph), mayStandStill };
   if (!isRunning(binding)) {
@@ -38,7 +43,6 @@ export async function firstFailure(graph: StateGraph, o: OnCode): Promise<Found>
     return { failure: failures[0]?.summary, pairs };
   }
   const { constants, parameterNames, boundedLeaves = false } = options;
-  const signal = AbortSignal.any([o.signal, AbortSignal.timeout(timeoutMs)]);
   const model = { constants, parameterNames, boundedLeaves };
   const budgetMs = Math.min(randomPhaseMs, timeoutMs / 10);
   const { failures, coverage } = await runPhases({

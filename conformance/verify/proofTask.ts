@@ -6,7 +6,7 @@ import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import type { MutantRow } from '../model/tables.ts';
 import { applyPatch } from '../mutate/patch.ts';
 import type { MutantVerdict } from '../mutate/specMutant.ts';
-import { withDeadline } from '../prove/deadline.ts';
+import { withDeadline } from '../runtime/deadline.ts';
 import { loadInput } from '../prove/loadInput.ts';
 import { prove } from '../prove/prove.ts';
 import type { ProofRequest } from '../prove/request.ts';

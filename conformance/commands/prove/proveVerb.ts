@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { specFiles } from '../../model/specFiles.ts';
-import { withDeadline } from '../../prove/deadline.ts';
+import { withDeadline } from '../../runtime/deadline.ts';
 import { loadInput } from '../../prove/loadInput.ts';
 import { prove } from '../../prove/prove.ts';
 import type { ProofRequest } from '../../prove/request.ts';
