@@ -9,7 +9,7 @@ import type {
 
 export function protocolTable({ models, mutants, proofs = [], titles = {} }: VerifyReport): string {
   const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
-  for (const directory of new Set(models.map(({ room }) => room))) {
+  for (const directory of new Set([...models, ...proofs].map(({ room }) => room))) {
     const ownModels = models.filter(({ room }) => room === directory);
     const ownProofs = proofs.filter(({ room }) => room === directory);
     const names = new Set([...ownModels, ...ownProofs].map(({ name }) => name));
@@ -46,7 +46,7 @@ function verdictOf(
   const skipped = verdicts.filter((verdict) => verdict === 'skipped').length;
   if (skipped === verdicts.length) return 'skipped';
   const isRecorded = models.some(({ source }) => source === 'recording');
-  const isSampled = models.every(({ mode }) => mode === 'guided');
+  const isSampled = models.length > 0 && models.every(({ mode }) => mode === 'guided');
   const word = isRecorded ? 'replayed, not checked' : isSampled ? 'ok, sampled' : 'ok';
   if (skipped > 0) return `${word} (${skipped} skipped)`;
   return [...models, ...others].every(({ cached }) => cached) ? `${word} (cached)` : word;

@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
-import { planProofs } from './planProofs.ts';
+import { longTier, planProofs } from './planProofs.ts';
 import type { Scheduled } from './schedule.ts';
 import { directoryOf, type Task } from './task.ts';
 
@@ -138,16 +138,16 @@ interface LeftOut {
 function leftOut(project: Project, { names, mutants, options }: LeftOut): VerifyReport['skipped'] {
   const skipped: VerifyReport['skipped'] = [];
   const byOnly = options.only === undefined ? undefined : `not chosen by --only ${options.only}`;
-  for (const { name, row } of project.models) {
+  for (const { name } of project.models) {
     if (names.has(name)) continue;
     skipped.push({
       what: name,
-      reason: byOnly ?? `${row.tier} tier: npm run long, or --tier long`,
+      reason: byOnly ?? longTier,
     });
   }
   for (const mutant of project.mutants) {
     if (mutants.includes(mutant)) continue;
-    const reason = byOnly ?? `its model ${mutant.model.name} belongs to the long tier`;
+    const reason = byOnly ?? longTier;
     skipped.push({ what: `mutant ${mutant.row.id} (${mutant.row.file})`, reason });
   }
   const specMutants = mutants.filter(isSpec);

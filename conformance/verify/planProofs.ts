@@ -4,7 +4,7 @@ import type { Plan, PlanOptions } from './plan.ts';
 import type { Scheduled } from './schedule.ts';
 import type { Task } from './task.ts';
 
-const longTier = 'long tier: npm run long, or --tier long';
+export const longTier = 'long tier: npm run long, or --tier long';
 
 function reasonToSkip(
   { name, room, row }: DeclaredProof,
