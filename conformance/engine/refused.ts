@@ -29,6 +29,9 @@ export class NoValue extends Error {
 /** The condition of an `Assert` is false. */
 export class AssertFailed extends NoValue {}
 
+/** The expression may be defined, but the engine cannot compute it. */
+export class NotComputable extends NoValue {}
+
 /** A search that would take more time or memory than it was given. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';

@@ -22,7 +22,7 @@ export function obligationTitle({ kind, action, goal }: ObligationReport): strin
   switch (kind) {
     case 'definedness':
       if (goal !== undefined && action !== undefined) return `${goal} is defined after ${action}`;
-      return `${goal ?? action ?? 'every assumption'} is defined`;
+      return `${goal ?? action} is defined`;
     case 'initiation':
       return `${action ?? 'Init'} establishes ${goal}`;
     case 'consecution':

@@ -73,7 +73,7 @@ export interface Obligation {
   readonly kind: 'definedness' | 'initiation' | 'consecution' | 'implication';
   /** The initial predicate or an action. Undefined if the obligation is about one state. */
   readonly action?: string | undefined;
-  /** A lemma or property. Undefined for the definedness of an action or of the assumptions. */
+  /** A lemma or property. Undefined for the definedness of an action. */
   readonly goal?: string | undefined;
   readonly span: Span;
   /** The obligation holds if all are unsatisfiable. Empty if simplification already proved it. */

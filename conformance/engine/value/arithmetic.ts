@@ -1,6 +1,6 @@
 // Integers as TLC has them: of 32 bits, and no others.
 
-import { NoValue } from '../refused.ts';
+import { NotComputable, NoValue } from '../refused.ts';
 import { show, type Value } from './value.ts';
 
 function kept(result: number): number {
@@ -8,7 +8,7 @@ function kept(result: number): number {
 }
 
 function tooLarge(result: number): never {
-  throw new NoValue(`${result}, which has more than 32 bits`);
+  throw new NotComputable(`${result}, which has more than 32 bits`);
 }
 
 function noIntegers(...values: readonly Value[]): never {

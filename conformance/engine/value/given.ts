@@ -1,6 +1,6 @@
 // The rest of what compiled specs call: what belongs to no one kind of value.
 
-import { AssertFailed, isEndless, NoValue, Refused } from '../refused.ts';
+import { AssertFailed, isEndless, NotComputable, NoValue, Refused } from '../refused.ts';
 import { asFunction, fromPairs, Rule } from './functions.ts';
 import { spend } from './budget.ts';
 import { asSet, elements } from './sets.ts';
@@ -61,7 +61,7 @@ export function noCase(): never {
 }
 
 export function lacks(variable: number): never {
-  throw new NoValue(`the next value of variable ${variable + 1}, which has none yet`);
+  throw new NotComputable(`the next value of variable ${variable + 1}, which has none yet`);
 }
 
 export function asserted(holds: boolean, message: () => Value): true {

@@ -1,7 +1,7 @@
 // What TLA+ does with sets. What must hold: those known by a test alone are asked, and made only where that is
 // unavoidable: `x \in [S -> SUBSET T]` makes nothing.
 
-import { NoValue, Refused } from '../refused.ts';
+import { NotComputable, NoValue, Refused } from '../refused.ts';
 import { spend } from './budget.ts';
 import { begin } from './kinds.ts';
 import {
@@ -55,7 +55,7 @@ abstract class Described extends SetLike {
 }
 
 function bounded(count: number, what: string): void {
-  if (count > elementsMax) throw new NoValue(`${what} of ${count} elements`);
+  if (count > elementsMax) throw new NotComputable(`${what} of ${count} elements`);
 }
 
 /** Few lengths of logs are asked for again and again; of each the elements are sorted once. */
@@ -115,7 +115,7 @@ class Endless extends Described {
   }
 
   protected make(): SetValue {
-    throw new NoValue(`all elements of ${this.called}`);
+    throw new NotComputable(`all elements of ${this.called}`);
   }
 }
 

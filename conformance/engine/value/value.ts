@@ -3,7 +3,7 @@
 // equal places. Those of ValueTable stay for as long as their table does; of these most are gone as soon as the next
 // state is found.
 
-import { NoValue, Refused } from '../refused.ts';
+import { NotComputable, NoValue, Refused } from '../refused.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 import {
@@ -190,7 +190,8 @@ const byHash = { compare: before };
 /** Of elements in any order, repeats allowed; keeps the array. */
 export function setOf(elements: Value[]): SetValue {
   if (elements.length < 2) return elements.length === 0 ? emptySet : new SetValue(elements);
-  if (elements.length > elementsMax) throw new NoValue(`a set of ${elements.length} elements`);
+  if (elements.length > elementsMax)
+    throw new NotComputable(`a set of ${elements.length} elements`);
   let first = elements[0]!;
   for (let i = 1; i < elements.length; i++) {
     // Throws where the set cannot be.

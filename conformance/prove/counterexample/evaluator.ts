@@ -6,7 +6,7 @@ import type { Declared } from '../../engine/compile/compiler.ts';
 import { isStandard } from '../../engine/compile/standard.ts';
 import { fromTla } from '../../engine/fromTla.ts';
 import { runtimeNames, started } from '../../engine/program.ts';
-import { isForTlc, NoValue, Refused } from '../../engine/refused.ts';
+import { isForTlc, NotComputable, NoValue, Refused } from '../../engine/refused.ts';
 import { TermReader, type Operator, type Term } from '../../engine/term.ts';
 import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
 import type { Value } from '../../engine/value/value.ts';
@@ -29,11 +29,8 @@ export const termOf = ({ term, instances }: Part): Term =>
 export const isEngineError = (error: unknown): error is Error =>
   isForTlc(error) || error instanceof RangeError;
 
-/** The engine also throws `NoValue` for expressions that are defined but beyond its means. */
-const engineLimit = /more than 32 bits$|^all elements of|^(?!SubSeq).* of \S+ elements$|none yet$/;
-
 export const isUndefined = (error: unknown): error is NoValue =>
-  error instanceof NoValue && !engineLimit.test(error.message);
+  error instanceof NoValue && !(error instanceof NotComputable);
 
 /** Returns undefined if the engine cannot finish the work. */
 export function attempt<T>(work: () => T): T | undefined {

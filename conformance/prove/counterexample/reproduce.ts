@@ -78,8 +78,6 @@ export class Reproduction {
   }
 
   run(expectsUndefined: boolean): Failure {
-    if (this.action === undefined && this.goal === undefined)
-      return this.#undefinedIn([], () => this.#checkAssumptions());
     this.#checkAssumptions();
     const start = this.isInitial ? [] : [this.#checkHypotheses(expectsUndefined)];
     const { goal } = this;

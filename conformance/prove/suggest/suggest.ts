@@ -176,12 +176,7 @@ export async function suggest(
     if (scope === undefined || (report.problems.length > 0 && refutations.length === 0))
       throw new NoSuggestion('incomplete', 'resolve the reported problem first');
     const rules = await orderRules({ ...request.source, cfgText: formatCfg(request.cfg) });
-    // The translation may have added a type invariant.
-    const invariants = [
-      ...scope.translation.lemmas.map(({ invariant }) => invariant),
-      ...request.invariants,
-    ];
-    const search = new LemmaSearch({ ...request, invariants: [...new Set(invariants)] }, rules);
+    const search = new LemmaSearch({ ...request, invariants: report.invariants }, rules);
     const { states, isComplete } = search.instance.reachable;
     evidence = { states: states.length, truncated: !isComplete };
     rounds = new Rounds(request, search, { ...tools, signal });

@@ -123,7 +123,6 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
   });
 
   it.each([
-    [{}, { constants: { Max: 0 } }, 10],
     [{ action: 'Divide' }, { before: { x: 0, y: 5 } }, 6],
     [{ goal: 'Inv!3' }, { before: { x: 0, y: -1 } }, 1],
   ])('confirms an undefined expression in %j', async (task, model, dividend) => {
