@@ -139,8 +139,12 @@ export function asking(
   return { ...place, failing: { ...failing, ...more } };
 }
 
-/** In the bundle, replay is part of the chunk `tasks` (rolldown.config.js). */
-const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/]tasks-)/;
+/** The summary that distinguishes an extra initial state from a missing one. */
+export const extraInitialState =
+  'the code starts in a state that is not an initial state of the model';
+
+/** In the bundle, replay is part of the chunks `tasks` and `runShare` (rolldown.config.js). */
+const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/](tasks|runShare)-)/;
 
 /** What was thrown, with the frames of the code and its binding, not those of replay. */
 export function errorOf(cause: unknown): NonNullable<FailureReport['error']> {

@@ -5,6 +5,7 @@
 import type { ModelStep, ShownBehaviour, ShownStep } from '../report/reportPage.ts';
 import { shownSteps, type PlainStep } from '../report/shownSteps.ts';
 import { overlapLabel } from './overlap/overlapReport.ts';
+import { extraInitialState } from './failure.ts';
 
 type State = Readonly<Record<string, string>>;
 type Arguments = readonly { readonly name: string; readonly value: string }[];
@@ -72,10 +73,7 @@ function modelPath(
   failure: FailedReplay,
 ): ModelStep[] {
   const { summary: problem, state, after, differences, kind } = failure;
-  if (kind === 'init' && problem.startsWith('the code starts')) {
-    const actual = Object.fromEntries(differences.map(({ variable, code }) => [variable, code]));
-    return [{ state: after ?? actual, problem }];
-  }
+  if (problem === extraInitialState) return [{ state: after, problem }];
   const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
   const path = before.length > 0 ? before : [{ state: state ?? expected }];
   if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });

@@ -67,7 +67,7 @@ export function survey(
   return {
     status: { name, span, isEnabled: successors > 0, falseGuards, error },
     calls: [...calls.values()],
-    isPartial: Math.max(successors, trail.attempts.length) >= surveyedMax,
+    isPartial: error !== undefined || Math.max(successors, trail.attempts.length) >= surveyedMax,
   };
 }
 

@@ -46,6 +46,7 @@ export interface ExplorerOptions {
 type Request<Method extends keyof ExplorerApi> = Parameters<ExplorerApi[Method]>[0];
 
 const pageMax = 1_000;
+const rejectedStateNote = 'Actions, invariants and expressions refer to the rejected state.';
 const unreproduced =
   'Not reproduced here: it is fixed, or needs a check that only bisim replay makes.';
 
@@ -144,7 +145,12 @@ export class Explorer implements ExplorerApi {
       },
       invariants: this.#properties(node),
       actions: surveys.map(({ status }) => status),
-      unchecked: compared && uncheckedCalls(surveys),
+      unchecked:
+        (compared &&
+          [compared.modelState && rejectedStateNote, uncheckedCalls(surveys)]
+            .filter(Boolean)
+            .join(' ')) ||
+        undefined,
     };
     try {
       const forbidden = await this.#forbiddenSteps(node, surveys);
@@ -354,11 +360,19 @@ export class Explorer implements ExplorerApi {
     return [...results.values()];
   }
 
+  /** A trace that replay saved ends before its forbidden call. */
+  async #unreproducedText(node: TreeNode): Promise<string> {
+    const forbidden = await this.#forbiddenSteps(node, this.#survey(node.step.state)).catch(
+      () => [],
+    );
+    return forbidden.length > 0 ? 'The code can take a forbidden step from here.' : unreproduced;
+  }
+
   async #problem(node: TreeNode): Promise<string | undefined> {
     const compared = await this.#comparison?.at(node);
     const problems = [
       node.givenProblem,
-      (await this.isUnreproduced(node.id)) ? unreproduced : undefined,
+      (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
       // A label already says that a first state is arbitrary.
       node.label && !node.parent ? undefined : node.step.problem,
       ...this.#properties(node).map(({ name, result }) => {

@@ -13,7 +13,7 @@ import {
 } from '../../binding/binding.ts';
 import { isChange } from './changed.ts';
 import { EdgeCoverage } from '../coverage.ts';
-import { asking, errorOf, FailureLog, type FailureReport } from '../failure.ts';
+import { extraInitialState, asking, errorOf, FailureLog, type FailureReport } from '../failure.ts';
 import { Offers, Thrown } from '../offers.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader, ViewError } from '../rows.ts';
@@ -186,7 +186,8 @@ export class Subject<S> {
       const best = rows[this.where.nearest(row, rows)];
       return {
         kind: 'init',
-        summary: 'the code starts in a state that is not an initial state of the model',
+        summary: extraInitialState,
+        after: this.where.view(row),
         differences: best === undefined ? [] : this.where.differences(row, best),
         comparedWith: 'its nearest initial state',
       };

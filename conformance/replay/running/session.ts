@@ -16,6 +16,7 @@ import { currentOrigin } from './origins.ts';
 import { disabledCalls, edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
 import { Rejected } from './rejected.ts';
 import type { World } from './world.ts';
+import { extraInitialState } from '../failure.ts';
 
 export class Session<S> {
   readonly world: World<S>;
@@ -63,7 +64,7 @@ export class Session<S> {
     if (this.nodes.length > 0) return;
     throw new Rejected({
       kind: 'init',
-      summary: 'the code starts in a state that is not an initial state of the model',
+      summary: extraInitialState,
       rows: [this.row.slice()],
       expected: this.first,
     });

@@ -7,6 +7,7 @@ import type { CodeSide } from '../../../conformance/explore/model/codeSide.ts';
 import { Explorer, type ExplorerOptions } from '../../../conformance/explore/model/explorer.ts';
 import { loadExplorerModel } from '../../../conformance/explore/model/loadModel.ts';
 import { readItf } from '../../../conformance/graph/traces/itf.ts';
+import { extraInitialState } from '../../../conformance/replay/failure.ts';
 import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
@@ -380,7 +381,7 @@ describe.skipIf(!hasJava)('expressions', () => {
 
 describe.skipIf(!hasJava)('the code side', () => {
   it.each([
-    { kind: 'init', summary: 'the code starts elsewhere', model: '0' },
+    { kind: 'init', summary: extraInitialState, model: '0', after: { x: '7' } },
     {
       kind: 'forbidden',
       summary: 'extra',
@@ -410,6 +411,16 @@ describe.skipIf(!hasJava)('the code side', () => {
       }
     },
   );
+
+  it('points to a forbidden step that follows a saved failure', async () => {
+    const code: CodeSide = {
+      at: ({ state }) => Promise.resolve({ state }),
+      steps: () => Promise.resolve([{ action: 'Twin', args: [], state: { x: '77' } }]),
+    };
+    const explorer = await open(cfg('Count'), { code });
+    const { steps } = await explorer.importPath({ steps: [{ problem: 'Replay failed.' }] });
+    expect(steps[0]!.problem).toContain('a forbidden step from here');
+  });
 
   it('reports extra initial states and unchecked calls', async () => {
     const code: CodeSide = { at: ({ state }) => Promise.resolve({ state, initial: [{ x: '7' }] }) };
