@@ -154,6 +154,6 @@ describe('timelineHtml', () => {
     );
     const html = timelineHtml(history, checkLinearizable(history, kv), { title: 'run 8' });
     expect(html).toContain('(client 0, time 10 to 11)');
-    expect(html.match(/class="tl-bar/g)?.length).toBeLessThan(20);
+    expect(html.match(/class="tl-bar/g)).toHaveLength(12);
   });
 });

@@ -200,7 +200,7 @@ Of(e) == INSTANCE Inner WITH v <- e`;
   for (const goal of unprovable) {
     const cfg = declare({ goal });
     it(`does not prove ${goal}`, async () => {
-      expect(await result(cfg)).not.toBe('proved');
+      expect(await result(cfg)).toMatch(/fails/);
     });
   }
 
