@@ -31,7 +31,7 @@ const commands: Readonly<Record<string, () => Promise<Routes[string]>>> = {
   gameday: async () => (await import('./gamedayCommand.ts')).gamedayCommand,
 };
 
-/** The one that is named: a node that is started anew loads nothing of an endpoint. Else all, for the help. */
+/** Loads only the named command, so that a restarting node skips the endpoint's code. Help needs all. */
 async function routesFor(named: string | undefined): Promise<Routes> {
   const all = Object.entries(commands);
   const one = all.filter(([name]) => name === named);
