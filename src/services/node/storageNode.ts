@@ -57,6 +57,7 @@ export class StorageNode {
   readonly #timers: Timer[] = [];
   #renewal: Timer | undefined;
   #ended = false;
+  #closing: Promise<void> = Promise.resolve();
   #settling = false;
   readonly #space: SpaceWatch;
   readonly #pace: DiskPace;
@@ -415,9 +416,15 @@ export class StorageNode {
     this.#o.stopped(error);
   }
 
+  /** Every call waits for the shutdown, but only the call that began it reports a failure. */
+  close(): Promise<void> {
+    if (this.#ended) return this.#closing.catch(() => undefined);
+    this.#closing = this.#shutDown();
+    return this.#closing;
+  }
+
   /** Leaders hand over first; then the log is closed. */
-  async close(): Promise<void> {
-    if (this.#ended) return;
+  async #shutDown(): Promise<void> {
     this.#handOver();
     this.#others?.tell();
     this.#settle();

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { besides } from '../../../src/services/local/besides.ts';
 import { AsideStores } from '../../../src/services/node/asideStores.ts';
 import { startNode } from '../../../src/services/node/nodeProcess.ts';
@@ -23,4 +23,21 @@ it('ends whole, whatever of it does not begin', async () => {
     watch.mockRestore();
     rmSync(folder, { recursive: true });
   }
+});
+
+it('waits for a shutdown that has already begun, as after a fatal error', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'triad-node-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const region = await besides(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
+  const logger = pino({ level: 'silent' });
+  const { node, close } = await startNode({ region, node: 'n1', folder, logger, fresh: true });
+  const finished: string[] = [];
+
+  await Promise.all([
+    node.close().then(() => finished.push('first')),
+    node.close().then(() => finished.push('second')),
+  ]);
+  await close();
+
+  expect(finished).toEqual(['first', 'second']);
 });
