@@ -1,6 +1,7 @@
 /** `bisim verify` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { jarFlags, secondOpinionFlags } from './tlcFlags.ts';
+import { delayOptimization } from './v8Tuning.ts';
 import { runVerb, type VerbFlags, verbFlags } from './verb.ts';
 
 interface Flags extends VerbFlags {
@@ -71,6 +72,7 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
   },
   loader: async () => {
     const command = await import('../verify/verifyCommand.ts');
+    delayOptimization();
     return (flags: Flags) =>
       runVerb('verify', flags, (context) => {
         const pictures = flags.reporter?.some(({ kind }) => kind === 'html') ?? false;

@@ -4,7 +4,6 @@
  * where the two differ, that is said, with the expression.
  */
 import { basename } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import type { TlcAsked } from '../../model/partingText.ts';
 import { safetyOf, type Safety } from '../../model/safety.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
@@ -18,18 +17,13 @@ import { showError } from '../../report/showError.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
+import { delayOptimization } from '../v8Tuning.ts';
 import { checkVerb, type CheckFlags, type VerbSurroundings } from './checkVerb.ts';
 import { differenceOf } from './differenceOf.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 
-/**
- * V8 compiles a function a second time, for speed, once it has run for so many bytes. At its own tenth of that most of a
- * short search went into code that hardly ran again. It holds for the whole process, so it is set in that of this command
- * alone, and before anything is compiled: V8 takes what it compiled before under the same flags.
- * The V8 of later Node versions has no such flag and would print an error.
- */
-if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=1000000');
+delayOptimization();
 
 interface WatchSurroundings extends VerbSurroundings {
   readonly print: (text: string) => void;
