@@ -49,11 +49,19 @@ const endToEnd = testFiles.filter((path) =>
 /** Changes to the environment, to shared objects or (by a binding's `runtime`) to globals outlive a file. */
 const changesProcess = /stubEnv|spyOn|process\.env\[.*\] = |\bruntime\b/;
 
+/** These keep many syntax trees, allocate large buffers or force collections: all are slow in a shared heap. */
+const ownHeap = [
+  'test/tidy.test.ts',
+  'test/api/largeTransactions.test.ts',
+  ...testFiles.filter((path) => mentions(path, /--expose-gc/)),
+];
+
 /** Tests that need a process of their own. */
 const apart = [
   'test/simulation/**/*.test.ts',
   ...endToEnd.filter((path) => mentions(path, changesProcess)),
   ...ownTime,
+  ...ownHeap,
 ];
 
 /** Simulations share a process, and so its loaded and optimized code. Real timers must stay out of that process. */
@@ -61,6 +69,7 @@ const simulated = testFiles.filter(
   (path) =>
     path.startsWith('test/simulation/scenarios/') &&
     !ownTime.includes(path) &&
+    !ownHeap.includes(path) &&
     !mentions(path, /startedEndpoint/),
 );
 
@@ -71,6 +80,19 @@ const mocking = [
   'test/storage/log/plantedBugs.test.ts',
   'test/toolkit/validate/judgedByTlc.test.ts',
 ];
+
+const inToolkit = (path: string): boolean => /^test\/(toolkit|case-studies)\//.test(path);
+const inApi = (path: string): boolean => path.startsWith('test/api/');
+
+/**
+ * The other tests share processes, because loading modules is more than half of their time. Each group has
+ * processes of its own: in one heap with everything, the same tests take twice the CPU time.
+ */
+const shared = {
+  api: testFiles.filter(inApi),
+  store: testFiles.filter((path) => !inToolkit(path) && !inApi(path)),
+  toolkit: testFiles.filter(inToolkit),
+};
 
 const jars = cacheFolder('jar');
 const hasJar = existsSync(jars) && readdirSync(jars).some((name) => name.endsWith('.jar'));
@@ -84,10 +106,17 @@ const env = { NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates, BISIM_EXTRA_CA_CE
 
 /**
  * Most tests end before V8's optimizing compiler has paid for itself, so it starts later and inlines less.
- * Node versions after 20 have a cheaper intermediate tier, and lack the first flag.
+ * The heap starts large and is scavenged by one thread, because other workers need the other cores.
+ * This is tuned for Node 20: later versions have a cheaper intermediate tier, and lack the first flag.
  */
 const execArgv = process.versions.node.startsWith('20.')
-  ? ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=150']
+  ? [
+      '--interrupt-budget=250000',
+      '--max-inlined-bytecode-size-cumulative=150',
+      '--min-semi-space-size=16',
+      '--initial-old-space-size=512',
+      '--no-parallel-scavenge',
+    ]
   : [];
 
 /** Node loads these itself. This must be a RegExp: Vitest takes a string for a package in node_modules. */
@@ -116,17 +145,16 @@ const projects: TestProjectConfiguration[] = [
     test: { ...common, name: 'end-to-end', include: endToEnd, exclude: apart, isolate: false },
   },
   { test: { ...common, name: 'mocking', include: mocking } },
-  {
+  ...Object.entries(shared).map(([name, include]) => ({
     plugins: [built],
-    // Modules are loaded once for all: that is more than half of the time of these files.
     test: {
       ...common,
-      name: 'together',
-      include: ['test/**/*.test.ts'],
-      exclude: [...apart, ...endToEnd, ...mocking, `${installed}**`],
+      name,
+      include,
+      exclude: [...apart, ...endToEnd, ...mocking],
       isolate: false,
     },
-  },
+  })),
 ];
 
 /** `npm run test:quick`: unit tests of both products and the DynamoDB API cases. It needs no Java. */
