@@ -18,6 +18,7 @@ import {
 import type { Follower, Setup } from '../../src/protocol/failureDetector.ts';
 import { failureDetector } from '../conformance/failureDetector.ts';
 import type { World } from '../conformance/failureDetector/group.ts';
+import { isLong } from '../tier.ts';
 
 const setup: Setup = {
   self: 'a',
@@ -164,7 +165,7 @@ describe('schedules beyond the bounds of the models', () => {
           }
         }
       }),
-      { numRuns: 60 },
+      isLong ? { numRuns: 60 } : { numRuns: 20, seed: 1 },
     );
     expect(asked).toBeGreaterThan(0);
   });

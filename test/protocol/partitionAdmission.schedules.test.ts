@@ -25,6 +25,7 @@ import type {
   Setup,
   State,
 } from '../../src/protocol/partitionAdmission.ts';
+import { isLong } from '../tier.ts';
 
 const both = (tokens: number) => ({ read: tokens, write: tokens });
 const limits: PartitionLimits = {
@@ -178,7 +179,7 @@ describe('Random schedules beyond the models', () => {
         }
         admitted += cluster.admitted;
       }),
-      { numRuns: 3000 },
+      isLong ? { numRuns: 3000 } : { numRuns: 800, seed: 1 },
     );
     expect(admitted).toBeGreaterThan(10_000);
   });

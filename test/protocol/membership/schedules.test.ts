@@ -14,6 +14,7 @@ import { perform } from '../../conformance/membership/actions.ts';
 import type { World } from '../../conformance/membership/world.ts';
 import type { Bounds } from './schedules.ts';
 import { runSchedule } from './schedules.ts';
+import { isLong } from '../../tier.ts';
 
 const bounds: fc.Arbitrary<Bounds> = fc.record({
   changes: fc.integer({ min: 1, max: 5 }),
@@ -26,8 +27,7 @@ const bounds: fc.Arbitrary<Bounds> = fc.record({
   logReplicaEvery: fc.constantFrom(2, 4, 99),
 });
 
-const long = process.env['BISIM_LONG'] === '1';
-const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
 
 describe('random schedules', () => {
   it('keep every invariant while all members are replaced', { timeout: 1_800_000 }, () => {
@@ -41,7 +41,7 @@ describe('random schedules', () => {
         reached.set(last, (reached.get(last) ?? 0) + 1);
         expect(broken).toBeUndefined();
       }),
-      { numRuns: long ? 20_000 : 200, seed },
+      { numRuns: isLong ? 20_000 : 80, seed },
     );
     expect(taken.size).toBe(23);
     expect(Math.min(...taken.values())).toBeGreaterThan(20);

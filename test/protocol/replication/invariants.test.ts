@@ -25,7 +25,8 @@ const bounds: fc.Arbitrary<Bounds> = fc
   })
   .map((drawn) => ({ ...drawn, logReplicas: Math.min(drawn.logReplicas, drawn.replicas - 2) }));
 
-const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
+const numRuns = isLong ? 10_000 : 3_000;
 
 const long: Bounds = {
   replicas: 5,
@@ -40,7 +41,7 @@ const long: Bounds = {
 };
 
 describe('random schedules', () => {
-  it('keep every invariant in 10,000 schedules', { timeout: 240_000 }, () => {
+  it(`keep every invariant in ${numRuns} schedules`, { timeout: 240_000 }, () => {
     const taken = new Map<string, number>();
     let answered = 0;
     fc.assert(
@@ -50,7 +51,7 @@ describe('random schedules', () => {
         answered += Object.values(outcome.world.calls).filter((c) => c.status === 'ok').length;
         expect(outcome.broken).toBeUndefined();
       }),
-      { numRuns: 10_000, seed },
+      { numRuns, seed },
     );
     expect([...taken.keys()].sort()).toHaveLength(28);
     expect(Math.min(...taken.values())).toBeGreaterThan(20);

@@ -13,7 +13,7 @@ import { ByteReader, ByteWriter, Malformed } from '../../../src/world/bytes.ts';
 import { anyMessage, anyRequest, anyResponse } from './arbitraries.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const runs = { seed, numRuns: process.env['BISIM_LONG'] === '1' ? 1_000_000 : 2_000 };
+const runs = { seed, numRuns: process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500 };
 
 function written(write: (to: ByteWriter) => void): Buffer {
   const to = new ByteWriter();

@@ -23,7 +23,7 @@ import { Malformed } from '../../../src/world/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = process.env['BISIM_LONG'] === '1' ? 100_000 : 1_000;
+const numRuns = process.env['BISIM_LONG'] === '1' ? 100_000 : 300;
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
 const configuration = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 

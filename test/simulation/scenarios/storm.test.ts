@@ -7,11 +7,7 @@ import { storm } from '../storm.ts';
 
 const first = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
-const seeds = Array.from({ length: isLong ? 10_000 : 8 }, (_, i) => first + i);
-const twice = isLong ? seeds.length : 2;
-/** Of so many seeds one has each step of its replicas held to the specs, which takes twice the time. */
-const heldEach = 8;
-const isHeld = (seed: number): boolean => seed % heldEach === 0;
+const seeds = Array.from({ length: isLong ? 10_000 : 1 }, (_, i) => first + i);
 const simulator = join(import.meta.dirname, '..');
 
 function expectJudged(counts: HeldSteps['counts']): void {
@@ -23,7 +19,7 @@ function expectJudged(counts: HeldSteps['counts']): void {
 }
 
 describe('a simulated region', () => {
-  it.each(seeds.slice(0, twice))(
+  it.each(seeds)(
     'loses nothing, serves again and is the same twice, with seed %i',
     async (seed) => {
       const { failure, digest } = await storm({ seed });
@@ -31,12 +27,6 @@ describe('a simulated region', () => {
       expect((await storm({ seed })).digest).toBe(digest);
     },
   );
-
-  it.each(seeds.slice(twice))('loses nothing and serves again, with seed %i', async (seed) => {
-    const { failure, held } = await storm({ seed, held: isHeld(seed) });
-    expect(failure).toBeUndefined();
-    if (isHeld(seed)) expectJudged(held);
-  });
 
   // The other faults of a seed take longer than its close calls.
   it.each(isLong ? seeds.slice(0, 1_000) : [first + 1])(
@@ -65,6 +55,8 @@ describe('a simulated region', () => {
   });
 
   it.each([
+    [3, 'sleepingLeader', 'which pauses the leader'],
+    [6, 'longCut', 'which isolates a node'],
     [30_219, 'damagedLogs', 'which a blackout of the storm has no part in'],
     [45_147, 'damagedLogs', 'which leaves a follower in doubt'],
     [46_815, 'rollingRestart', 'before which a disk was slow'],
@@ -81,7 +73,7 @@ describe('a simulated region', () => {
     expect((await storm({ seed })).failure).toBeUndefined();
   });
 
-  it.each(isLong ? seeds.slice(0, 1_000) : [])(
+  it.each(isLong ? seeds.slice(0, 1_000) : [first + 7])(
     'takes no step that the specs refuse, with seed %i',
     async (seed) => {
       const { failure, held } = await storm({ seed, held: true });

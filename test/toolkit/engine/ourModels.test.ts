@@ -7,6 +7,7 @@ import type * as Explore from '../../../conformance/engine/explore.ts';
 import type * as Load from '../../../conformance/engine/loadProgram.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
+import { isLong } from '../../tier.ts';
 
 interface Model {
   readonly model: string;
@@ -24,9 +25,7 @@ const built = createRequire(join(specs, '../dist/conformance/engine/'));
 const { explore } = built('./explore.js') as typeof Explore;
 const { loadProgram } = built('./loadProgram.js') as typeof Load;
 
-const isLong = process.env['BISIM_LONG'] === '1';
-
-/** `verify` compares the engine with TLC on every model. This test adds steps and depth, for all in the long tier. */
+/** `verify` compares the states that the engine and TLC find. This test adds steps and depth, for all models in the long tier. */
 function smallest(all: readonly Model[]): Model[] {
   return all
     .filter(({ tier }) => tier === 'fast')
@@ -34,14 +33,15 @@ function smallest(all: readonly Model[]): Model[] {
     .slice(0, 1);
 }
 
-const models = readdirSync(specs)
-  .filter((room) => existsSync(join(specs, room, 'models.json')))
-  .flatMap((room) => {
-    const text = readFileSync(join(specs, room, 'models.json'), 'utf8');
-    const { models: all } = JSON.parse(text) as { readonly models: readonly Model[] };
-    const checked = all.filter(({ mode }) => mode === 'check');
-    return (isLong ? checked : smallest(checked)).map((each) => ({ ...each, room }));
-  });
+const rooms = isLong
+  ? readdirSync(specs).filter((room) => existsSync(join(specs, room, 'models.json')))
+  : ['admission', 'membership', 'replication'];
+const models = rooms.flatMap((room) => {
+  const text = readFileSync(join(specs, room, 'models.json'), 'utf8');
+  const { models: all } = JSON.parse(text) as { readonly models: readonly Model[] };
+  const checked = all.filter(({ mode }) => mode === 'check');
+  return (isLong ? checked : smallest(checked)).map((each) => ({ ...each, room }));
+});
 
 describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 }, () => {
   beforeAll(presentJar);

@@ -11,6 +11,7 @@ import {
   snapshotOrderExists,
 } from './transactionOracle.ts';
 import type { Part } from './transactionOracle.ts';
+import { isLong } from '../../tier.ts';
 
 function txn(name: number, parts: Part[], [invoke, end]: [number, number]): Operation {
   return {
@@ -71,7 +72,7 @@ const oracles: [IsolationLevel, (history: Operation[]) => boolean][] = [
 ];
 
 describe('isolation levels against brute force', () => {
-  const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 1000;
+  const runs = isLong ? 40_000 : 1000;
   const seed = Date.now() & 0x7fffffff;
 
   it.each(oracles)('%s: the same verdict, and never unknown', (level, right) => {
@@ -135,7 +136,7 @@ describe('long histories of a store that is serializable in real time', () => {
   );
 
   it('are no longer ok where one transaction is moved behind others that saw it', () => {
-    const history = serial(randomFrom(7), 3000, 150);
+    const history = serial(randomFrom(7), isLong ? 3000 : 1500, 150);
     const writer = history.findIndex(({ value }, at) => {
       const wrote = (value as Part[]).find(([kind]) => kind === 'w');
       return (
@@ -179,14 +180,16 @@ function onSnapshots(random: Random, size: number, keys: number): Operation[] {
 }
 
 describe('histories as long as databases are tested with, with many blind writes', () => {
+  const size = isLong ? 20_000 : 8_000;
+
   it('one at a time, in real time: strictly serializable', () => {
-    const history = serial(randomFrom(3), 20_000, 100);
+    const history = serial(randomFrom(3), size, 100);
 
     expect(checkTransactions(history, 'strict-serializable', long).verdict).toBe('ok');
   });
 
   it('on snapshots: snapshot isolation, and not strictly serializable', () => {
-    const history = onSnapshots(randomFrom(3), 20_000, 100);
+    const history = onSnapshots(randomFrom(3), size, 100);
 
     expect(checkTransactions(history, 'snapshot-isolation', long).verdict).toBe('ok');
     expect(checkTransactions(history, 'strict-serializable', long).verdict).toBe('violation');
