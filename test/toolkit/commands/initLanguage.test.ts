@@ -18,6 +18,12 @@ const bugs: Record<Language, readonly [file: string, find: string, replace: stri
   java: ['adapter/Adapter.java', 'client.equals(holder) || ', ''],
 };
 
+/** The adapters run too briefly to benefit from compiler optimization. */
+const unoptimized = {
+  GOFLAGS: "'-gcflags=all=-N -l -dwarf=false'",
+  JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
+};
+
 const first = new ToyProject();
 const projects = [first];
 afterAll(() => projects.forEach((project) => project.remove()));
@@ -37,13 +43,14 @@ describe('init --language', () => {
       { timeout: 600_000 },
       async () => {
         const project = emptyProject();
-        const environment = { TLA2TOOLS_JAR: (await presentJar()).path };
+        const environment = { ...unoptimized, TLA2TOOLS_JAR: (await presentJar()).path };
         const { stdout } = await commandHere(project, ['init', '--language', language]);
         const replay = [...commandWords(/bisim (replay .*)/.exec(stdout)![1]!), '--steps', '200'];
         // A first build on a busy machine can take longer than an adapter may to start.
         const [program, ...args] = commandWords(adapterExamples[language].command);
+        const env = { ...process.env, ...environment };
         if (language === 'go' || language === 'rust')
-          execFileSync(program!, args, { cwd: project.root, input: '' });
+          execFileSync(program!, args, { cwd: project.root, env, input: '' });
         const passed = await commandHere(project, replay, environment);
         expect(passed.stdout + passed.stderr).toMatch(/conforms: .* (\d+) of \1 edges/);
         const [file, find, replace] = bugs[language];

@@ -6,7 +6,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { commandHere } from '../commandHere.ts';
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
-import { hasJava } from '../tlcPresent.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 import { failingFiles } from './failingProject.ts';
 import { startExplorer } from './server.ts';
@@ -79,7 +79,8 @@ describe.skipIf(!hasJava || executablePath === undefined)(
     /** Runs a failing command, and returns the arguments of the `bisim explore` that it prints. */
     async function printedBy(command: string): Promise<string[]> {
       const args = shellWords(`${command} --reporter json=out.json --reporter html=out.html`);
-      const { exitCode, stdout, stderr } = await commandHere(toy, args);
+      const jar = { TLA2TOOLS_JAR: (await presentJar()).path };
+      const { exitCode, stdout, stderr } = await commandHere(toy, args, jar);
       expect(exitCode, stdout + stderr).toBe(1);
       expect(stdout).toContain('explore: bisim explore ');
       const printed = /explore: (.*)/.exec(stdout)![1]!;

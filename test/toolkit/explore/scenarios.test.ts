@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
 import { hasJava } from '../tlcPresent.ts';
@@ -34,10 +35,12 @@ const goals = Object.entries({
 
 describe.skipIf(!hasJava)('npm run explore', () => {
   let explorer: StartedExplorer;
+  let browser: Browser | undefined;
   beforeAll(async () => {
+    if (executablePath !== undefined) browser = await launchChromium();
     explorer = await startExplorer(files, { cwd });
   }, 120_000);
-  afterAll(() => explorer.close());
+  afterAll(() => Promise.all([browser?.close(), explorer.close()]));
 
   it.each(goals)(
     '%s reaches its goal in spec and code',
@@ -63,10 +66,9 @@ describe.skipIf(!hasJava)('npm run explore', () => {
         { value: 'TRUE' },
       ]);
 
-      if (executablePath === undefined) return;
-      const browser = await launchChromium();
-      onTestFinished(() => browser.close());
+      if (browser === undefined) return;
       const page = await browser.newPage();
+      onTestFinished(() => page.close());
       const problems = watchProblems(page);
       await page.goto(explorer.url);
       await page.getByRole('combobox', { name: 'Scenario' }).selectOption({ label: title });
