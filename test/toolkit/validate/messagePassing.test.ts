@@ -194,6 +194,32 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it.each([
+    [
+      'a wrong value',
+      runs.tooHigh,
+      { differences: [{ variable: 'done', recorded: '2', expected: '1' }] },
+    ],
+    [
+      'a wrong part of a value',
+      runs.wrongPart,
+      { differences: [{ parts: ['size of log["a"]: 2, expected 1'] }] },
+    ],
+    [
+      'an argument outside its set',
+      [step('Vote', { n: 'z' })],
+      { falseGuard: { action: 'Vote', text: 'n \\in Nodes' } },
+    ],
+    [
+      'a wrong initial state',
+      [{ state: { chief: 'c' } }, ...votes],
+      { differences: [{ variable: 'chief', recorded: '"c"', expected: '"none"' }] },
+    ],
+  ])('has TLC explain %s', async (_, run, rejection) => {
+    const { traces } = await validated({ run }, tlcOnly);
+    expect(traces).toMatchObject([{ verdict: 'rejected', judgedBy: 'tlc', rejection }]);
+  });
+
+  it.each([
     ['good', runs.good, [], 'ok'],
     ['invented', runs.inventedAck, [], 'violation'],
     ['silent', [...votes, step('Lead')], ['Receive'], 'ok'],

@@ -3,3 +3,4 @@ import { conformanceSuite } from '../../../../conformance/vitest.ts';
 import { twoPhase } from './binding.ts';
 
 conformanceSuite(twoPhase);
+conformanceSuite({ ...twoPhase, name: 'two-phase commit along tours' }, { mode: 'tours' });
