@@ -11,9 +11,9 @@ import {
   wholeNumber,
   secondOpinionFlags,
 } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & CheckFlags & { readonly watch: boolean };
+type Flags = CommandFlags & CheckFlags & { readonly watch: boolean };
 
 export const checkCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
@@ -32,7 +32,7 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -178,10 +178,10 @@ export const checkCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { checkVerb } = await import('./check/checkVerb.ts');
     return (flags: Flags, spec: string) =>
-      runVerb('check', flags, async (context) => {
+      runCommand('check', flags, async (context) => {
         if (!flags.watch) return checkVerb(spec, flags, context);
         const { watchVerb } = await import('./check/watchVerb.ts');
         if (flags.json || (flags.reporter ?? []).some(({ kind }) => kind !== 'text'))

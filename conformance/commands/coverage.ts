@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { CoverageFlags } from './coverage/coverageVerb.ts';
 import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & CoverageFlags;
+type Flags = CommandFlags & CoverageFlags;
 
 export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
   docs: {
@@ -21,7 +21,7 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
       parameter: { parse: plainText, brief: 'Files that export bindings', placeholder: 'BINDING' },
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -72,9 +72,9 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { coverageVerb } = await import('./coverage/coverageVerb.ts');
     return (flags: Flags, ...paths: string[]) =>
-      runVerb('coverage', flags, (context) => coverageVerb(paths, flags, context));
+      runCommand('coverage', flags, (context) => coverageVerb(paths, flags, context));
   },
 });

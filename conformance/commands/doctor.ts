@@ -1,9 +1,9 @@
 /** `bisim doctor` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { jarFlags } from './tlcFlags.ts';
-import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
+import { runCommand, commandFlags, type CommandFlags } from './command.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends CommandFlags {
   readonly offline: boolean;
   readonly config?: string;
   readonly jar?: string;
@@ -23,7 +23,7 @@ export const doctorCommand = buildCommand<Flags, [], CommandContext>({
   },
   parameters: {
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       offline: {
         kind: 'boolean',
         brief: 'Do not download the TLC jar if it is missing',
@@ -41,6 +41,6 @@ export const doctorCommand = buildCommand<Flags, [], CommandContext>({
   loader: async () => {
     const { doctor } = await import('./doctor/doctor.ts');
     return (flags: Flags) =>
-      runVerb('doctor', flags, (context) => doctor({ ...context, ...flags }));
+      runCommand('doctor', flags, (context) => doctor({ ...context, ...flags }));
   },
 });

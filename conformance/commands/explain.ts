@@ -1,8 +1,8 @@
 /** `bisim explain RESULT` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-export const explainCommand = buildCommand<VerbFlags, [string], CommandContext>({
+export const explainCommand = buildCommand<CommandFlags, [string], CommandContext>({
   docs: {
     brief: 'Explain a saved --json result and show how to reproduce it',
     fullDescription:
@@ -22,12 +22,12 @@ export const explainCommand = buildCommand<VerbFlags, [string], CommandContext>(
         },
       ],
     },
-    flags: { ...verbFlags },
+    flags: { ...commandFlags },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { explainVerb } = await import('./explain/explainVerb.ts');
-    return (flags: VerbFlags, result: string) =>
-      runVerb('explain', flags, (context) => explainVerb(result, context));
+    return (flags: CommandFlags, result: string) =>
+      runCommand('explain', flags, (context) => explainVerb(result, context));
   },
 });

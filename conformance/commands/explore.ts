@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { ExploreFlags } from './explore/exploreVerb.ts';
 import { jarFlags, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & ExploreFlags;
+type Flags = CommandFlags & ExploreFlags;
 
 const text = (brief: string) =>
   ({ kind: 'parsed', parse: plainText, brief, optional: true }) as const;
@@ -30,7 +30,7 @@ export const exploreCommand = buildCommand<Flags, string[], CommandContext>({
       },
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: text(
         'TLC model configuration (.cfg) file (default: that of the spec, binding or result)',
       ),
@@ -63,9 +63,9 @@ export const exploreCommand = buildCommand<Flags, string[], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { exploreVerb } = await import('./explore/exploreVerb.ts');
     return (flags: Flags, ...paths: string[]) =>
-      runVerb('explore', flags, (context) => exploreVerb(paths, flags, context));
+      runCommand('explore', flags, (context) => exploreVerb(paths, flags, context));
   },
 });

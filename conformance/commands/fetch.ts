@@ -1,9 +1,9 @@
 /** `bisim fetch` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { jarFlags } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends CommandFlags {
   readonly jar?: string;
 }
 
@@ -15,10 +15,10 @@ export const fetchCommand = buildCommand<Flags, [], CommandContext>({
       'order, and verifies the jar’s SHA-256 checksum.\n\n' +
       'Example: bisim fetch --json',
   },
-  parameters: { flags: { ...verbFlags, ...jarFlags } },
+  parameters: { flags: { ...commandFlags, ...jarFlags } },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { fetchVerb } = await import('./check/fetchVerb.ts');
-    return (flags: Flags) => runVerb('fetch', flags, (context) => fetchVerb(flags, context));
+    return (flags: Flags) => runCommand('fetch', flags, (context) => fetchVerb(flags, context));
   },
 });

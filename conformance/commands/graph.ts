@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { GraphFlags } from './check/graphVerb.ts';
 import { plainText, tlcFlags } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & GraphFlags;
+type Flags = CommandFlags & GraphFlags;
 
 export const graphCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
@@ -23,7 +23,7 @@ export const graphCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -47,9 +47,9 @@ export const graphCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { graphVerb } = await import('./check/graphVerb.ts');
     return (flags: Flags, spec: string) =>
-      runVerb('graph', flags, (context) => graphVerb(spec, flags, context));
+      runCommand('graph', flags, (context) => graphVerb(spec, flags, context));
   },
 });

@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { UsageError } from '../sources/usageError.ts';
 import type { Language } from './init/initAdapter.ts';
-import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
+import { runCommand, commandFlags, type CommandFlags } from './command.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends CommandFlags {
   readonly pluscal: boolean;
   readonly async: boolean;
   readonly language?: Language;
@@ -21,7 +21,7 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
   },
   parameters: {
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       pluscal: {
         kind: 'boolean',
         brief: 'Write the spec as a PlusCal algorithm and bind the code to its labels',
@@ -55,7 +55,7 @@ export const initCommand = buildCommand<Flags, [string?], CommandContext>({
     const { init } = await import('./init/init.ts');
     const { packageVersion } = await import('../sources/packageVersion.ts');
     return (flags: Flags, folder = '.') =>
-      runVerb('init', flags, async ({ cwd }) => {
+      runCommand('init', flags, async ({ cwd }) => {
         const { pluscal, async, language } = flags;
         const chosen = Object.entries({ language, pluscal, async }).filter(([, value]) => value);
         if (chosen.length > 1) {

@@ -1,10 +1,11 @@
 /** `bisim linearize` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { consistencyNames, isolationLevels, sessionGuarantees } from '../history/consistency.ts';
-import { specFlags, type SpecFlags } from './linearize/specFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import type { SpecFlags } from '../linearize/specFlags.ts';
+import { plainText, tlcFlags } from './tlcFlags.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-interface Flags extends VerbFlags, SpecFlags {
+interface Flags extends CommandFlags, SpecFlags {
   readonly model?: string;
   readonly init?: string;
   readonly consistency: string;
@@ -16,7 +17,7 @@ interface Flags extends VerbFlags, SpecFlags {
   readonly workers?: number;
 }
 
-const showsHtml = (reporters: VerbFlags['reporter'] = []): boolean =>
+const showsHtml = (reporters: CommandFlags['reporter'] = []): boolean =>
   reporters.some(({ kind }) => kind === 'html');
 
 const text = (input: string): string => input;
@@ -25,6 +26,42 @@ const whole = (input: string): number => {
   if (/^[1-9]\d{0,2}$/.test(input)) return Number(input);
   throw new RangeError(`${input} is not a valid number of threads`);
 };
+
+const optionalText = { kind: 'parsed', parse: plainText, optional: true } as const;
+const { library, community, jar, jarSha256 } = tlcFlags;
+
+const specFlags = {
+  spec: {
+    ...optionalText,
+    brief:
+      'TLA+ spec to check against instead of --model; each operation is a step of the action with its name',
+  },
+  config: {
+    ...optionalText,
+    brief: 'Model configuration (.cfg) file of --spec (default: the spec with the extension .cfg)',
+  },
+  action: {
+    ...optionalText,
+    variadic: true,
+    brief:
+      "Map an operation to an action of --spec, as in 'get=Read(key, result)' or 'pop=Pop -> VARIABLE' (default: inferred). Repeatable",
+  },
+  silent: {
+    ...optionalText,
+    variadic: true,
+    brief:
+      'Name of an action of --spec that may occur at any time without being recorded. Repeatable',
+  },
+  null: {
+    ...optionalText,
+    brief:
+      'Constant or TLA+ value that null stands for in --spec (default: the constant with a name such as Nil or None)',
+  },
+  library,
+  community,
+  jar,
+  jarSha256,
+} as const;
 
 export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
   docs: {
@@ -51,7 +88,7 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
       minimum: 1,
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       model: {
         kind: 'parsed',
         parse: text,
@@ -118,8 +155,8 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
-    const { linearize } = await import('./linearize/linearize.ts');
+    const { runCommand } = await import('./command.ts');
+    const { linearize } = await import('../linearize/linearize.ts');
     return async ({ json, debug, reporter, ...flags }: Flags, ...files: string[]) => {
       const { jarSha256 } = flags;
       const shared = {
@@ -128,7 +165,7 @@ export const linearizeCommand = buildCommand<Flags, string[], CommandContext>({
         ...(jarSha256 && { jarSha256 }),
         ...(reporter === undefined ? {} : { reporter }),
       };
-      await runVerb('linearize', shared, ({ signal, cwd }) =>
+      await runCommand('linearize', shared, ({ signal, cwd }) =>
         linearize({ ...flags, files, cwd, signal, drawn: showsHtml(reporter) }),
       );
     };

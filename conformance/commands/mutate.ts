@@ -1,10 +1,10 @@
 /** `bisim mutate BINDING` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import type { MutateFlags } from '../mutate/mutateVerb.ts';
+import type { MutateFlags } from './mutate/runMutate.ts';
 import { jarFlags, megabytes, plainText, seconds, wholeNumber } from './tlcFlags.ts';
-import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
+import { runCommand, commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & MutateFlags;
+type Flags = CommandFlags & MutateFlags;
 
 export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
@@ -28,7 +28,7 @@ export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -86,8 +86,8 @@ export const mutateCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { mutateVerb } = await import('../mutate/mutateVerb.ts');
+    const { runMutate } = await import('./mutate/runMutate.ts');
     return (flags: Flags, path: string) =>
-      runVerb('mutate', flags, (context) => mutateVerb(path, flags, context));
+      runCommand('mutate', flags, (context) => runMutate(path, flags, context));
   },
 });

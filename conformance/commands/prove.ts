@@ -4,9 +4,9 @@ import { defaultRlimit } from '../prove/portfolio.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { ProveFlags } from './prove/proveVerb.ts';
 import { jarFlags, parseWorkers, plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
-import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
+import { runCommand, commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & ProveFlags;
+type Flags = CommandFlags & ProveFlags;
 
 function parseUses(input: string): readonly [string, string[]] {
   const [, goal, lemmas] = /^([^=]+)=([^=]*)$/.exec(input) ?? [];
@@ -106,12 +106,12 @@ export const proveCommand = buildCommand<Flags, [string], CommandContext>({
       library: tlcFlags.library,
       community: tlcFlags.community,
       ...jarFlags,
-      ...verbFlags,
+      ...commandFlags,
     },
   },
   loader: async () => {
     const { proveVerb } = await import('./prove/proveVerb.ts');
     return (flags: Flags, spec: string) =>
-      runVerb('prove', flags, (context) => proveVerb(spec, flags, context));
+      runCommand('prove', flags, (context) => proveVerb(spec, flags, context));
   },
 });

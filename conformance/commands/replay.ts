@@ -4,9 +4,9 @@ import type { ReplayFlags } from '../replay/replayVerb.ts';
 import type { Shard } from '../replay/shares/share.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & ReplayFlags;
+type Flags = CommandFlags & ReplayFlags;
 
 /** `2/4`: the second of four. */
 export function parseShard(input: string): Shard {
@@ -45,7 +45,7 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -149,9 +149,9 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { replayVerb } = await import('../replay/replayVerb.ts');
     return (flags: Flags, path: string) =>
-      runVerb('replay', flags, (context) => replayVerb(path, flags, context));
+      runCommand('replay', flags, (context) => replayVerb(path, flags, context));
   },
 });

@@ -6,7 +6,7 @@ import { buildApplication, buildRouteMap, run } from '@stricli/core';
 import type { StricliProcess } from '@stricli/core';
 import { exitCodes } from '../report/exitCodes.ts';
 import { commandText } from './commandText.ts';
-import { verbsFor } from './verbs.ts';
+import { subcommandsFor } from './subcommands.ts';
 
 // What few command lines need is loaded for those: a file costs a cold start nearly a millisecond.
 const getCurrentVersion = async (): Promise<string> =>
@@ -24,7 +24,7 @@ function unlessNobodyReads(error: NodeJS.ErrnoException): void {
 export async function runCommandLine(typed: readonly string[]): Promise<void> {
   const application = buildApplication(
     buildRouteMap({
-      routes: await verbsFor(typed[0]),
+      routes: await subcommandsFor(typed[0]),
       docs: {
         brief: 'Check code against TLA+ specifications',
         fullDescription:

@@ -1,8 +1,8 @@
 /** `bisim schema [VERB]`: the JSON schemas of what verbs print with --json. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & { readonly list: boolean };
+type Flags = CommandFlags & { readonly list: boolean };
 
 export const schemaCommand = buildCommand<Flags, [string?], CommandContext>({
   docs: {
@@ -25,14 +25,14 @@ export const schemaCommand = buildCommand<Flags, [string?], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       list: { kind: 'boolean', brief: 'List the available schemas', default: false },
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { schemaVerb } = await import('./explain/schemaVerb.ts');
     return (flags: Flags, verb?: string) =>
-      runVerb('schema', flags, () => schemaVerb(verb, flags.list));
+      runCommand('schema', flags, () => schemaVerb(verb, flags.list));
   },
 });

@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { SimulateFlags } from './check/simulateVerb.ts';
 import { plainText, tlcFlags, wholeNumber } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & SimulateFlags;
+type Flags = CommandFlags & SimulateFlags;
 
 export const simulateCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
@@ -23,7 +23,7 @@ export const simulateCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -60,9 +60,9 @@ export const simulateCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { simulateVerb } = await import('./check/simulateVerb.ts');
     return (flags: Flags, spec: string) =>
-      runVerb('simulate', flags, (context) => simulateVerb(spec, flags, context));
+      runCommand('simulate', flags, (context) => simulateVerb(spec, flags, context));
   },
 });

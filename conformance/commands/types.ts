@@ -1,9 +1,9 @@
 /** `bisim types` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { jarFlags, tlcFlags } from './tlcFlags.ts';
-import { runVerb, verbFlags, type VerbFlags } from './verb.ts';
+import { runCommand, commandFlags, type CommandFlags } from './command.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends CommandFlags {
   readonly config?: string;
   readonly out?: string;
   readonly from?: string;
@@ -26,7 +26,7 @@ export const typesCommand = buildCommand<Flags, [string], CommandContext>({
   },
   parameters: {
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: text,
@@ -66,7 +66,7 @@ export const typesCommand = buildCommand<Flags, [string], CommandContext>({
   loader: async () => {
     const { writeTypes } = await import('../types/writeTypes.ts');
     return (flags: Flags, spec: string) =>
-      runVerb('types', flags, ({ cwd, signal }) => {
+      runCommand('types', flags, ({ cwd, signal }) => {
         const { config: cfg, out, from, check, jar, library, community } = flags;
         return writeTypes({
           spec,

@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import type { ValidateFlags } from '../validate/validateVerb.ts';
 import { memoryFlag, plainText, timeoutFlag, tlcFlags } from './tlcFlags.ts';
-import { verbFlags, type JarHashFlag, type VerbFlags } from './verb.ts';
+import { commandFlags, type JarHashFlag, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & JarHashFlag & ValidateFlags;
+type Flags = CommandFlags & JarHashFlag & ValidateFlags;
 
 const { library, community, jar, jarSha256 } = tlcFlags;
 
@@ -33,7 +33,7 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
       minimum: 1,
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       config: {
         kind: 'parsed',
         parse: plainText,
@@ -93,9 +93,9 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { validateVerb } = await import('../validate/validateVerb.ts');
     return (flags: Flags, binding: string, ...traces: string[]) =>
-      runVerb('validate', flags, (context) => validateVerb(binding, traces, flags, context));
+      runCommand('validate', flags, (context) => validateVerb(binding, traces, flags, context));
   },
 });

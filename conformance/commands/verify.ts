@@ -2,9 +2,9 @@
 import { buildCommand, type CommandContext } from '@stricli/core';
 import { jarFlags, secondOpinionFlags } from './tlcFlags.ts';
 import { delayOptimization } from './v8Tuning.ts';
-import { runVerb, type VerbFlags, verbFlags } from './verb.ts';
+import { runCommand, type CommandFlags, commandFlags } from './command.ts';
 
-interface Flags extends VerbFlags {
+interface Flags extends CommandFlags {
   readonly cache: boolean;
   readonly record: boolean;
   readonly verbose: boolean;
@@ -29,7 +29,7 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
   },
   parameters: {
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       cache: {
         kind: 'boolean',
         brief: 'Reuse cached results while the spec, code and options are unchanged',
@@ -71,12 +71,12 @@ export const verifyCommand = buildCommand<Flags, [], CommandContext>({
     },
   },
   loader: async () => {
-    const command = await import('../verify/verifyCommand.ts');
+    const command = await import('./verify/runVerify.ts');
     delayOptimization();
     return (flags: Flags) =>
-      runVerb('verify', flags, (context) => {
+      runCommand('verify', flags, (context) => {
         const pictures = flags.reporter?.some(({ kind }) => kind === 'html') ?? false;
-        return command.verifyCommand(flags, { ...context, pictures });
+        return command.runVerify(flags, { ...context, pictures });
       });
   },
 });

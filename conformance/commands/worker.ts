@@ -9,9 +9,9 @@ import {
   tlcFlags,
   wholeNumber,
 } from './tlcFlags.ts';
-import { verbFlags, type VerbFlags } from './verb.ts';
+import { commandFlags, type CommandFlags } from './command.ts';
 
-type Flags = VerbFlags & WorkerFlags;
+type Flags = CommandFlags & WorkerFlags;
 
 export const workerCommand = buildCommand<Flags, [string], CommandContext>({
   docs: {
@@ -31,7 +31,7 @@ export const workerCommand = buildCommand<Flags, [string], CommandContext>({
       ],
     },
     flags: {
-      ...verbFlags,
+      ...commandFlags,
       workers: {
         kind: 'parsed',
         parse: parseWorkers,
@@ -50,9 +50,9 @@ export const workerCommand = buildCommand<Flags, [string], CommandContext>({
     },
   },
   loader: async () => {
-    const { runVerb } = await import('./verb.ts');
+    const { runCommand } = await import('./command.ts');
     const { workerVerb } = await import('./check/workerVerb.ts');
     return (flags: Flags, host: string) =>
-      runVerb('worker', flags, (context) => workerVerb(host, flags, context));
+      runCommand('worker', flags, (context) => workerVerb(host, flags, context));
   },
 });

@@ -40,7 +40,7 @@ export interface ReplayFlags {
   readonly cache: boolean;
 }
 
-export interface VerbSurroundings {
+export interface CommandEnvironment {
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -50,7 +50,7 @@ export interface VerbSurroundings {
 export async function replayVerb(
   path: string,
   flags: ReplayFlags,
-  around: VerbSurroundings,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, exec } = flags;
   const { signal, cwd: from } = around;
@@ -85,7 +85,7 @@ function refuseGuided({ mode }: ReplayFlags): void {
 async function replayBound(
   bound: BoundModel,
   flags: ReplayFlags,
-  around: VerbSurroundings,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
   const { trace, timeout, memory, budget, ...rest } = flags;
   const { signal, cwd: from, environment } = around;

@@ -27,15 +27,15 @@ const loaders = {
   error: async () => (await import('./schemas/errorReport.ts')).errorReportSchema,
 } as const satisfies Readonly<Record<string, () => Promise<ReportSchema>>>;
 
-export type ReportingVerb = keyof typeof loaders;
+export type ReportingCommand = keyof typeof loaders;
 
 /** `error` is no verb: it is what every verb prints where it could not work. */
-export const reportingVerbs = Object.keys(loaders) as readonly ReportingVerb[];
+export const reportingCommands = Object.keys(loaders) as readonly ReportingCommand[];
 
-export function isReportingVerb(name: string): name is ReportingVerb {
+export function isReportingCommand(name: string): name is ReportingCommand {
   return Object.hasOwn(loaders, name);
 }
 
-export function reportSchema(verb: ReportingVerb): Promise<ReportSchema> {
+export function reportSchema(verb: ReportingCommand): Promise<ReportSchema> {
   return loaders[verb]();
 }

@@ -3,7 +3,7 @@
  */
 import type { ModelReport, MutantReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant } from '../model/project.ts';
-import type { CodeMutantsTask, TaskAnswer } from './task.ts';
+import type { CodeMutantsTask, TaskResult } from './task.ts';
 import { nothing } from './task.ts';
 
 export function emptyReport({
@@ -34,7 +34,7 @@ export function emptyReport({
 }
 
 /** Killing proves nothing, and may take long to try, where the model itself did not pass. */
-export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskAnswer {
+export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskResult {
   const skipped = report?.verdict === 'skipped';
   const reason = skipped
     ? `${task.model.name} has no graph here`

@@ -2,10 +2,10 @@ import type { Project } from '../model/project.ts';
 import { originOf } from '../report/failureOrigin.ts';
 import { confirmedCounterexamples } from '../report/proveOutcome.ts';
 import type { ShownBehaviour } from '../report/reportPage.ts';
-import type { TaskAnswer } from './task.ts';
+import type { TaskResult } from './task.ts';
 
 /** A task's counterexamples. Those that fail the run get the origin that the explorer needs. */
-export function counterexamplesOf(answer: TaskAnswer, project: Project): readonly ShownBehaviour[] {
+export function counterexamplesOf(answer: TaskResult, project: Project): readonly ShownBehaviour[] {
   const { libraries: libraryPaths, root, seed } = project;
   const [proof] = answer.proofs ?? [];
   const declared = project.proofs.find(({ name }) => name === proof?.name);

@@ -11,7 +11,7 @@ import { guidedSummary, untakenActions } from '../report/guidedText.ts';
 import type { GuidedCoverage } from '../report/schemas/guidedCoverage.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { emptyReport } from './emptyReport.ts';
-import { noPictures, nothing, type TaskAnswer } from './task.ts';
+import { noPictures, nothing, type TaskResult } from './task.ts';
 
 interface Work {
   readonly model: Model;
@@ -82,7 +82,7 @@ export async function walkModel(work: Work): Promise<Walked> {
   };
 }
 
-export function walkedAnswer(model: Model, walked: Walked, cached: boolean): TaskAnswer {
+export function walkedAnswer(model: Model, walked: Walked, cached: boolean): TaskResult {
   const { verdict, walks, steps, coverage, warnings = [] } = walked;
   const report: ModelReport = {
     ...emptyReport(model),

@@ -10,7 +10,7 @@ import type { Operation } from '../history/operation.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { runTlc } from '../tlc/run.ts';
 import { graphReader } from '../model/surroundings.ts';
-import type { TaskAnswer } from './task.ts';
+import type { TaskResult } from './task.ts';
 import type { KnownBadCase } from '../replay/knownBadCase.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';
@@ -39,7 +39,7 @@ const cases = [
   { line: 'PROPERTY BackProp', kind: 'liveness' },
 ];
 
-export async function runKnownBad(context: RunContext, tools: TaskTools): Promise<TaskAnswer> {
+export async function runKnownBad(context: RunContext, tools: TaskTools): Promise<TaskResult> {
   const knownBad = [staleRead()];
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReader()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });

@@ -26,7 +26,7 @@ import type { Replayed } from '../replay/replayModel.ts';
 import { replay } from '../replay/replayModel.ts';
 import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
-import type { ModelTask, TaskAnswer } from './task.ts';
+import type { ModelTask, TaskResult } from './task.ts';
 import type { KnownBadCase } from '../replay/knownBadCase.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import { noPictures, nothing } from './task.ts';
@@ -51,7 +51,7 @@ export async function runModel(
   task: ModelTask,
   context: RunContext,
   tools: TaskTools,
-): Promise<TaskAnswer> {
+): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const work: Work = { model: task.model, context, cache, tools };
   if (task.model.row.mode === 'simulate') return simulated(work);
@@ -60,7 +60,7 @@ export async function runModel(
 }
 
 /** The adapter starts first, because the names of its actions decide how Next is split. */
-async function executed(task: ModelTask, work: Work): Promise<TaskAnswer> {
+async function executed(task: ModelTask, work: Work): Promise<TaskResult> {
   const { model, context, tools } = work;
   if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
   const { withAdapter } = await import('../replay/exec/withAdapter.ts');
@@ -73,7 +73,7 @@ async function executed(task: ModelTask, work: Work): Promise<TaskAnswer> {
   );
 }
 
-async function checked(task: ModelTask, work: Work): Promise<TaskAnswer> {
+async function checked(task: ModelTask, work: Work): Promise<TaskResult> {
   const { context } = work;
   const explored = await explore(work);
   if (explored.facts === undefined) return notExplored(task.model, explored.missing ?? '');
@@ -102,7 +102,7 @@ async function checked(task: ModelTask, work: Work): Promise<TaskAnswer> {
   };
 }
 
-function notExplored({ name, room, row }: Model, reason: string): TaskAnswer {
+function notExplored({ name, room, row }: Model, reason: string): TaskResult {
   const report = { ...emptyReport({ name, room, row }), verdict: 'skipped' as const };
   return {
     ...nothing,
@@ -112,7 +112,7 @@ function notExplored({ name, room, row }: Model, reason: string): TaskAnswer {
   };
 }
 
-function notChecked({ name }: Model): TaskAnswer['skipped'][number] {
+function notChecked({ name }: Model): TaskResult['skipped'][number] {
   return { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' };
 }
 
@@ -305,7 +305,7 @@ function lineOf(report: ModelReport): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
-async function guided(work: Work): Promise<TaskAnswer> {
+async function guided(work: Work): Promise<TaskResult> {
   const { model, context } = work;
   if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
   const key = hashParts(['guided', model.hash, context.tlc.sha256]);
@@ -316,7 +316,7 @@ async function guided(work: Work): Promise<TaskAnswer> {
 }
 
 /** Behaviours of a model too large to be explored: TLC's random walks, on the code. */
-async function simulated(work: Work): Promise<TaskAnswer> {
+async function simulated(work: Work): Promise<TaskResult> {
   const { model, context } = work;
   if (context.tlc === undefined) return notExplored(model, 'no Java: TLC makes its behaviours');
   const key = hashParts(['simulation', model.hash, context.tlc.sha256]);

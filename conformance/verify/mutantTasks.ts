@@ -24,7 +24,7 @@ import type { Setting } from '../replay/replayModel.ts';
 import { replayOptions } from '../replay/replayModel.ts';
 import { runningAnswer } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
-import type { CodeMutantsTask, TaskAnswer } from './task.ts';
+import type { CodeMutantsTask, TaskResult } from './task.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';
 
@@ -43,7 +43,7 @@ export async function runCodeMutants(
   task: CodeMutantsTask,
   context: RunContext,
   tools: TaskTools,
-): Promise<TaskAnswer> {
+): Promise<TaskResult> {
   const { model, mutants } = task;
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const explored = await explore({ model, context, cache, tools });

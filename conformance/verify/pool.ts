@@ -5,7 +5,7 @@
  */
 import type { RunContext } from '../model/runContext.ts';
 import { builtWorker, WorkerPool } from '../model/workerPool.ts';
-import type { Task, TaskAnswer } from './task.ts';
+import type { Task, TaskResult } from './task.ts';
 
 export interface Listener {
   readonly detail: (text: string) => void;
@@ -13,12 +13,12 @@ export interface Listener {
 }
 
 export interface TaskPool {
-  run(task: Task, listener: Listener): Promise<TaskAnswer>;
+  run(task: Task, listener: Listener): Promise<TaskResult>;
   close(): Promise<void>;
 }
 
 /** What a worker tells of its task. */
-export interface TaskNews {
+export interface TaskProgress {
   readonly kind: keyof Listener;
   readonly text: string;
 }
@@ -30,7 +30,7 @@ export async function openPool(
 ): Promise<TaskPool> {
   const path = builtWorker('./worker.js', import.meta.url);
   if (path === undefined) return inThisThread(context, signal);
-  const pool = new WorkerPool<Task, TaskAnswer, TaskNews>({ path, threads, setup: context });
+  const pool = new WorkerPool<Task, TaskResult, TaskProgress>({ path, threads, setup: context });
   return {
     run: (task, listener) =>
       pool.run(task, { ending: signal, onTold: ({ kind, text }) => listener[kind](text) }),

@@ -20,7 +20,7 @@ import { Cache } from '../sources/cache.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import type { Judged } from './judgedMutant.ts';
 import { reported } from './judgedMutant.ts';
-import type { ProofTask, TaskAnswer } from './task.ts';
+import type { ProofTask, TaskResult } from './task.ts';
 import { nothing } from './task.ts';
 
 interface Work {
@@ -83,7 +83,7 @@ async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work): 
   return { ...mutantVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
 }
 
-async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskAnswer> {
+async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskResult> {
   const { proof, prover, tools } = work;
   const { report } = await prove({ ...(await requestOf(work)), skipInstance: true }, prover);
   const verified = { name: proof.name, room: proof.room, verdict: verdictOf(report), ...report };
@@ -107,7 +107,7 @@ export function runProof(
   { proof, mutants }: ProofTask,
   context: RunContext,
   tools: TaskTools,
-): Promise<TaskAnswer> {
+): Promise<TaskResult> {
   const timeoutMs = Math.min(context.limits.timeoutMs * (1 + mutants.length), 2 ** 31 - 1);
   return withDeadline(tools.signal, timeoutMs, async (signal) => {
     const prover: ProofTools = {

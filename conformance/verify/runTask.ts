@@ -4,7 +4,7 @@ import { runKnownBad } from './knownBad.ts';
 import { runModel } from './modelTask.ts';
 import { runCodeMutants } from './mutantTasks.ts';
 import { runSpecMutants } from './specMutantTasks.ts';
-import type { Task, TaskAnswer } from './task.ts';
+import type { Task, TaskResult } from './task.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';
 import { taskError } from '../model/taskError.ts';
@@ -13,7 +13,7 @@ export async function runTask(
   task: Task,
   context: RunContext,
   tools: TaskTools,
-): Promise<TaskAnswer> {
+): Promise<TaskResult> {
   try {
     return await dispatch(task, context, tools);
   } catch (error) {
@@ -25,7 +25,7 @@ export async function runTask(
   }
 }
 
-async function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<TaskAnswer> {
+async function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<TaskResult> {
   switch (task.kind) {
     case 'model':
       return runModel(task, context, tools);

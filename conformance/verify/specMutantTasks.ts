@@ -18,7 +18,7 @@ import { hashRooms } from '../sources/toolkitRooms.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { engineAgrees } from './examineModel.ts';
 import { lineOf, remembered, reported } from './judgedMutant.ts';
-import { nothing, type SpecMutantsTask, type TaskAnswer } from './task.ts';
+import { nothing, type SpecMutantsTask, type TaskResult } from './task.ts';
 
 /** One of so many that the engine kills is judged by TLC too. */
 const drawnOf = 10;
@@ -35,7 +35,7 @@ export async function runSpecMutants(
   { mutants, isLong }: SpecMutantsTask,
   context: RunContext,
   tools: TaskTools,
-): Promise<TaskAnswer> {
+): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const { libraries } = context;
   const { module } = mutants[0]!.model;

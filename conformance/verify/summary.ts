@@ -11,7 +11,7 @@ import type {
   VerifyReport,
 } from '../report/schemas/verifyReport.ts';
 import type { Project } from '../model/project.ts';
-import type { TaskAnswer } from './task.ts';
+import type { TaskResult } from './task.ts';
 import type { TaskError } from '../model/runContext.ts';
 
 const noBasis = 'nothing was verified: there is no Java, and no recorded graph fits the specs';
@@ -22,7 +22,7 @@ export interface SummaryInput {
   readonly project: Project;
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
-  readonly answers: readonly TaskAnswer[];
+  readonly answers: readonly TaskResult[];
   readonly skipped: VerifyReport['skipped'];
   readonly environment: VerifyReport['environment'];
   /** Every model of the tier ran, none was left out by --only. */

@@ -60,7 +60,7 @@ export function directoryOf(task: Task): string | undefined {
   return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
 }
 
-export interface TaskAnswer {
+export interface TaskResult {
   readonly models: readonly ModelReport[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
@@ -75,7 +75,7 @@ export interface TaskAnswer {
 
 export const noPictures: VerifyPictures = { graphs: [], counterexamples: [], histories: [] };
 
-export const nothing: TaskAnswer = {
+export const nothing: TaskResult = {
   models: [],
   mutants: [],
   knownBad: [],

@@ -26,7 +26,7 @@ import { loadProject } from '../model/project.ts';
 import { schedule } from './schedule.ts';
 import { summarize } from './summary.ts';
 import { surroundings } from '../model/surroundings.ts';
-import type { Task, TaskAnswer } from './task.ts';
+import type { Task, TaskResult } from './task.ts';
 import type { RunContext } from '../model/runContext.ts';
 import { directoryOf, nothing } from './task.ts';
 import { taskError } from '../model/taskError.ts';
@@ -105,9 +105,9 @@ function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
 }
 
 /** In the project's order, whichever task ended first. */
-function picturesOf(answers: readonly TaskAnswer[], project: Project): VerifyPictures {
+function picturesOf(answers: readonly TaskResult[], project: Project): VerifyPictures {
   const names = [...project.models, ...project.proofs].map(({ name }) => name);
-  const place = ({ models, proofs }: TaskAnswer): number =>
+  const place = ({ models, proofs }: TaskResult): number =>
     names.indexOf((models[0] ?? proofs?.[0])?.name ?? '');
   const all = [...answers].sort((a, b) => place(a) - place(b));
   return {
@@ -163,7 +163,7 @@ function makeContext(project: Project, parts: Parts): RunContext {
 }
 
 interface Answered {
-  readonly answers: TaskAnswer[];
+  readonly answers: TaskResult[];
   readonly skipped: VerifyReport['skipped'];
 }
 
@@ -177,7 +177,7 @@ async function runAll(
   const { progress: sink, environment, signal } = options;
   const progress = makeProgress({ sink, environment, total: tasks.length });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
-  const answers: TaskAnswer[] = [];
+  const answers: TaskResult[] = [];
   const unannounced = new Set(titles.keys());
   const runOne = async (task: Task): Promise<void> => {
     const directory = directoryOf(task);
@@ -203,7 +203,7 @@ async function runAll(
   return { answers, skipped };
 }
 
-function unjudgedAnswer(task: Task, answers: readonly TaskAnswer[]): TaskAnswer | undefined {
+function unjudgedAnswer(task: Task, answers: readonly TaskResult[]): TaskResult | undefined {
   if (task.kind !== 'code-mutants') return undefined;
   const reports = answers.flatMap(({ models }) => models);
   const report = reports.find(({ name }) => name === task.model.name);
@@ -211,7 +211,7 @@ function unjudgedAnswer(task: Task, answers: readonly TaskAnswer[]): TaskAnswer 
 }
 
 // A task that fails is an answer too: the others go on.
-async function answerOf(pool: TaskPool, task: Task, listener: Listener): Promise<TaskAnswer> {
+async function answerOf(pool: TaskPool, task: Task, listener: Listener): Promise<TaskResult> {
   try {
     return await pool.run(task, listener);
   } catch (error) {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { isReportingVerb, reportSchema } from '../../conformance/report/reportSchemas.ts';
+import { isReportingCommand, reportSchema } from '../../conformance/report/reportSchemas.ts';
 
 interface Released {
   readonly exports: Readonly<Record<string, readonly string[]>>;
@@ -79,7 +79,7 @@ function shape(
 it.each(Object.entries(released.reports))(
   'the report of %s has the fields it had, of the same types',
   async (name, then) => {
-    if (!isReportingVerb(name)) throw new Error(`${name} has no schema any more`);
+    if (!isReportingCommand(name)) throw new Error(`${name} has no schema any more`);
     const found = new Map<string, { types: Set<string>; required: boolean }>();
     shape(z.toJSONSchema(await reportSchema(name)) as JsonSchema, '', found);
     const now = [...found].map(

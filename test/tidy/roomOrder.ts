@@ -15,7 +15,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['engine'],
     ['model', 'smt'],
     ['types', 'validate'],
-    ['prove', 'replay'],
+    ['linearize', 'prove', 'replay'],
     ['mutate', 'vitest'],
     ['verify'],
     ['explore'],

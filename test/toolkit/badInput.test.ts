@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { verbsFor } from '../../conformance/commands/verbs.ts';
+import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
 import { getJar } from '../../conformance/tlc/jar.ts';
 import {
   badInputProject,
@@ -94,7 +94,7 @@ const places: [string, Role, (path: string) => string[]][] = [
 it('no verb that takes a file is missing here', async () => {
   const withoutFiles = ['completion', 'fetch', 'init', 'schema', 'worker'];
   const tried = places.map(([, , args]) => args('x')[0] ?? '');
-  const verbs = Object.keys(await verbsFor(undefined));
+  const verbs = Object.keys(await subcommandsFor(undefined));
   expect([...new Set([...tried, ...withoutFiles])].sort()).toEqual(verbs.sort());
 });
 

@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packTarball } from '../../conformance/commands/init/tarball.ts';
-import { verbsFor } from '../../conformance/commands/verbs.ts';
+import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
 import { packedLinks, publicExports } from './packedDocs.ts';
 import { hasJava } from './tlcPresent.ts';
 import { refuseOldBuild } from './toyProject.ts';
@@ -314,7 +314,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
 
   it('is listed here', async () => {
     const tested = [...commands.map(([name]) => name), 'prove', 'worker', 'completion'];
-    expect(tested.sort()).toEqual(Object.keys(await verbsFor(undefined)).sort());
+    expect(tested.sort()).toEqual(Object.keys(await subcommandsFor(undefined)).sort());
   });
 
   it.each(commands)('%s', expectReports);

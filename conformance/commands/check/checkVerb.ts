@@ -58,7 +58,7 @@ export interface CheckFlags {
   readonly save?: string;
 }
 
-export interface VerbSurroundings {
+export interface CommandEnvironment {
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -73,7 +73,7 @@ const timeoutSecondsDefault = 86_400;
 export async function checkVerb(
   spec: string,
   flags: CheckFlags,
-  around: VerbSurroundings,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
   refuseTogether(flags);
   const named = flags.config ?? [undefined];
@@ -177,7 +177,7 @@ function refuseTogether(flags: CheckFlags): void {
 
 function optionsOf(
   flags: CheckFlags,
-  { signal, cwd, environment, progress }: VerbSurroundings,
+  { signal, cwd, environment, progress }: CommandEnvironment,
   run: Pick<CheckOptions, 'files' | 'memoryMb'>,
 ): CheckOptions {
   const { recover, checkpoint: minutes } = flags;

@@ -25,7 +25,7 @@ import type { TlcResult } from '../../tlc/result.ts';
 import { checkedSpec } from './checkedSpec.ts';
 import { checksProgress } from './checkProgress.ts';
 import { exitCodeOf } from './checkRun.ts';
-import type { VerbSurroundings } from './checkVerb.ts';
+import type { CommandEnvironment } from './checkVerb.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
 
 export interface GraphFlags {
@@ -54,7 +54,7 @@ interface Found {
 export async function graphVerb(
   spec: string,
   flags: GraphFlags,
-  around: VerbSurroundings,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
   const { cwd } = around;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
@@ -99,7 +99,7 @@ async function kept(cache: Cache | undefined, key: string): Promise<Found | unde
 async function explored(
   files: SpecFiles,
   flags: GraphFlags,
-  { signal, environment, progress: sink }: VerbSurroundings,
+  { signal, environment, progress: sink }: CommandEnvironment,
   cache: Cache | undefined,
   key: string,
 ): Promise<Found> {

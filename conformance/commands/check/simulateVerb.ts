@@ -25,7 +25,7 @@ import type { TlcResult } from '../../tlc/result.ts';
 import { runTlc } from '../../tlc/run.ts';
 import { checkedSpec } from './checkedSpec.ts';
 import { exitCodeOf } from './checkRun.ts';
-import type { VerbSurroundings } from './checkVerb.ts';
+import type { CommandEnvironment } from './checkVerb.ts';
 import { outFolder } from './outFolder.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
@@ -48,7 +48,7 @@ const timeoutSecondsDefault = 3_600;
 export async function simulateVerb(
   spec: string,
   flags: SimulateFlags,
-  { cwd, signal, progress }: VerbSurroundings,
+  { cwd, signal, progress }: CommandEnvironment,
 ): Promise<Outcome> {
   const files = await specFiles({
     spec,

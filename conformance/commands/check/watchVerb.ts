@@ -18,14 +18,14 @@ import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { delayOptimization } from '../v8Tuning.ts';
-import { checkVerb, type CheckFlags, type VerbSurroundings } from './checkVerb.ts';
+import { checkVerb, type CheckFlags, type CommandEnvironment } from './checkVerb.ts';
 import { differenceOf } from './differenceOf.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 
 delayOptimization();
 
-interface WatchSurroundings extends VerbSurroundings {
+interface WatchSurroundings extends CommandEnvironment {
   readonly print: (text: string) => void;
 }
 

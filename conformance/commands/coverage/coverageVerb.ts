@@ -6,7 +6,7 @@ import { columns, grouped } from '../../report/columns.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import { makeProgress } from '../../report/progress.ts';
-import type { ReplayFlags, VerbSurroundings } from '../../replay/replayVerb.ts';
+import type { ReplayFlags, CommandEnvironment } from '../../replay/replayVerb.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { type Covered, coverBinding } from './coverBinding.ts';
 
@@ -30,7 +30,7 @@ const neverShown = 40;
 export async function coverageVerb(
   paths: readonly string[],
   flags: CoverageFlags,
-  around: VerbSurroundings,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
   const begun = performance.now();
   const { config, trace = [], timeout, memory, ...rest } = flags;

@@ -17,7 +17,7 @@ import {
 } from '../../report/proofText.ts';
 import type { ProveReport } from '../../report/schemas/proveReport.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
-import type { ReportingVerb } from '../../report/reportSchemas.ts';
+import type { ReportingCommand } from '../../report/reportSchemas.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import type { ValidateReport } from '../../report/schemas/validateReport.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
@@ -30,7 +30,7 @@ type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
 const findingsMax = 10;
 
 /** `report` must keep the verb's schema: readResult has seen to it. */
-export function explanationOf(verb: ReportingVerb, report: object): Explanation {
+export function explanationOf(verb: ReportingCommand, report: object): Explanation {
   const explained = explain(verb, report);
   const { findings } = explained;
   const more = findings.length - findingsMax;
@@ -42,7 +42,7 @@ export function explanationOf(verb: ReportingVerb, report: object): Explanation 
   };
 }
 
-function explain(verb: ReportingVerb, report: object): Explanation {
+function explain(verb: ReportingCommand, report: object): Explanation {
   switch (verb) {
     case 'check':
       return ofCheck(report as CheckReport);

@@ -5,7 +5,11 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { requireFile } from '../../model/specFiles.ts';
-import { isReportingVerb, reportSchema, type ReportingVerb } from '../../report/reportSchemas.ts';
+import {
+  isReportingCommand,
+  reportSchema,
+  type ReportingCommand,
+} from '../../report/reportSchemas.ts';
 import { savedText, unpackedFile } from '../../sources/savedText.ts';
 import { UsageError } from '../../sources/usageError.ts';
 
@@ -14,7 +18,7 @@ const stdinFile = 0;
 const next = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
 
 interface ReadResult {
-  readonly verb: ReportingVerb;
+  readonly verb: ReportingCommand;
   /** Keeps the schema of the verb. */
   readonly report: Readonly<Record<string, unknown>>;
 }
@@ -33,7 +37,7 @@ export async function readResult(path: string, cwd: string): Promise<ReadResult>
       next,
     );
   }
-  if (!isReportingVerb(verb))
+  if (!isReportingCommand(verb))
     return refuse(name, `in the unsupported schema ${JSON.stringify(said.slice(0, 60))}`);
   const schema = await reportSchema(verb);
   const { success, data, error } = schema.safeParse(json);

@@ -2,19 +2,19 @@
 import { z } from 'zod';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
-import { isReportingVerb, reportingVerbs, reportSchema } from '../../report/reportSchemas.ts';
+import { isReportingCommand, reportingCommands, reportSchema } from '../../report/reportSchemas.ts';
 import { UsageError } from '../../sources/usageError.ts';
 
 export async function schemaVerb(verb = 'verify', list: boolean): Promise<Outcome> {
   if (list) {
-    const report = { schema: 'bisim.schema.1', verdict: 'ok', verbs: reportingVerbs } as const;
-    return { exitCode: exitCodes.ok, report, text: `${reportingVerbs.join('\n')}\n`, cases: [] };
+    const report = { schema: 'bisim.schema.1', verdict: 'ok', verbs: reportingCommands } as const;
+    return { exitCode: exitCodes.ok, report, text: `${reportingCommands.join('\n')}\n`, cases: [] };
   }
-  if (!isReportingVerb(verb)) {
+  if (!isReportingCommand(verb)) {
     throw new UsageError(
       'no-schema',
       `unknown schema ${JSON.stringify(verb)}`,
-      `Use one of ${reportingVerbs.join(', ')}.`,
+      `Use one of ${reportingCommands.join(', ')}.`,
     );
   }
   const jsonSchema = z.toJSONSchema(await reportSchema(verb));

@@ -11,7 +11,7 @@ import { writeReport } from '../../report/reportFile.ts';
 import type { ExploreReport } from '../../report/schemas/exploreReport.ts';
 import { showError } from '../../report/showError.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import type { VerbContext, VerbOutcome } from '../verb.ts';
+import type { CommandContext, CommandOutcome } from '../command.ts';
 import { openBrowser } from './openBrowser.ts';
 
 export interface ExploreFlags {
@@ -32,8 +32,8 @@ export interface ExploreFlags {
 export async function exploreVerb(
   paths: readonly string[],
   flags: ExploreFlags,
-  context: VerbContext,
-): Promise<VerbOutcome> {
+  context: CommandContext,
+): Promise<CommandOutcome> {
   const { cwd, signal, environment, progress: sink } = context;
   const { out, jar, community, seed, watch: watches = [] } = flags;
   checkOut(flags);
@@ -77,8 +77,8 @@ function checkOut({ out, exec, port }: ExploreFlags): void {
 async function serve(
   options: SessionOptions,
   { port = 0, open, json }: ExploreFlags,
-  { signal, environment }: VerbContext,
-): Promise<VerbOutcome> {
+  { signal, environment }: CommandContext,
+): Promise<CommandOutcome> {
   const session = await Session.open(options);
   try {
     signal.throwIfAborted();
@@ -99,7 +99,7 @@ async function serve(
   }
 }
 
-async function writePage(out: string, options: SessionOptions): Promise<VerbOutcome> {
+async function writePage(out: string, options: SessionOptions): Promise<CommandOutcome> {
   const { target, scenarios, cwd } = options;
   if (scenarios.some((each) => !haveSameModel(each, scenarios[0]))) {
     const message = 'the results are of several models, but an offline page holds one';
@@ -117,7 +117,10 @@ async function writePage(out: string, options: SessionOptions): Promise<VerbOutc
   return outcomeOf({ model: title, url: null, file }, `Wrote ${out}\n`);
 }
 
-function outcomeOf(fields: Omit<ExploreReport, 'schema' | 'verdict'>, text: string): VerbOutcome {
+function outcomeOf(
+  fields: Omit<ExploreReport, 'schema' | 'verdict'>,
+  text: string,
+): CommandOutcome {
   const report: ExploreReport = { schema: 'bisim.explore.1', verdict: 'ok', ...fields };
   const cases = [{ group: 'explore', name: `${fields.model} opens`, verdict: 'passed' }] as const;
   return { exitCode: exitCodes.ok, report, text, cases };

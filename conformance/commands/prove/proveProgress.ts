@@ -1,6 +1,6 @@
 import type { ProofProgress } from '../../prove/run.ts';
 import { isLive } from '../../report/progress.ts';
-import type { VerbContext } from '../verb.ts';
+import type { CommandContext } from '../command.ts';
 
 const clearLine = '\r\u001b[2K';
 
@@ -11,7 +11,7 @@ export interface ProveProgress {
 }
 
 /** One live line on a terminal, and a plain line every ten seconds elsewhere. */
-export function proveProgress({ progress: sink, environment }: VerbContext): ProveProgress {
+export function proveProgress({ progress: sink, environment }: CommandContext): ProveProgress {
   const live = isLive({ sink, environment });
   let line = 'reading the spec';
   const draw = (): void => {

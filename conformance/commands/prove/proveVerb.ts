@@ -15,7 +15,7 @@ import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { outFolder } from '../check/outFolder.ts';
-import type { JarHashFlag, VerbContext } from '../verb.ts';
+import type { JarHashFlag, CommandContext } from '../command.ts';
 import { dumpQueries } from './dumpQueries.ts';
 import { proveProgress } from './proveProgress.ts';
 import { originOf } from '../../report/failureOrigin.ts';
@@ -57,7 +57,7 @@ function workersOf({ workers }: ProveFlags): number {
 }
 
 /** Warns once, because an unwritable cache fails for each of hundreds of queries. */
-function resultCache({ progress, environment }: VerbContext): Cache {
+function resultCache({ progress, environment }: CommandContext): Cache {
   let hasWarned = false;
   const warn = (message: string): void => {
     if (!hasWarned) progress.write(`warning: ${message}\n`);
@@ -69,7 +69,7 @@ function resultCache({ progress, environment }: VerbContext): Cache {
 export async function proveVerb(
   spec: string,
   flags: ProveFlags,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<Outcome> {
   const { cwd } = context;
   const scope = scopeOf(flags);

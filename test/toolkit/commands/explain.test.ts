@@ -8,7 +8,7 @@ import { explainVerb } from '../../../conformance/commands/explain/explainVerb.t
 import { schemaVerb } from '../../../conformance/commands/explain/schemaVerb.ts';
 import type { CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
 import { explainReportSchema } from '../../../conformance/report/schemas/explainReport.ts';
-import { reportingVerbs, reportSchema } from '../../../conformance/report/reportSchemas.ts';
+import { reportingCommands, reportSchema } from '../../../conformance/report/reportSchemas.ts';
 import { UsageError } from '../../../conformance/sources/usageError.ts';
 
 let folder: string;
@@ -184,7 +184,7 @@ describe('bisim explain', () => {
 });
 
 describe('bisim schema', () => {
-  for (const verb of reportingVerbs) {
+  for (const verb of reportingCommands) {
     it(`publishes that of ${verb}, under its name and a version`, async () => {
       const { text } = await schemaVerb(verb, false);
       const { properties } = JSON.parse(text) as { properties: { schema: { const: string } } };

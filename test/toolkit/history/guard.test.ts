@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../conformance/history.ts';
 import type { Model, Operation } from '../../../conformance/history.ts';
-import { modelFor } from '../../../conformance/commands/linearize/userModel.ts';
+import { modelFor } from '../../../conformance/linearize/userModel.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-models-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
+import { linearize } from '../../../conformance/linearize/linearize.ts';
 
 const page = readFileSync(new URL('../../../docs/bisim/history.md', import.meta.url), 'utf8');
 const entry = fileURLToPath(new URL('../../../conformance/history.ts', import.meta.url));

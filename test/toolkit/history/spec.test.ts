@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { checkJob } from '../../../conformance/commands/linearize/checkFiles.ts';
-import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
-import { parseRule, ruleText } from '../../../conformance/commands/linearize/spec/rules.ts';
-import { specModel } from '../../../conformance/commands/linearize/spec/specModel.ts';
-import type { SpecFlags } from '../../../conformance/commands/linearize/specFlags.ts';
+import { checkJob } from '../../../conformance/linearize/checkFiles.ts';
+import { linearize } from '../../../conformance/linearize/linearize.ts';
+import { parseRule, ruleText } from '../../../conformance/linearize/spec/rules.ts';
+import { specModel } from '../../../conformance/linearize/spec/specModel.ts';
+import type { SpecFlags } from '../../../conformance/linearize/specFlags.ts';
 import {
   checkLinearizable,
   checkSequential,

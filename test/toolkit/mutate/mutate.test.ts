@@ -12,7 +12,7 @@ import { bindingFiles } from '../../../conformance/model/bindingFiles.ts';
 import { codeEdits, codeOperators } from '../../../conformance/mutate/codeEdits.ts';
 import { applyEdit, mutantsOf, sampled } from '../../../conformance/mutate/edit.ts';
 import { mutateBinding } from '../../../conformance/mutate/mutateBinding.ts';
-import { mutateVerb } from '../../../conformance/mutate/mutateVerb.ts';
+import { runMutate } from '../../../conformance/commands/mutate/runMutate.ts';
 import type { TypescriptParser } from '../../../conformance/mutate/typescriptParser.ts';
 import {
   mutateReportSchema,
@@ -173,14 +173,14 @@ const flags = {
 };
 
 async function mutate(
-  more: Partial<Parameters<typeof mutateVerb>[1]>,
+  more: Partial<Parameters<typeof runMutate>[1]>,
   signal = new AbortController().signal,
   path = 'test/gate.ts',
 ): Promise<Outcome & { report: MutateReport; lines: string[] }> {
   const lines: string[] = [];
   const progress = { write: (text: string) => lines.push(text) };
   const around = { signal, cwd: root, environment: {}, progress };
-  const outcome = await mutateVerb(path, { ...flags, ...more }, around);
+  const outcome = await runMutate(path, { ...flags, ...more }, around);
   return { ...outcome, report: mutateReportSchema.parse(outcome.report), lines };
 }
 
@@ -227,7 +227,7 @@ describe('mutants of code that runs', () => {
     const cwd = join(repository, 'test/toolkit/examples/lock');
     const { signal } = new AbortController();
     const around = { signal, cwd, environment: {}, progress: { write: () => true } };
-    const outcome = await mutateVerb('binding.ts', { ...flags, [kind]: true, only }, around);
+    const outcome = await runMutate('binding.ts', { ...flags, [kind]: true, only }, around);
     const { mutants } = mutateReportSchema.parse(outcome.report);
     return mutants.map(({ after, verdict, by }) => [after, verdict, by]);
   };

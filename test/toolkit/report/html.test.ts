@@ -6,7 +6,7 @@ import { drawnGraph } from '../../../conformance/report/drawnGraph.ts';
 import { graphDrawing } from '../../../conformance/report/html/graphDrawing.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/html/markup.ts';
-import { linearize } from '../../../conformance/commands/linearize/linearize.ts';
+import { linearize } from '../../../conformance/linearize/linearize.ts';
 import { anyGraph } from '../graph/graphs.ts';
 import { fullOutcome } from './pages.ts';
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRecorder } from '../../../conformance/recorder.ts';
 import {
-  isReportingVerb,
-  reportingVerbs,
+  isReportingCommand,
+  reportingCommands,
   reportSchema,
 } from '../../../conformance/report/reportSchemas.ts';
 import { getJar } from '../../../conformance/tlc/jar.ts';
@@ -65,7 +65,7 @@ for (const [name, args, codes] of lines) {
     if (name === 'explain') toy.write({ 'result.json': last });
     const { exitCode, stdout, stderr } = await commandHere(toy, [...args, '--json'], environment);
     expect(codes, stdout + stderr).toContain(exitCode);
-    if (!isReportingVerb(name)) throw new Error(`${name} has no schema`);
+    if (!isReportingCommand(name)) throw new Error(`${name} has no schema`);
     const report: unknown = JSON.parse(stdout);
     expect((await reportSchema(name)).parse(report)).toEqual(report);
     last = stdout;
@@ -75,5 +75,5 @@ for (const [name, args, codes] of lines) {
 it('no verb with a schema is missing here, but those that other tests hold to theirs', () => {
   const elsewhere = ['verify'];
   const tried = [...new Set([...lines.map(([name]) => name), ...elsewhere])];
-  expect(tried.sort()).toEqual([...reportingVerbs].sort());
+  expect(tried.sort()).toEqual([...reportingCommands].sort());
 });

@@ -1,6 +1,6 @@
 /** The checks are checked: a known-bad case that passes, or none at all, is no pass. */
 import { describe, expect, it } from 'vitest';
-import type { TaskAnswer } from '../../../conformance/verify/task.ts';
+import type { TaskResult } from '../../../conformance/verify/task.ts';
 import { nothing } from '../../../conformance/verify/task.ts';
 import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
@@ -12,7 +12,7 @@ const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters
 const project = { models: [{ name: 'M' }], mutants: [], proofs: [], seed: 1 };
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
-function summary(knownBad: TaskAnswer['knownBad']) {
+function summary(knownBad: TaskResult['knownBad']) {
   const answers = [{ ...nothing, models: [emptyReport(model)], knownBad }];
   const flags = { skipped: [], complete: true, interrupted: false, seconds: 1 };
   const input = {

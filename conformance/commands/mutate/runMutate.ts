@@ -1,14 +1,14 @@
 /** The body of `bisim mutate`: from flags to options, and from the report to an outcome. */
 import { availableParallelism } from 'node:os';
-import { bindingFiles } from '../model/bindingFiles.ts';
-import { columns } from '../report/columns.ts';
-import { exitCodes } from '../report/exitCodes.ts';
-import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
-import type { Outcome, ReportCase } from '../report/outcome.ts';
-import { makeProgress, type Progress, type ProgressSink } from '../report/progress.ts';
-import type { ReportPage } from '../report/reportPage.ts';
-import { shellWord } from '../sources/shellWord.ts';
-import { mutateBinding } from './mutateBinding.ts';
+import { bindingFiles } from '../../model/bindingFiles.ts';
+import { columns } from '../../report/columns.ts';
+import { exitCodes } from '../../report/exitCodes.ts';
+import type { MutantRow, MutateReport } from '../../report/schemas/mutateReport.ts';
+import type { Outcome, ReportCase } from '../../report/outcome.ts';
+import { makeProgress, type Progress, type ProgressSink } from '../../report/progress.ts';
+import type { ReportPage } from '../../report/reportPage.ts';
+import { shellWord } from '../../sources/shellWord.ts';
+import { mutateBinding } from '../../mutate/mutateBinding.ts';
 
 export interface MutateFlags {
   readonly config?: string;
@@ -31,7 +31,7 @@ interface Around {
   readonly progress: ProgressSink;
 }
 
-export async function mutateVerb(
+export async function runMutate(
   path: string,
   flags: MutateFlags,
   { signal, cwd: from, environment, progress: sink }: Around,

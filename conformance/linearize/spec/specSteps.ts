@@ -1,9 +1,9 @@
 /** Evaluates a compiled spec. An evaluation error is always thrown, never taken for a false guard. */
-import type { Program } from '../../../engine/program.ts';
-import { isEndless, LimitReached, NoValue, Refused } from '../../../engine/refused.ts';
-import { emptySet, setOf, type Value } from '../../../engine/value/value.ts';
-import { SpecError } from '../../../spec/specError.ts';
-import { placeOf, type Span } from '../../../spec/syntax.ts';
+import type { Program } from '../../engine/program.ts';
+import { isEndless, LimitReached, NoValue, Refused } from '../../engine/refused.ts';
+import { emptySet, setOf, type Value } from '../../engine/value/value.ts';
+import { SpecError } from '../../spec/specError.ts';
+import { placeOf, type Span } from '../../spec/syntax.ts';
 import type { CompiledSpec } from './compiledSpec.ts';
 
 /** The values of the spec's variables. */

@@ -1,19 +1,19 @@
 /** Compiles a spec so that each action of Next can be run with any subset of its arguments. */
-import { builtin, type NamedLeaf } from '../../../engine/actionSteps.ts';
-import { loadProgram } from '../../../engine/loadProgram.ts';
-import type { Program } from '../../../engine/program.ts';
-import { TermReader, type Term } from '../../../engine/term.ts';
-import { formatCfg, parseCfg, type Cfg } from '../../../spec/cfg.ts';
-import { contentKey } from '../../../spec/contentKey.ts';
-import { checkConstants, declarationsOf, leavesOf } from '../../../spec/declarations.ts';
-import { loadSyntax } from '../../../spec/loadSpec.ts';
-import { nameOf, type Leaf } from '../../../spec/nextLeaves.ts';
-import { furtherRestriction } from '../../../spec/requirements.ts';
-import type { SpecSource } from '../../../spec/sany.ts';
-import { readSources, type TextAt } from '../../../spec/sourceText.ts';
-import { SpecError } from '../../../spec/specError.ts';
-import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../../spec/syntax.ts';
-import { cfgText } from '../../../tlc/cfgText.ts';
+import { builtin, type NamedLeaf } from '../../engine/actionSteps.ts';
+import { loadProgram } from '../../engine/loadProgram.ts';
+import type { Program } from '../../engine/program.ts';
+import { TermReader, type Term } from '../../engine/term.ts';
+import { formatCfg, parseCfg, type Cfg } from '../../spec/cfg.ts';
+import { contentKey } from '../../spec/contentKey.ts';
+import { checkConstants, declarationsOf, leavesOf } from '../../spec/declarations.ts';
+import { loadSyntax } from '../../spec/loadSpec.ts';
+import { nameOf, type Leaf } from '../../spec/nextLeaves.ts';
+import { furtherRestriction } from '../../spec/requirements.ts';
+import type { SpecSource } from '../../spec/sany.ts';
+import { readSources, type TextAt } from '../../spec/sourceText.ts';
+import { SpecError } from '../../spec/specError.ts';
+import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
+import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
 import { unchangedBy } from './readOnly.ts';
 

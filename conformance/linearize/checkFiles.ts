@@ -5,14 +5,14 @@
  */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Consistency } from '../../history/consistency.ts';
-import { linearizeEach } from '../../history/linearizeFiles.ts';
-import type { FileResult, LinearizeOptions } from '../../history/linearizeFiles.ts';
-import type { Model } from '../../history/model.ts';
-import { HistoryError } from '../../history/operation.ts';
-import type { Band } from '../../history/timeline/data.ts';
-import { UsageError } from '../../sources/usageError.ts';
-import { isOfTransactions } from '../../history/consistency.ts';
+import type { Consistency } from '../history/consistency.ts';
+import { linearizeEach } from '../history/linearizeFiles.ts';
+import type { FileResult, LinearizeOptions } from '../history/linearizeFiles.ts';
+import type { Model } from '../history/model.ts';
+import { HistoryError } from '../history/operation.ts';
+import type { Band } from '../history/timeline/data.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { isOfTransactions } from '../history/consistency.ts';
 import type { SpecFlags } from './specFlags.ts';
 
 interface FilesToCheck {
@@ -63,7 +63,7 @@ const threadsFromBytes = 4 * 1024 * 1024;
 
 /** Built code alone can be loaded by a worker of Node 20; without it there is this thread. */
 async function workerPath(): Promise<string | undefined> {
-  const { builtWorker } = await import('../../model/workerPool.ts');
+  const { builtWorker } = await import('../model/workerPool.ts');
   return builtWorker('./worker.js', import.meta.url);
 }
 

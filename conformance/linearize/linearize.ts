@@ -3,12 +3,12 @@
  * the exit code, unknown is never a pass, and what cannot be read whole gives no verdict.
  */
 import { resolve } from 'node:path';
-import { consistencyNamed } from '../../history/consistency.ts';
-import { exitCodeOf, headText, together } from '../../history/linearizeFiles.ts';
-import type { FileResult } from '../../history/linearizeFiles.ts';
-import { HistoryError } from '../../history/operation.ts';
-import type { Outcome, ReportCase } from '../../report/outcome.ts';
-import { UsageError } from '../../sources/usageError.ts';
+import { consistencyNamed } from '../history/consistency.ts';
+import { exitCodeOf, headText, together } from '../history/linearizeFiles.ts';
+import type { FileResult } from '../history/linearizeFiles.ts';
+import { HistoryError } from '../history/operation.ts';
+import type { Outcome, ReportCase } from '../report/outcome.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { checkFiles } from './checkFiles.ts';
 import { repeatCommand } from './repeat.ts';
 import { specFlagsOf, type SpecFlags } from './specFlags.ts';
@@ -129,7 +129,7 @@ function usage(cause: unknown): unknown {
 }
 
 async function write(path: string, results: readonly FileResult[]): Promise<void> {
-  const { writeReport } = await import('../../report/reportFile.ts');
+  const { writeReport } = await import('../report/reportFile.ts');
   const shown = results.find(({ verdict }) => verdict !== 'ok') ?? results[0];
   writeReport(path, shown?.timeline ?? '');
 }
@@ -141,7 +141,7 @@ async function limitOf(text: string): Promise<number> {
 
 /** Of a violation there is more to say than a check that finds none needs to load. */
 async function wholeText(): Promise<(result: FileResult) => string> {
-  const { linearizeText } = await import('../../history/why/linearizeText.ts');
+  const { linearizeText } = await import('../history/why/linearizeText.ts');
   return linearizeText;
 }
 

@@ -9,7 +9,7 @@ import { exitCodes } from '../report/exitCodes.ts';
 import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
 
-export interface VerbFlags {
+export interface CommandFlags {
   readonly json: boolean;
   readonly debug: boolean;
   readonly reporter?: readonly Reporter[];
@@ -21,7 +21,7 @@ export interface JarHashFlag {
 }
 
 /** What the body of a verb gets of the world. */
-export interface VerbContext {
+export interface CommandContext {
   /** Aborted by the first of the signals that end a program. */
   readonly signal: AbortSignal;
   readonly cwd: string;
@@ -30,13 +30,13 @@ export interface VerbContext {
   readonly progress: NodeJS.WriteStream;
 }
 
-export interface VerbOutcome extends Outcome {
+export interface CommandOutcome extends Outcome {
   /** A server reports its address first, and then runs until it is interrupted. */
   readonly keepRunning?: () => Promise<void>;
 }
 
 /** The flags that every verb has. */
-export const verbFlags = {
+export const commandFlags = {
   json: {
     kind: 'boolean',
     brief: 'Print the result as one JSON object (see bisim schema)',
@@ -67,10 +67,10 @@ function untilSignal(): { signal: AbortSignal; release: () => void } {
 }
 
 /** Runs one verb and sets the exit code; never throws. */
-export async function runVerb(
+export async function runCommand(
   verb: string,
-  { json, debug, reporter = [], jarSha256 }: VerbFlags & JarHashFlag,
-  body: (context: VerbContext) => Promise<VerbOutcome>,
+  { json, debug, reporter = [], jarSha256 }: CommandFlags & JarHashFlag,
+  body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
   const { signal, release } = untilSignal();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
@@ -82,7 +82,7 @@ export async function runVerb(
       process.env[jarHashVariable] = jarSha256;
     }
     const { env: environment, stderr: progress } = process;
-    const run = (): Promise<VerbOutcome> =>
+    const run = (): Promise<CommandOutcome> =>
       body({ signal, cwd: process.cwd(), environment, progress });
     const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
     process.exitCode = await printOutcome(await explorable(outcome), reporters, sinks());

@@ -1,6 +1,5 @@
-/** The flags of `linearize --spec`. Loaded on every start, so it must not import the engine. */
-import { UsageError } from '../../sources/usageError.ts';
-import { plainText, tlcFlags } from '../tlcFlags.ts';
+/** The flags of `linearize --spec`. */
+import { UsageError } from '../sources/usageError.ts';
 
 export interface SpecFlags {
   readonly spec?: string;
@@ -14,41 +13,17 @@ export interface SpecFlags {
   readonly jarSha256?: string;
 }
 
-const text = { kind: 'parsed', parse: plainText, optional: true } as const;
-const { library, community, jar, jarSha256 } = tlcFlags;
-
-export const specFlags = {
-  spec: {
-    ...text,
-    brief:
-      'TLA+ spec to check against instead of --model; each operation is a step of the action with its name',
-  },
-  config: {
-    ...text,
-    brief: 'Model configuration (.cfg) file of --spec (default: the spec with the extension .cfg)',
-  },
-  action: {
-    ...text,
-    variadic: true,
-    brief:
-      "Map an operation to an action of --spec, as in 'get=Read(key, result)' or 'pop=Pop -> VARIABLE' (default: inferred). Repeatable",
-  },
-  silent: {
-    ...text,
-    variadic: true,
-    brief:
-      'Name of an action of --spec that may occur at any time without being recorded. Repeatable',
-  },
-  null: {
-    ...text,
-    brief:
-      'Constant or TLA+ value that null stands for in --spec (default: the constant with a name such as Nil or None)',
-  },
-  library,
-  community,
-  jar,
-  jarSha256,
-} as const;
+const specFlagNames: readonly string[] = [
+  'spec',
+  'config',
+  'action',
+  'silent',
+  'null',
+  'library',
+  'community',
+  'jar',
+  'jarSha256',
+] satisfies (keyof SpecFlags)[];
 
 interface Request extends SpecFlags {
   readonly model?: string;
@@ -59,7 +34,7 @@ interface Request extends SpecFlags {
 /** Extracts the flags above, and rejects combinations in which a flag would have no effect. */
 export function specFlagsOf(request: Request): SpecFlags {
   const given = Object.entries(request).filter(
-    ([name, value]) => name in specFlags && value !== undefined,
+    ([name, value]) => specFlagNames.includes(name) && value !== undefined,
   );
   if (request.spec === undefined) {
     if (given[0] === undefined) return {};

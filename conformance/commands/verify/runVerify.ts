@@ -2,17 +2,17 @@
  * `bisim verify` between the command line and the main job. What must hold: with --json there is
  * always one object of the job's own schema, also where nothing could be run.
  */
-import { exitCodes } from '../report/exitCodes.ts';
-import type { Outcome } from '../report/outcome.ts';
-import type { ProgressSink } from '../report/progress.ts';
-import type { Reporter } from '../report/reporters.ts';
-import { showError } from '../report/showError.ts';
-import { verifyOutcome } from '../report/verifyOutcome.ts';
-import type { VerifyReport } from '../report/schemas/verifyReport.ts';
-import type { TaskError } from '../model/runContext.ts';
-import { taskError } from '../model/taskError.ts';
-import type { VerifyResult } from './verify.ts';
-import { verify } from './verify.ts';
+import { exitCodes } from '../../report/exitCodes.ts';
+import type { Outcome } from '../../report/outcome.ts';
+import type { ProgressSink } from '../../report/progress.ts';
+import type { Reporter } from '../../report/reporters.ts';
+import { showError } from '../../report/showError.ts';
+import { verifyOutcome } from '../../report/verifyOutcome.ts';
+import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { TaskError } from '../../model/runContext.ts';
+import { taskError } from '../../model/taskError.ts';
+import type { VerifyResult } from '../../verify/verify.ts';
+import { verify } from '../../verify/verify.ts';
 
 export interface VerifyFlags {
   readonly cache: boolean;
@@ -37,7 +37,7 @@ export interface VerifyContext {
   readonly pictures: boolean;
 }
 
-export async function verifyCommand(flags: VerifyFlags, context: VerifyContext): Promise<Outcome> {
+export async function runVerify(flags: VerifyFlags, context: VerifyContext): Promise<Outcome> {
   try {
     const { report, stacks, pictures } = await run(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);

@@ -1,5 +1,5 @@
-import { isOfTransactions } from '../../history/consistency.ts';
-import { shellWord } from '../../sources/shellWord.ts';
+import { isOfTransactions } from '../history/consistency.ts';
+import { shellWord } from '../sources/shellWord.ts';
 import { specArguments, type SpecFlags } from './specFlags.ts';
 
 /** The command that repeats a check, as one can paste it into a shell. */

@@ -5,14 +5,14 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Model } from '../../history/model.ts';
-import { UsageError } from '../../sources/usageError.ts';
+import type { Model } from '../history/model.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { isModelFile } from './checkFiles.ts';
 
 export async function modelFor(name: string, cwd: string): Promise<Model> {
   // The usual one is there without the others.
-  if (name === 'kv') return (await import('../../history/models/kv.ts')).kv;
-  const { modelNamed, modelNames } = await import('../../history/models/models.ts');
+  if (name === 'kv') return (await import('../history/models/kv.ts')).kv;
+  const { modelNamed, modelNames } = await import('../history/models/models.ts');
   const built = modelNamed(name);
   if (built !== undefined) return built;
   if (!isModelFile(name)) {
@@ -28,7 +28,7 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   if (!existsSync(path)) {
     throw new UsageError('no-model', `file not found: ${path}`, 'Correct the path of --model.');
   }
-  const { loadModule } = await import('../../sources/loadModule.ts');
+  const { loadModule } = await import('../sources/loadModule.ts');
   const exported = await loadModule(path);
   const model = exported['model'] ?? exported['default'];
   const wrong = model === undefined ? 'exports no model' : faultOf(model);

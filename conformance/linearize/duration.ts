@@ -1,5 +1,5 @@
 /** A span of time as the command line takes it: `10s`, `500ms`, `2m`, or seconds alone. */
-import { UsageError } from '../../sources/usageError.ts';
+import { UsageError } from '../sources/usageError.ts';
 
 const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 

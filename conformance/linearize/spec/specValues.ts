@@ -1,12 +1,12 @@
 /** Converts the JSON values of a history to TLA+ values. */
-import { parseValue } from '../../../engine/tlaValues.ts';
-import { fromPairs } from '../../../engine/value/functions.ts';
-import { model, setOf, string, tuple, type Value } from '../../../engine/value/value.ts';
-import { HistoryError } from '../../../history/operation.ts';
-import { UsageError } from '../../../sources/usageError.ts';
-import type { Cfg } from '../../../spec/cfg.ts';
-import { modelValuesIn } from '../../../validate/loadModel.ts';
-import { ValueError } from '../../../value/valueError.ts';
+import { parseValue } from '../../engine/tlaValues.ts';
+import { fromPairs } from '../../engine/value/functions.ts';
+import { model, setOf, string, tuple, type Value } from '../../engine/value/value.ts';
+import { HistoryError } from '../../history/operation.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import type { Cfg } from '../../spec/cfg.ts';
+import { modelValuesIn } from '../../validate/loadModel.ts';
+import { ValueError } from '../../value/valueError.ts';
 
 const nullName = /^(?:nil|null|none|no_?val(?:ue)?|missing|empty)$/i;
 const nullHint = `--null takes a constant of the cfg or a TLA+ value, such as Nil, 0 or '"none"'`;

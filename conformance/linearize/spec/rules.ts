@@ -1,6 +1,6 @@
 /** Parses `--action`, which says how an operation of a history corresponds to actions of a spec. */
-import type { Operation } from '../../../history/operation.ts';
-import { UsageError } from '../../../sources/usageError.ts';
+import type { Operation } from '../../history/operation.ts';
+import { UsageError } from '../../sources/usageError.ts';
 
 export type Field = 'process' | 'key' | 'value' | 'result';
 

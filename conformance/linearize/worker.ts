@@ -1,7 +1,7 @@
 /** One worker thread of `bisim linearize`: checks the files it is given until it is ended. */
-import type { FileResult } from '../../history/linearizeFiles.ts';
-import { HistoryError } from '../../history/operation.ts';
-import { answering } from '../../model/workerJob.ts';
+import type { FileResult } from '../history/linearizeFiles.ts';
+import { HistoryError } from '../history/operation.ts';
+import { answering } from '../model/workerJob.ts';
 import { checkJob, type FileJob } from './checkFiles.ts';
 import type { JobAnswer } from './inThreads.ts';
 

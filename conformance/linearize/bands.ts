@@ -3,8 +3,8 @@
  * `{"from": 120, "to": 180, "label": "partition"}` in the history's unit of time.
  */
 import { readFileSync } from 'node:fs';
-import type { Band } from '../../history/timeline/data.ts';
-import { UsageError } from '../../sources/usageError.ts';
+import type { Band } from '../history/timeline/data.ts';
+import { UsageError } from '../sources/usageError.ts';
 
 export function readBands(path: string): Band[] {
   return readText(path)

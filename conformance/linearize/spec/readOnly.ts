@@ -1,5 +1,5 @@
 /** Recognizes actions that never change the state. The search need not branch on those. */
-import type { Term } from '../../../engine/term.ts';
+import type { Term } from '../../engine/term.ts';
 
 /**
  * Returns the IDs of variables that every step of `term` leaves unchanged. It may miss some, which

@@ -2,14 +2,14 @@
  * Makes a nondeterministic spec deterministic by the subset construction: the model's state is the
  * set of spec states that the operations so far may have led to, closed under the silent actions.
  */
-import { textOf } from '../../../engine/tlaValues.ts';
-import { spend } from '../../../engine/value/budget.ts';
-import { apply } from '../../../engine/value/functions.ts';
-import { SetLike, type Value } from '../../../engine/value/value.ts';
-import { ValueIds } from '../../../engine/valueIds.ts';
-import { sameValue, showValue } from '../../../history/interner.ts';
-import { HistoryError, type Operation } from '../../../history/operation.ts';
-import { ValueTable } from '../../../value/table.ts';
+import { textOf } from '../../engine/tlaValues.ts';
+import { spend } from '../../engine/value/budget.ts';
+import { apply } from '../../engine/value/functions.ts';
+import { SetLike, type Value } from '../../engine/value/value.ts';
+import { ValueIds } from '../../engine/valueIds.ts';
+import { sameValue, showValue } from '../../history/interner.ts';
+import { HistoryError, type Operation } from '../../history/operation.ts';
+import { ValueTable } from '../../value/table.ts';
 import type { CompiledSpec } from './compiledSpec.ts';
 import type { Mapping } from './mapping.ts';
 import { argumentText, isField, select, type Call, type Rule } from './rules.ts';

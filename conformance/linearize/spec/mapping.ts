@@ -2,11 +2,11 @@
  * Finds the rules for every operation of a history. An inferred rule must use all recorded fields,
  * since dropping one could hide a violation; only an explicit `--action` may ignore a field.
  */
-import { operationNamed } from '../../../history/file/foreign/operationNames.ts';
-import { asking } from '../../../history/file/lineReader.ts';
-import { sameValue, showValue } from '../../../history/interner.ts';
-import type { Operation } from '../../../history/operation.ts';
-import { UsageError } from '../../../sources/usageError.ts';
+import { operationNamed } from '../../history/file/foreign/operationNames.ts';
+import { asking } from '../../history/file/lineReader.ts';
+import { sameValue, showValue } from '../../history/interner.ts';
+import type { Operation } from '../../history/operation.ts';
+import { UsageError } from '../../sources/usageError.ts';
 import { fieldArgument, ruleExample, ruleText, usesField } from './rules.ts';
 import type { Field, FieldArgument, Rule } from './rules.ts';
 

@@ -1,20 +1,20 @@
 /** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
 import { basename } from 'node:path';
-import { LimitReached, Refused } from '../../../engine/refused.ts';
-import { budgetOf, within, withinLate } from '../../../engine/value/budget.ts';
-import { operationsOf, type Columns } from '../../../history/columns.ts';
-import type { DerivedModel } from '../../../history/linearizeFiles.ts';
-import type { Model } from '../../../history/model.ts';
-import { seenByModel } from '../../../history/models/seenByModel.ts';
+import { LimitReached, Refused } from '../../engine/refused.ts';
+import { budgetOf, within, withinLate } from '../../engine/value/budget.ts';
+import { operationsOf, type Columns } from '../../history/columns.ts';
+import type { DerivedModel } from '../../history/linearizeFiles.ts';
+import type { Model } from '../../history/model.ts';
+import { seenByModel } from '../../history/models/seenByModel.ts';
 import {
   HistoryError,
   ModelLimit,
   OperationError,
   type Operation,
-} from '../../../history/operation.ts';
-import { operationText } from '../../../history/why/operationText.ts';
-import { specFiles } from '../../../model/specFiles.ts';
-import { UsageError } from '../../../sources/usageError.ts';
+} from '../../history/operation.ts';
+import { operationText } from '../../history/why/operationText.ts';
+import { specFiles } from '../../model/specFiles.ts';
+import { UsageError } from '../../sources/usageError.ts';
 import type { SpecFlags } from '../specFlags.ts';
 import { compileSpec, type CompiledSpec } from './compiledSpec.ts';
 import { mapOperations, namesMatching, requireAction, type Mapping } from './mapping.ts';

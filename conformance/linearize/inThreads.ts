@@ -4,9 +4,9 @@
  * waits for no search, as threads are terminated. So is a thread that stays within one call of a
  * slow model when the limit has passed: what it had found by then is the result.
  */
-import type { FileResult } from '../../history/linearizeFiles.ts';
-import { HistoryError } from '../../history/operation.ts';
-import { WorkerPool } from '../../model/workerPool.ts';
+import type { FileResult } from '../history/linearizeFiles.ts';
+import { HistoryError } from '../history/operation.ts';
+import { WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
 /** What a worker answers; that a history is none is no error of the worker. */

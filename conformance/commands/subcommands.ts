@@ -1,12 +1,12 @@
 /**
- * The verbs, each loaded when it is named: reading the files of all of them costs a cold start
- * some 20 ms of CPU. Help, completion and words that are no verb need all of them, in this order.
+ * The subcommands, each loaded when it is named: reading the files of all of them costs a cold start
+ * some 20 ms of CPU. Help, completion and words that are no subcommand need all of them, in this order.
  */
 import type { Command, CommandContext } from '@stricli/core';
 
-type Verb = Command<CommandContext>;
+type Subcommand = Command<CommandContext>;
 
-const verbs: Readonly<Record<string, () => Promise<Verb>>> = {
+const subcommands: Readonly<Record<string, () => Promise<Subcommand>>> = {
   check: async () => (await import('./check.ts')).checkCommand,
   prove: async () => (await import('./prove.ts')).proveCommand,
   simulate: async () => (await import('./simulate.ts')).simulateCommand,
@@ -28,9 +28,11 @@ const verbs: Readonly<Record<string, () => Promise<Verb>>> = {
   completion: async () => (await import('./completion.ts')).completionCommand,
 };
 
-/** The verb that the first word names; all of them where it names none. */
-export async function verbsFor(word: string | undefined): Promise<Record<string, Verb>> {
-  const all = Object.entries(verbs);
+/** The subcommand that the first word names; all of them where it names none. */
+export async function subcommandsFor(
+  word: string | undefined,
+): Promise<Record<string, Subcommand>> {
+  const all = Object.entries(subcommands);
   const named = all.filter(([name]) => name === word);
   const wanted = named.length === 1 ? named : all;
   const loaded = wanted.map(async ([name, load]) => [name, await load()] as const);
