@@ -1,6 +1,6 @@
 /** `bisim coverage BINDING…` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import type { CoverageFlags } from './coverage/coverageVerb.ts';
+import type { CoverageFlags } from './runCoverage.ts';
 import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
 import { commandFlags, type CommandFlags } from './command.ts';
 
@@ -73,8 +73,8 @@ export const coverageCommand = buildCommand<Flags, string[], CommandContext>({
   },
   loader: async () => {
     const { runCommand } = await import('./command.ts');
-    const { coverageVerb } = await import('./coverage/coverageVerb.ts');
+    const { runCoverage } = await import('./runCoverage.ts');
     return (flags: Flags, ...paths: string[]) =>
-      runCommand('coverage', flags, (context) => coverageVerb(paths, flags, context));
+      runCommand('coverage', flags, (context) => runCoverage(paths, flags, context));
   },
 });

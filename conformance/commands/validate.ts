@@ -1,6 +1,6 @@
 /** `bisim validate SPEC|BINDING TRACE…` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import type { ValidateFlags } from '../validate/validateVerb.ts';
+import type { ValidateFlags } from './runValidate.ts';
 import { memoryFlag, plainText, timeoutFlag, tlcFlags } from './tlcFlags.ts';
 import { commandFlags, type JarHashFlag, type CommandFlags } from './command.ts';
 
@@ -94,8 +94,8 @@ export const validateCommand = buildCommand<Flags, [string, ...string[]], Comman
   },
   loader: async () => {
     const { runCommand } = await import('./command.ts');
-    const { validateVerb } = await import('../validate/validateVerb.ts');
+    const { runValidate } = await import('./runValidate.ts');
     return (flags: Flags, binding: string, ...traces: string[]) =>
-      runCommand('validate', flags, (context) => validateVerb(binding, traces, flags, context));
+      runCommand('validate', flags, (context) => runValidate(binding, traces, flags, context));
   },
 });

@@ -1,11 +1,8 @@
 /** What of a spec is reached: the arithmetic on a small graph, and the verb's refusals. */
 import { describe, expect, it } from 'vitest';
-import { GraphFinder } from '../../../conformance/commands/coverage/onGraph.ts';
-import { reachedOf } from '../../../conformance/commands/coverage/reached.ts';
-import {
-  coverageVerb,
-  type CoverageFlags,
-} from '../../../conformance/commands/coverage/coverageVerb.ts';
+import { GraphFinder } from '../../../conformance/coverage/onGraph.ts';
+import { reachedOf } from '../../../conformance/coverage/reached.ts';
+import { runCoverage, type CoverageFlags } from '../../../conformance/commands/runCoverage.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { parameterNames, votingGraph } from '../replay/voting.ts';
@@ -64,10 +61,10 @@ describe('bisim coverage', () => {
   it('refuses no binding at all, traces of several, and modes without a graph', async () => {
     const codes = await Promise.all(
       [
-        coverageVerb([], flags, around),
-        coverageVerb(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, around),
-        coverageVerb(['a.ts'], { ...flags, mode: 'simulation' }, around),
-        coverageVerb(['none.ts'], flags, around),
+        runCoverage([], flags, around),
+        runCoverage(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, around),
+        runCoverage(['a.ts'], { ...flags, mode: 'simulation' }, around),
+        runCoverage(['none.ts'], flags, around),
       ].map((ran) =>
         ran.then(
           () => 'ran',

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { stateOf } from '../../../conformance/graph/graph.ts';
 import { edgeTours, type Path } from '../../../conformance/graph/tour.ts';
-import { RecordingFollower } from '../../../conformance/commands/coverage/recordingOnGraph.ts';
-import type { RecordingRules } from '../../../conformance/commands/coverage/recordingOnGraph.ts';
+import { RecordingFollower } from '../../../conformance/coverage/recordingOnGraph.ts';
+import type { RecordingRules } from '../../../conformance/coverage/recordingOnGraph.ts';
 import type { MergedTrace } from '../../../conformance/recording/mergeRecordings.ts';
 import type { RecordedChange, RecordedEvent } from '../../../conformance/recording/recording.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';

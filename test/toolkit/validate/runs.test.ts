@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../conformance/recorder.ts';
 import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
-import { validateVerb, type ValidateFlags } from '../../../conformance/validate/validateVerb.ts';
+import { runValidate, type ValidateFlags } from '../../../conformance/commands/runValidate.ts';
 import { validateTraces } from '../../../conformance/validate/validateTraces.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { header, Recordings, votingModel } from './voting.ts';
@@ -47,7 +47,7 @@ async function verb(files: readonly string[], change: Partial<ValidateFlags> = {
   const progress = { write: (text: string) => said.push(text) };
   const { signal } = new AbortController();
   const context = { signal, cwd: recordings.folder, progress };
-  const outcome = await validateVerb(bindingPath, files, { ...flags, ...change }, context);
+  const outcome = await runValidate(bindingPath, files, { ...flags, ...change }, context);
   return { ...outcome, report: validateReportSchema.parse(outcome.report) };
 }
 

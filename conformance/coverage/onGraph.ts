@@ -1,6 +1,6 @@
 /** Recorded states and steps as edges of a graph. */
-import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
-import type { Trace } from '../../graph/traces/simulation.ts';
+import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
 
 interface Followed {
   /** The edges that the steps can have been; several where a step does not tell its action. */

@@ -12,19 +12,19 @@ import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import type { ReportPage, ShownBehaviour } from '../report/reportPage.ts';
 import type { ValidateReport } from '../report/schemas/validateReport.ts';
-import { followProgress } from './followProgress.ts';
-import { followTrace } from './followTrace.ts';
-import { rejectionLine, rejectionLines, traceLines } from './rejectionText.ts';
-import { coverageLines } from './traceCoverage.ts';
+import { followProgress } from '../validate/followProgress.ts';
+import { followTrace } from '../validate/followTrace.ts';
+import { rejectionLine, rejectionLines, traceLines } from '../validate/rejectionText.ts';
+import { coverageLines } from '../validate/traceCoverage.ts';
 import {
   validateTraces,
   type HeldTo,
   type ValidatedTrace,
   type ValidateOptions,
   type ValidateOutcome,
-} from './validateTraces.ts';
+} from '../validate/validateTraces.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
-import { rejectedSteps } from './rejectedRun.ts';
+import { rejectedSteps } from '../validate/rejectedRun.ts';
 
 export interface ValidateFlags {
   readonly config?: string;
@@ -56,7 +56,7 @@ const exits: Readonly<Record<ValidateOutcome['verdict'], ExitCode>> = {
   unknown: exitCodes.inconclusive,
 };
 
-export async function validateVerb(
+export async function runValidate(
   path: string,
   files: readonly string[],
   flags: ValidateFlags,

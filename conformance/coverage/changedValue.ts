@@ -1,7 +1,7 @@
 /** What recorded changes of parts make of a value: the same as `BisimChanged` of a trace module. */
-import type { PartChange } from '../../recording/change.ts';
-import type { ValueId, ValueTable } from '../../value/table.ts';
-import { isModelValue, type TlaValue } from '../../value/value.ts';
+import type { PartChange } from '../recording/change.ts';
+import type { ValueId, ValueTable } from '../value/table.ts';
+import { isModelValue, type TlaValue } from '../value/value.ts';
 
 /** Undefined where the value has no such part. */
 export function changedValue(

@@ -3,9 +3,9 @@
  * with the reached states in which its guard is true, and in which it is false. A guard that was never
  * false where the code has been is a guard that nothing has tried.
  */
-import type { StateGraph } from '../../graph/graph.ts';
-import { EdgeCoverage, labelText } from '../../replay/coverage.ts';
-import type { CoveredBinding } from '../../report/schemas/coverageReport.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import { EdgeCoverage, labelText } from '../replay/coverage.ts';
+import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
 
 type Reached = Pick<
   CoveredBinding,
@@ -28,11 +28,18 @@ export function reachedOf(
   const statesReached = states.reduce((sum, one) => sum + one, 0);
   const allowed = allowedIn(graph, states);
   const guards = coverage.labels().map(({ action, edges, replayed }, label) => ({
-    label: labelText(graph, label), action, edges, reached: replayed,
-    allowedIn: allowed[label]!, forbiddenIn: statesReached - allowed[label]!,
+    label: labelText(graph, label),
+    action,
+    edges,
+    reached: replayed,
+    allowedIn: allowed[label]!,
+    forbiddenIn: statesReached - allowed[label]!,
   }));
   const actions = coverage.actions(o.actions).map(({ action, edges, replayed, ignored }) => ({
-    action, ignored: ignored === true, edges, reached: replayed,
+    action,
+    ignored: ignored === true,
+    edges,
+    reached: replayed,
     recorded: o.recorded.get(action) ?? 0,
   }));
   const never = [
@@ -48,8 +55,13 @@ export function reachedOf(
   ];
   const { replayed } = coverage;
   return {
-    states: graph.nodeCount, statesReached, edges: graph.edgeCount, reached: replayed,
-    actions, guards, never,
+    states: graph.nodeCount,
+    statesReached,
+    edges: graph.edgeCount,
+    reached: replayed,
+    actions,
+    guards,
+    never,
   };
 }
 

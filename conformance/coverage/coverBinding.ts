@@ -4,21 +4,21 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Cache } from '../../sources/cache.ts';
-import type { BoundModel } from '../../model/bindingFiles.ts';
-import { requireFile } from '../../model/specFiles.ts';
-import { type GraphSettings, type ModelGraph, modelGraph } from '../../model/modelGraph.ts';
-import type { RecordedEvent } from '../../recording/recording.ts';
-import { replayBinding, type ReplayBindingOptions } from '../../replay/replayBinding.ts';
-import { modelValuesIn } from '../../replay/modelTraces.ts';
-import { readTraceFiles } from '../../replay/traceFiles.ts';
-import type { CoveredBinding } from '../../report/schemas/coverageReport.ts';
-import { readTraces } from '../../validate/readTraces.ts';
+import { Cache } from '../sources/cache.ts';
+import type { BoundModel } from '../model/bindingFiles.ts';
+import { requireFile } from '../model/specFiles.ts';
+import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
+import type { RecordedEvent } from '../recording/recording.ts';
+import { replayBinding, type ReplayBindingOptions } from '../replay/replayBinding.ts';
+import { modelValuesIn } from '../replay/modelTraces.ts';
+import { readTraceFiles } from '../replay/traceFiles.ts';
+import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
+import { readTraces } from '../validate/readTraces.ts';
 import {
   validateTraces,
   type MatchedStep,
   type ValidateOutcome,
-} from '../../validate/validateTraces.ts';
+} from '../validate/validateTraces.ts';
 import { GraphFinder } from './onGraph.ts';
 import { reachedOf } from './reached.ts';
 import { RecordingFollower } from './recordingOnGraph.ts';
@@ -54,8 +54,11 @@ export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<
   const nothing = reached.reached === 0 && recorded.size === 0;
   if (nothing && gathered.verdict === 'ok') problems.push('no part of the spec was covered');
   const covered = {
-    binding: bound.binding.name, model: bound.files.name,
-    ...reached, from, problems,
+    binding: bound.binding.name,
+    model: bound.files.name,
+    ...reached,
+    from,
+    problems,
   };
   return {
     covered,
@@ -73,9 +76,14 @@ async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   const problems = report.failures.map(({ text }) => text);
   if (report.reason !== null) problems.push(report.reason);
   return {
-    model, taken: taken ?? new Uint8Array(model.graph.edgeCount), recorded: new Map(),
-    from: [`replay of ${phases.length > 1 ? phases.map(({ name }) => `${name}s`).join(', ') : report.mode}`],
-    problems, verdict: report.verdict,
+    model,
+    taken: taken ?? new Uint8Array(model.graph.edgeCount),
+    recorded: new Map(),
+    from: [
+      `replay of ${phases.length > 1 ? phases.map(({ name }) => `${name}s`).join(', ') : report.mode}`,
+    ],
+    problems,
+    verdict: report.verdict,
   };
 }
 
@@ -84,8 +92,12 @@ async function byFiles(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   const model = await modelGraph(bound.files, settings);
   const from = o.from ?? process.cwd();
   const gathered: Gathered = {
-    model, taken: new Uint8Array(model.graph.edgeCount), recorded: new Map<string, number>(),
-    from: [...o.files], problems: [], verdict: 'ok',
+    model,
+    taken: new Uint8Array(model.graph.edgeCount),
+    recorded: new Map<string, number>(),
+    from: [...o.files],
+    problems: [],
+    verdict: 'ok',
   };
   const events = o.files.filter((file) => isRecording(resolve(from, file)));
   const states = o.files.filter((file) => !events.includes(file));
@@ -189,7 +201,9 @@ async function takeEdges(
     const trace = { ...merged, events: inOrder(merged.events, steps) };
     // A run with constants of its own is none of this graph.
     if (trace.constants.size > 0) {
-      problems.push(`${trace.name}: it overrides the model's constants, so it adds no graph coverage`);
+      problems.push(
+        `${trace.name}: it overrides the model's constants, so it adds no graph coverage`,
+      );
       continue;
     }
     const { edges, followed } = follower.follow(trace, matched);

@@ -3,10 +3,10 @@
  * of several ways through the graph that agree with all that was recorded one is taken, so coverage is
  * never more than one run of the model can have.
  */
-import type { StateGraph } from '../../graph/graph.ts';
-import type { MergedTrace } from '../../recording/mergeRecordings.ts';
-import type { RecordedChange, RecordedEvent, Values } from '../../recording/recording.ts';
-import type { ParameterNames } from '../../spec/parameterNames.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { MergedTrace } from '../recording/mergeRecordings.ts';
+import type { RecordedChange, RecordedEvent, Values } from '../recording/recording.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
 import { changedValue } from './changedValue.ts';
 
 export interface RecordingRules {

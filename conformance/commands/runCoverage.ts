@@ -1,14 +1,14 @@
 /** The body of `bisim coverage`: what of each spec the runs of its binding reached, as an outcome. */
-import { cacheFolder } from '../../sources/cacheFolder.ts';
-import { bindingFiles } from '../../model/bindingFiles.ts';
-import type { CoverageReport, CoveredBinding } from '../../report/schemas/coverageReport.ts';
-import { columns, grouped } from '../../report/columns.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
-import type { Outcome, ReportCase } from '../../report/outcome.ts';
-import { makeProgress } from '../../report/progress.ts';
-import type { ReplayFlags, CommandEnvironment } from '../../replay/replayVerb.ts';
-import { UsageError } from '../../sources/usageError.ts';
-import { type Covered, coverBinding } from './coverBinding.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
+import { bindingFiles } from '../model/bindingFiles.ts';
+import type { CoverageReport, CoveredBinding } from '../report/schemas/coverageReport.ts';
+import { columns, grouped } from '../report/columns.ts';
+import { exitCodes } from '../report/exitCodes.ts';
+import type { Outcome, ReportCase } from '../report/outcome.ts';
+import { makeProgress } from '../report/progress.ts';
+import type { ReplayFlags, CommandEnvironment } from '../replay/replayVerb.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { type Covered, coverBinding } from '../coverage/coverBinding.ts';
 
 export type CoverageFlags = Pick<
   ReplayFlags,
@@ -27,7 +27,7 @@ export type CoverageFlags = Pick<
 const guardsShown = 40;
 const neverShown = 40;
 
-export async function coverageVerb(
+export async function runCoverage(
   paths: readonly string[],
   flags: CoverageFlags,
   around: CommandEnvironment,
@@ -48,7 +48,10 @@ export async function coverageVerb(
       progress.started(bound.binding.name);
       const one = await coverBinding(bound, {
         ...rest,
-        from, signal, files: trace, cacheFolder: cacheFolder('results'),
+        from,
+        signal,
+        files: trace,
+        cacheFolder: cacheFolder('results'),
         ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
         ...(memory !== undefined && { memoryMb: memory }),
         onDetail: (text) => progress.detail(bound.binding.name, text),
@@ -89,7 +92,10 @@ function outcomeOf(
   );
   const bindings = all.map(({ covered }) => covered);
   const report: CoverageReport = {
-    schema: 'bisim.coverage.1', verdict: verdict ?? 'ok', bindings, seconds,
+    schema: 'bisim.coverage.1',
+    verdict: verdict ?? 'ok',
+    bindings,
+    seconds,
   };
   const code =
     verdict === undefined
@@ -121,7 +127,8 @@ function caseOf({ covered, verdict }: Covered): ReportCase {
   const { binding, model, problems } = covered;
   const [message] = problems;
   return {
-    group: 'coverage', name: `${binding} on ${model}`,
+    group: 'coverage',
+    name: `${binding} on ${model}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
     ...(message !== undefined && {
       message: message.split('\n')[0]!,
