@@ -1,7 +1,7 @@
 /** `bisim replay BINDING` on the command line. */
 import { buildCommand, type CommandContext } from '@stricli/core';
-import type { ReplayFlags } from '../replay/replayVerb.ts';
-import type { Shard } from '../replay/shares/share.ts';
+import type { ReplayFlags } from './runReplay.ts';
+import type { Shard } from '../replay/shards/shard.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
 import { commandFlags, type CommandFlags } from './command.ts';
@@ -150,8 +150,8 @@ export const replayCommand = buildCommand<Flags, [string], CommandContext>({
   },
   loader: async () => {
     const { runCommand } = await import('./command.ts');
-    const { replayVerb } = await import('../replay/replayVerb.ts');
+    const { runReplay } = await import('./runReplay.ts');
     return (flags: Flags, path: string) =>
-      runCommand('replay', flags, (context) => replayVerb(path, flags, context));
+      runCommand('replay', flags, (context) => runReplay(path, flags, context));
   },
 });

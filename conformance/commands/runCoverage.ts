@@ -6,7 +6,7 @@ import { columns, grouped } from '../report/columns.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
-import type { ReplayFlags, CommandEnvironment } from '../replay/replayVerb.ts';
+import type { ReplayFlags, CommandEnvironment } from './runReplay.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { type Covered, coverBinding } from '../coverage/coverBinding.ts';
 

@@ -6,7 +6,7 @@ import type { StateGraph } from '../graph/graph.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
 import { replayGraph, type ReplayOptions } from '../replay/pure/replayGraph.ts';
 import { runPhases } from '../replay/running/phases.ts';
-import { runningDefaults } from '../replay/shares/share.ts';
+import { runningDefaults } from '../replay/shards/shard.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 
 /** Less than a replay takes, because every surviving mutant pays for it. */

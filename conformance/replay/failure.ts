@@ -143,8 +143,8 @@ export function asking(
 export const extraInitialState =
   'the code starts in a state that is not an initial state of the model';
 
-/** In the bundle, replay is part of the chunks `tasks` and `runShare` (rolldown.config.js). */
-const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/](tasks|runShare)-)/;
+/** In the bundle, replay is part of the chunks `tasks` and `runShard` (rolldown.config.js). */
+const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/](tasks|runShard)-)/;
 
 /** What was thrown, with the frames of the code and its binding, not those of replay. */
 export function errorOf(cause: unknown): NonNullable<FailureReport['error']> {

@@ -16,8 +16,8 @@ import { type TlaValue, isModelValue } from '../value/value.ts';
 import { ValueTable } from '../value/table.ts';
 import { type GraphSettings, type ModelFacts, modelGraph, tlcIfAny } from '../model/modelGraph.ts';
 import { ModelUndecided } from '../model/modelUndecided.ts';
-import { keyOf, packTraces, type PackedTraces } from './shares/packedTraces.ts';
-import type { PackedProbe } from './shares/share.ts';
+import { keyOf, packTraces, type PackedTraces } from './shards/packedTraces.ts';
+import type { PackedProbe } from './shards/shard.ts';
 import { readTraceFiles, type TraceSource } from './traceFiles.ts';
 
 export interface ModelTraces {

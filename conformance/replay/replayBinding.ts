@@ -16,24 +16,24 @@ import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { addUp, relativeTo } from './addUp.ts';
+import { mergeResults, relativeTo } from './mergeResults.ts';
 import { withFalseGuards } from './falseGuards.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';
-import { keepFailures } from './keepFailures.ts';
+import { saveFailures } from './saveFailures.ts';
 import { refuseSimulationIfRefining } from './running/refining.ts';
 import { remoteOf, type Replayable } from './running/remote.ts';
-import { runShares, SharesEnded, unfinished } from './shares/sharePool.ts';
-import type { ReplayMode, Shard, ShareAnswer, ShareJob, ShareSettings } from './shares/share.ts';
-import { runningDefaults } from './shares/share.ts';
+import { runShards, ShardsEnded, unfinished } from './shards/shardPool.ts';
+import type { ReplayMode, Shard, ShardResult, ShardJob, ReplaySettings } from './shards/shard.ts';
+import { runningDefaults } from './shards/shard.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
   /** Default: `edges` for a pure binding; tours, walks and overlaps for a running one. */
   readonly mode?: ReplayMode;
-  readonly coverage?: ShareSettings['coverage'];
+  readonly coverage?: ReplaySettings['coverage'];
   readonly inRow?: number;
   /** Trace files to replay instead of the state graph. */
   readonly traces?: readonly string[];
@@ -104,7 +104,7 @@ class Replay {
   private readonly begun = performance.now();
   private readonly signal: AbortSignal;
   private readonly mode: ReplayMode;
-  private readonly settings: ShareSettings;
+  private readonly settings: ReplaySettings;
   private readonly shard: Shard;
   private readonly timeoutMs: number;
 
@@ -146,7 +146,7 @@ class Replay {
     const key = cachable && this.mode !== 'guided' ? this.key(given) : undefined;
     const known = key === undefined ? undefined : await this.known(cache, key);
     const answers = known ?? (await this.answers(given));
-    const { report, taken } = addUp(answers, {
+    const { report, taken } = mergeResults(answers, {
       bound,
       settings: this.settings,
       shard: this.shard,
@@ -165,7 +165,7 @@ class Replay {
     const why = { cache: this.cache, signal: this.signal, ...(jar !== undefined && { jar }) };
     const told = await withFalseGuards(report, bound.files, why);
     return {
-      report: keepFailures(told, answers, { ...this.options, bound }),
+      report: saveFailures(told, answers, { ...this.options, bound }),
       ...(taken && { taken }),
       ...(model && { graph: model }),
     };
@@ -223,7 +223,7 @@ class Replay {
     ]);
   }
 
-  private async known(cache: Cache, key: string): Promise<ShareAnswer[] | undefined> {
+  private async known(cache: Cache, key: string): Promise<ShardResult[] | undefined> {
     const bytes = await cache.get(key);
     return bytes === undefined ? undefined : unpacked(bytes);
   }
@@ -249,11 +249,11 @@ class Replay {
     return { parallel, subjects: Math.floor(subjects / parallel) };
   }
 
-  private async answers({ facts, model, traces, guided }: Given): Promise<ShareAnswer[]> {
+  private async answers({ facts, model, traces, guided }: Given): Promise<ShardResult[]> {
     const { bound, settings, shard, options } = this;
     const { parallel, subjects } = this.threads();
     const graph = model === undefined ? undefined : encodeGraph(model.graph, { effort: 'fast' });
-    const jobs = Array.from({ length: parallel }, (_, i): ShareJob => ({
+    const jobs = Array.from({ length: parallel }, (_, i): ShardJob => ({
       path: bound.path,
       transpiled: cacheFolder('transpiled'),
       settings,
@@ -278,9 +278,9 @@ class Replay {
     };
     try {
       const pool = { signal, timeoutMs: left, onProgress, binding: bound.binding };
-      return await runShares(jobs, { ...pool, ...(options.here && { here: true }) });
+      return await runShards(jobs, { ...pool, ...(options.here && { here: true }) });
     } catch (error) {
-      if (!(error instanceof SharesEnded)) throw error;
+      if (!(error instanceof ShardsEnded)) throw error;
       const reason = signal.aborted
         ? 'interrupted'
         : `the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`;
@@ -333,7 +333,7 @@ function traceFlags(
 }
 
 /** Answers that passed, with their coverage as base64. */
-function packed(answers: readonly ShareAnswer[]): Buffer {
+function packed(answers: readonly ShardResult[]): Buffer {
   const plain = answers.map(({ taken, ...rest }) => ({
     ...rest,
     ...(taken && { taken: Buffer.from(taken).toString('base64') }),
@@ -341,9 +341,9 @@ function packed(answers: readonly ShareAnswer[]): Buffer {
   return Buffer.from(JSON.stringify(plain));
 }
 
-function unpacked(bytes: Buffer): ShareAnswer[] | undefined {
+function unpacked(bytes: Buffer): ShardResult[] | undefined {
   try {
-    const plain = JSON.parse(bytes.toString('utf8')) as (Omit<ShareAnswer, 'taken'> & {
+    const plain = JSON.parse(bytes.toString('utf8')) as (Omit<ShardResult, 'taken'> & {
       taken?: string;
     })[];
     return plain.map(({ taken, ...rest }) => ({

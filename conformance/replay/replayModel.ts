@@ -15,7 +15,7 @@ import { byCause } from './causes.ts';
 import type { Failure } from './failure.ts';
 import { shownFailure } from './shownFailure.ts';
 import { spoil } from './spoiltGraph.ts';
-import type { KnownBadCase } from './knownBadCase.ts';
+import type { NegativeControl } from './negativeControls.ts';
 
 const shownMax = 5;
 
@@ -28,7 +28,7 @@ export interface Replayed {
   readonly actions: ModelReport['actions'];
   readonly problems: readonly string[];
   readonly warnings?: readonly string[];
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   readonly shown: readonly ShownBehaviour[];
 }
 
@@ -103,14 +103,14 @@ export function knownBadCases(
   model: string,
   { graph, binding }: Pick<Setting, 'graph' | 'binding'>,
   options: ReplayOptions,
-): KnownBadCase[] {
+): NegativeControl[] {
   const { ignored, hidden } = binding;
   const decodes = binding.decode !== undefined;
   const spoilt = spoil(graph, { ignored, hidden, decodes, boundedLeaves: options.boundedLeaves });
   if (spoilt === undefined) return [];
   // A graph that has lost its only edge is to be rejected for what the code does, not for being empty.
   const given = { ...options, stopAfter: 1, mayStandStill: true };
-  const caseOf = (bad: StateGraph | undefined, what: string): KnownBadCase[] => {
+  const caseOf = (bad: StateGraph | undefined, what: string): NegativeControl[] => {
     if (bad === undefined) return [];
     const rejected = replayGraph(bad, binding, given).verdict === 'violation';
     return [{ check: 'replay', what: `${model} ${what}`, rejected }];

@@ -13,7 +13,7 @@ import { requireFile } from '../model/specFiles.ts';
 import { savedText, unpackedFile } from '../sources/savedText.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { ValueTable } from '../value/table.ts';
-import { type KeptFacts, keptFacts } from './keptTrace.ts';
+import { type KeptFacts, keptFacts } from './savedFailure.ts';
 
 /** The path of a trace file, or the text of an ITF trace. */
 export type TraceSource = string | { readonly itf: string };

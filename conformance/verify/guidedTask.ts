@@ -5,8 +5,8 @@ import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
 import { failuresOf, type Replayed } from '../replay/replayModel.ts';
-import { runningDefaults, type ShareAnswer, type ShareJob } from '../replay/shares/share.ts';
-import { runShares, SharesEnded, unfinished } from '../replay/shares/sharePool.ts';
+import { runningDefaults, type ShardResult, type ShardJob } from '../replay/shards/shard.ts';
+import { runShards, ShardsEnded, unfinished } from '../replay/shards/shardPool.ts';
 import { guidedSummary, untakenActions } from '../report/guidedText.ts';
 import type { GuidedCoverage } from '../report/schemas/guidedCoverage.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
@@ -26,7 +26,7 @@ export interface Walked extends Replayed {
   readonly coverage?: GuidedCoverage;
 }
 
-async function answerOf({ model, context, tools }: Work): Promise<ShareAnswer> {
+async function answerOf({ model, context, tools }: Work): Promise<ShardResult> {
   const { path } = model.binding!;
   const { libraries: libraryPaths, transpiled, seed, cache, limits, tlc } = context;
   const guided = await guidedModel(
@@ -35,7 +35,7 @@ async function answerOf({ model, context, tools }: Work): Promise<ShareAnswer> {
   );
   const { offers, maxFailures, coverage, inRow } = runningDefaults;
   const budget = walkLimits(model.row.guided ?? {});
-  const job: ShareJob = {
+  const job: ShardJob = {
     path,
     transpiled,
     settings: { mode: 'guided', seed, offers, maxFailures, coverage, inRow, ...budget },
@@ -47,10 +47,10 @@ async function answerOf({ model, context, tools }: Work): Promise<ShareAnswer> {
   const onProgress = (_share: number, steps: number): void => tools.detail(`${steps} steps`);
   const binding = await loadAnyBinding(path, transpiled);
   try {
-    const [answer] = await runShares([job], { ...tools, timeoutMs, onProgress, binding });
+    const [answer] = await runShards([job], { ...tools, timeoutMs, onProgress, binding });
     return answer!;
   } catch (error) {
-    if (!(error instanceof SharesEnded)) throw error;
+    if (!(error instanceof ShardsEnded)) throw error;
     return unfinished(`the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`);
   }
 }

@@ -15,7 +15,7 @@ import type { BehaviourOptions } from '../replay/pure/behaviours.ts';
 import { closing } from '../replay/running/closing.ts';
 import { type PathResult, runPath } from '../replay/running/pathRun.ts';
 import { refuseSimulationIfRefining } from '../replay/running/refining.ts';
-import { World } from '../replay/running/world.ts';
+import { RunningContext } from '../replay/running/runningContext.ts';
 import type { ShownHistory } from '../report/reportPage.ts';
 import { judgedSimulation } from '../model/simulation.ts';
 import { simulate } from '../spec/graphOf.ts';
@@ -27,7 +27,7 @@ import { tlcOptions } from '../model/exploration.ts';
 import type { Model } from '../model/project.ts';
 import type { Setting } from '../replay/replayModel.ts';
 import { replayOptions } from '../replay/replayModel.ts';
-import type { KnownBadCase } from '../replay/knownBadCase.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 
 export interface Histories {
@@ -38,7 +38,7 @@ export interface Histories {
   readonly operations: number;
   readonly seconds: number;
   readonly problems: readonly string[];
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   /** Timelines of the violations. */
   readonly shown: readonly ShownHistory[];
   /** Of TLC and SANY, where TLC made the behaviours. */
@@ -72,7 +72,7 @@ export async function historiesOf(
   const checking = new Checking(model, options);
   const begun = performance.now();
   if (isRunning(binding)) {
-    const world = new World(graph, binding, { ...given, offers: false });
+    const world = new RunningContext(graph, binding, { ...given, offers: false });
     await closing(binding, () => checking.takeAll(tours, (path) => runPath(world, path)));
   } else {
     const runner = new BehaviourRunner(graph, binding, given);
@@ -130,7 +130,7 @@ function runnerOf(
     constants[name] = values.value(values.parse(text));
   }
   if (isRunning(binding)) {
-    const world = new World(lineOf(first), binding, { ...given, constants });
+    const world = new RunningContext(lineOf(first), binding, { ...given, constants });
     return (trace) => {
       const edges = Int32Array.from({ length: trace.length - 1 }, (_, i) => i);
       return runPath(world.onTrace(trace), { start: 0, edges });
@@ -233,7 +233,7 @@ class Checking {
   }
 
   // The first read of a real history, told to have seen what nobody wrote.
-  private knownBad(): KnownBadCase[] {
+  private knownBad(): NegativeControl[] {
     if (this.readable === undefined) return [];
     const at = this.readable.findIndex(isRead);
     const spoilt = this.readable.map((operation, index) =>

@@ -11,7 +11,7 @@ import { hashParts } from '../sources/contentHash.ts';
 import { runTlc } from '../tlc/run.ts';
 import { graphReader } from '../model/surroundings.ts';
 import type { TaskResult } from './task.ts';
-import type { KnownBadCase } from '../replay/knownBadCase.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';
 import { writeFileSync } from 'node:fs';
@@ -43,7 +43,7 @@ export async function runKnownBad(context: RunContext, tools: TaskTools): Promis
   const knownBad = [staleRead()];
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReader()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  let rejected = (await cache.getJson(key)) as KnownBadCase[] | undefined;
+  let rejected = (await cache.getJson(key)) as NegativeControl[] | undefined;
   if (rejected === undefined) {
     rejected = [];
     for (const one of cases) rejected.push(await rejects(one, context, tools));
@@ -58,7 +58,7 @@ async function rejects(
   { line, kind }: (typeof cases)[number],
   context: RunContext,
   tools: TaskTools,
-): Promise<KnownBadCase> {
+): Promise<NegativeControl> {
   const folder = join(context.temporary, 'known-bad');
   makeFolder(folder);
   const module = join(folder, 'BisimKnownBad.tla');
@@ -78,7 +78,7 @@ async function rejects(
 }
 
 /** A read that began after a write had ended, and did not see it. */
-function staleRead(): KnownBadCase {
+function staleRead(): NegativeControl {
   const put: Operation = {
     process: 1,
     op: 'put',

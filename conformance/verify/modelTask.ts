@@ -27,7 +27,7 @@ import { replay } from '../replay/replayModel.ts';
 import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { ModelTask, TaskResult } from './task.ts';
-import type { KnownBadCase } from '../replay/knownBadCase.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import { noPictures, nothing } from './task.ts';
 
@@ -232,7 +232,7 @@ async function kept(
   return { result, cached: false };
 }
 
-function casesOf(result: OnCode | undefined): KnownBadCase[] {
+function casesOf(result: OnCode | undefined): NegativeControl[] {
   return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
 }
 

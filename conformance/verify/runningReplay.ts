@@ -10,8 +10,8 @@ import { EdgeCoverage } from '../replay/coverage.ts';
 import { failuresOf, type Replayed, type Setting } from '../replay/replayModel.ts';
 import { remoteOf } from '../replay/running/remote.ts';
 import { emptyFailure } from '../replay/running/replayRunning.ts';
-import { runningDefaults, type ShareAnswer, type ShareJob } from '../replay/shares/share.ts';
-import { runShares, SharesEnded, unfinished } from '../replay/shares/sharePool.ts';
+import { runningDefaults, type ShardResult, type ShardJob } from '../replay/shards/shard.ts';
+import { runShards, ShardsEnded, unfinished } from '../replay/shards/shardPool.ts';
 
 export interface RunningSetting extends Omit<Setting, 'binding'> {
   readonly binding: AnyRunningBinding;
@@ -30,12 +30,12 @@ interface Work {
 export async function runningAnswer(
   { graph, facts, binding, path, transpiled }: RunningSetting,
   { model, context, tools, maxFailures = runningDefaults.maxFailures }: Work,
-): Promise<ShareAnswer> {
+): Promise<ShardResult> {
   const { constants, parameterNames, boundedLeaves } = facts;
   const { budgetMs, ...defaults } = runningDefaults;
   const { steps } = model.row;
   const length = steps === undefined ? { budgetMs } : { steps };
-  const job: ShareJob = {
+  const job: ShardJob = {
     path,
     transpiled,
     settings: { ...defaults, ...length, seed: context.seed, maxFailures },
@@ -46,10 +46,10 @@ export async function runningAnswer(
   const { timeoutMs } = context.limits;
   const onProgress = (_share: number, done: number): void => tools.detail(`${done} paths`);
   try {
-    const [answer] = await runShares([job], { ...tools, timeoutMs, onProgress, binding });
+    const [answer] = await runShards([job], { ...tools, timeoutMs, onProgress, binding });
     return answer!;
   } catch (error) {
-    if (!(error instanceof SharesEnded)) throw error;
+    if (!(error instanceof ShardsEnded)) throw error;
     return unfinished(`the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`);
   }
 }

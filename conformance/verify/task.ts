@@ -8,7 +8,7 @@ import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { MutantRow } from '../model/tables.ts';
 import type { Model, Mutant } from '../model/project.ts';
 import type { TaskError } from '../model/runContext.ts';
-import type { KnownBadCase } from '../replay/knownBadCase.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
 
 export interface ModelTask {
   readonly kind: 'model';
@@ -64,7 +64,7 @@ export interface TaskResult {
   readonly models: readonly ModelReport[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   readonly skipped: readonly { readonly what: string; readonly reason: string }[];
   readonly errors: readonly TaskError[];
   /** For the report: graphs, counterexamples, timelines. */

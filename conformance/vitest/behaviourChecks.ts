@@ -10,7 +10,7 @@ import { historyOf, type HistoryEvent } from '../history/operation.ts';
 import { BehaviourRunner, traceOf } from '../replay/pure/behaviours.ts';
 import type { Binding } from '../binding/binding.ts';
 import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
-import { toursOf as sharedTours } from '../replay/shares/paths.ts';
+import { toursOf as sharedTours } from '../replay/shards/paths.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { historyText } from './historyText.ts';
 

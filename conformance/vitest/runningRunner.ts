@@ -1,9 +1,9 @@
 /** Paths of a graph on subjects that run, for the tests of a suite. */
 import { runPath } from '../replay/running/pathRun.ts';
-import type { World } from '../replay/running/world.ts';
+import type { RunningContext } from '../replay/running/runningContext.ts';
 import type { BehaviourRun, RunPath } from './behaviourChecks.ts';
 
-export function runningRunner(world: World<unknown>): RunPath {
+export function runningRunner(world: RunningContext<unknown>): RunPath {
   return async (path): Promise<BehaviourRun> => {
     const { verdict, events, failure } = await runPath(world, path);
     if (failure !== undefined) return { events, failure: failure.text };

@@ -14,10 +14,10 @@ import {
   runPhases,
   tourPhase,
 } from '../replay/running/phases.ts';
-import { World } from '../replay/running/world.ts';
-import { caseRunner } from '../replay/shares/failingCase.ts';
-import { runningDefaults } from '../replay/shares/share.ts';
-import { shrink } from '../replay/shares/shrink.ts';
+import { RunningContext } from '../replay/running/runningContext.ts';
+import { caseRunner } from '../replay/shards/failingCase.ts';
+import { runningDefaults } from '../replay/shards/shard.ts';
+import { shrink } from '../replay/shards/shrink.ts';
 import { toursOf } from './behaviourChecks.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { runningRunner } from './runningRunner.ts';
@@ -41,7 +41,7 @@ export interface RunningSuite {
 export function runningTests(suite: RunningSuite, binding: AnyRunningBinding): void {
   const { graph, options, timeout } = suite;
   const context = contextOf(suite, binding);
-  const world = new World(graph, binding, context.options);
+  const world = new RunningContext(graph, binding, context.options);
   const { coverage } = world;
   const all = options.mode === undefined || options.mode === 'edges';
   const chosen = phases.filter(

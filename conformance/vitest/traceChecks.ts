@@ -6,8 +6,8 @@ import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { fileTraces } from '../replay/modelTraces.ts';
 import { remoteOf } from '../replay/running/remote.ts';
 import type { TraceSource } from '../replay/traceFiles.ts';
-import { runShare } from '../replay/shares/runShare.ts';
-import type { ShareAnswer, ShareSettings } from '../replay/shares/share.ts';
+import { runShard } from '../replay/shards/runShard.ts';
+import type { ShardResult, ReplaySettings } from '../replay/shards/shard.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { ConformanceError } from './conformanceError.ts';
@@ -22,7 +22,7 @@ export interface TraceCheck {
   readonly timeoutMs: number;
 }
 
-const settings: ShareSettings = {
+const settings: ReplaySettings = {
   mode: 'trace',
   coverage: 'edge',
   inRow: 2,
@@ -46,7 +46,7 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
   });
 }
 
-export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ShareAnswer> {
+export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ShardResult> {
   const { binding, files, from, seed = settings.seed, timeoutMs } = o;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
@@ -63,7 +63,7 @@ export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<
     traces,
   };
   const tools = { signal, onProgress: () => undefined };
-  const answer = await runShare({ ...job, ...(probes && { probes }) }, tools, binding);
+  const answer = await runShard({ ...job, ...(probes && { probes }) }, tools, binding);
   const [failed] = answer.failures;
   if (failed !== undefined) throw new ConformanceError(failed.failure.text);
   if (answer.verdict !== 'ok') throw new ConformanceError(answer.reason ?? 'undecided');

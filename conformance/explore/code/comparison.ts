@@ -4,7 +4,7 @@ import { checkBinding, checkView, type CodeView, type Constants } from '../../bi
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { callText } from '../../replay/coverage.ts';
-import { own } from '../../replay/offers.ts';
+import { own } from '../../replay/actionInvoker.ts';
 import { RowReader } from '../../replay/rows.ts';
 import { nearest } from '../../value/rowDifference.ts';
 import { ValueTable } from '../../value/table.ts';

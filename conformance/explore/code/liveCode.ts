@@ -4,7 +4,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { ModelState } from '../../binding/binding.ts';
 import type { Call } from '../../replay/running/calls.ts';
-import { type Housing, LiveSubject } from '../../replay/running/liveSubject.ts';
+import { type InstanceConfig, LiveSubject } from '../../replay/running/liveSubject.ts';
 import type { TlaValue } from '../../value/value.ts';
 import type { Comparison } from './comparison.ts';
 
@@ -36,14 +36,14 @@ export class LiveCode {
   #isClosed = false;
 
   constructor(
-    private readonly housing: Housing<unknown>,
+    private readonly instances: InstanceConfig<unknown>,
     private readonly comparison: Comparison,
   ) {}
 
   async start(initial: ModelState): Promise<Position> {
     await this.#stop();
     this.#requireOpen();
-    this.#live = await LiveSubject.start(this.housing, initial);
+    this.#live = await LiveSubject.start(this.instances, initial);
     const view = await this.#live.observe();
     this.comparison.checkView(view);
     return (this.#position = { initial, row: this.comparison.codeRow(view) });
@@ -52,7 +52,7 @@ export class LiveCode {
   /** Also ends a path that is under way. */
   close(): Promise<void> {
     this.#isClosed = true;
-    this.housing.limit.end();
+    this.instances.limit.end();
     return this.#stop();
   }
 

@@ -4,7 +4,7 @@
 import { refuseArrayState } from '../../binding/binding.ts';
 import type { AnyBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
-import { Offers, Thrown } from '../../replay/offers.ts';
+import { ActionInvoker, Thrown } from '../../replay/actionInvoker.ts';
 import { isChange } from '../../replay/pure/changed.ts';
 import { seal } from '../../replay/pure/seal.ts';
 import { ViewError } from '../../replay/rows.ts';
@@ -39,7 +39,7 @@ export function pureCode(
 
 class PureCode implements CodeSide {
   readonly #comparison: Comparison;
-  readonly #offers: Offers<unknown>;
+  readonly #offers: ActionInvoker<unknown>;
   readonly #numbers = new Map<EdgeLabel, number>();
   readonly #positions = new WeakMap<PathNode, Position>();
 
@@ -49,7 +49,7 @@ class PureCode implements CodeSide {
   ) {
     this.#comparison = new Comparison(binding, signature);
     const { constants } = this.#comparison;
-    this.#offers = new Offers({ ...signature, binding, constants, labels: [] });
+    this.#offers = new ActionInvoker({ ...signature, binding, constants, labels: [] });
   }
 
   at(node: PathNode): Promise<CodeResult> {

@@ -3,7 +3,7 @@
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { callText } from '../../replay/coverage.ts';
-import { Thrown } from '../../replay/offers.ts';
+import { Thrown } from '../../replay/actionInvoker.ts';
 import { AnswerLimit, NoAnswer } from '../../replay/running/answerLimit.ts';
 import { Calls } from '../../replay/running/calls.ts';
 import { closing } from '../../replay/running/closing.ts';

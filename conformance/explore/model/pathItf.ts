@@ -3,7 +3,7 @@
 import { textOf } from '../../engine/tlaValues.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
-import type { KeptFacts } from '../../replay/keptTrace.ts';
+import type { KeptFacts } from '../../replay/savedFailure.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
 import type { TreeNode } from './tree.ts';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { readItf } from '../../graph/traces/itf.ts';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { specFiles } from '../../model/specFiles.ts';
-import { keptFacts } from '../../replay/keptTrace.ts';
+import { keptFacts } from '../../replay/savedFailure.ts';
 import { shownTrace } from '../../report/shownBehaviour.ts';
 import { parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';

@@ -1,7 +1,7 @@
 /** An adapter serves many paths, so a failure may be the effect of state left by earlier ones. */
 import type { FailingCase, Failure } from '../failure.ts';
 import type { Remote } from '../running/remote.ts';
-import type { RunCase } from '../shares/failingCase.ts';
+import type { RunCase } from '../shards/failingCase.ts';
 
 const hint =
   'the failure did not recur in a new process: check that the adapter resets all state at "start"';

@@ -7,7 +7,7 @@ import { withPicked } from '../../spec/parameterNames.ts';
 import type { ValueTable } from '../../value/table.ts';
 import { modelValuesIn } from '../modelTraces.ts';
 import type { Replayable } from '../running/remote.ts';
-import { packTraces, unpackTraces } from '../shares/packedTraces.ts';
+import { packTraces, unpackTraces } from '../shards/packedTraces.ts';
 import { choosesAdvice, PickedLabels } from './pickedLabels.ts';
 import { Replies } from './replies.ts';
 import { StateShape } from './stateShape.ts';

@@ -4,7 +4,7 @@
  */
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../binding/loadBinding.ts';
 import { model as modelValue } from '../../engine/value/value.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import { fingerprintOf, type StepSource, type Visit } from './steppedModel.ts';
 import { type Strategy, uniformStrategy } from './strategy.ts';
 import { type Walker, WalkRun } from './walkRun.ts';
@@ -16,11 +16,14 @@ export async function negativeControls(
   { setting, witness }: WalkRun,
   binding: AnyBinding | AnyRunningBinding,
   o: { readonly offers: boolean; readonly walkerFor: (run: WalkRun) => Walker },
-): Promise<KnownBadCase[]> {
+): Promise<NegativeControl[]> {
   if (witness === undefined) return [];
   const { model, random } = setting;
   const { action } = model.labels[witness.label]!;
-  const rejects = async (what: string, change: (step: Visit) => Visit[]): Promise<KnownBadCase> => {
+  const rejects = async (
+    what: string,
+    change: (step: Visit) => Visit[],
+  ): Promise<NegativeControl> => {
     const source: StepSource = (from) => {
       const successors = model.successors(from);
       const steps = successors.steps.flatMap((step) =>

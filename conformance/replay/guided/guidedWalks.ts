@@ -9,7 +9,7 @@ import type { ReplayOptions } from '../pure/subject.ts';
 import { Random } from '../../runtime/random.ts';
 import { constantsOf } from '../replayModel.ts';
 import { emptyFailure } from '../running/replayRunning.ts';
-import type { ShareAnswer, SharedFailure } from '../shares/share.ts';
+import type { ShardResult, ShardFailure } from '../shards/shard.ts';
 import { negativeControls } from './controls.ts';
 import type { GuidedModel } from './guidedModel.ts';
 import { NoveltyStrategy } from './novelty.ts';
@@ -32,7 +32,7 @@ export interface GuidedOptions extends WalkLimits {
   readonly onProgress?: (steps: number) => void;
 }
 
-export type GuidedAnswer = ShareAnswer & { readonly guided: GuidedCoverage };
+export type GuidedAnswer = ShardResult & { readonly guided: GuidedCoverage };
 
 export async function guidedWalks(
   given: GuidedModel,
@@ -108,7 +108,7 @@ async function walkModel(
     ...(onProgress && { onProgress }),
   });
   const finding = starts.length === 0 ? undefined : await run.run(walkerFor(run));
-  const shrunk = (found: Finding): Promise<SharedFailure> => {
+  const shrunk = (found: Finding): Promise<ShardFailure> => {
     const setting = { model, starts, binding, options, signal };
     return 'failure' in found ? shrinkMismatch(setting, found) : shrinkViolation(setting, found);
   };

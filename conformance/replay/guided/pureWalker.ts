@@ -6,7 +6,7 @@
 import type { AnyBinding } from '../../binding/loadBinding.ts';
 import { Expansion } from '../pure/expansion.ts';
 import { type ReplayOptions, Subject } from '../pure/subject.ts';
-import type { PathEdge } from '../whereabouts.ts';
+import type { PathEdge } from '../failureLocator.ts';
 import { GrowingGraph } from './growingGraph.ts';
 import { pathOf, type State, type Successors, type Visit } from './steppedModel.ts';
 import { type Finding, mismatchIn, valuesMax, type Walker, type WalkRun } from './walkRun.ts';

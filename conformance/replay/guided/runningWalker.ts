@@ -11,7 +11,7 @@ import { Rejected, rejectionOf, type Rejection } from '../running/rejected.ts';
 import { runningFailure } from '../running/runningFailure.ts';
 import { Session } from '../running/session.ts';
 import { stays } from '../running/stays.ts';
-import { type RunningOptions, World } from '../running/world.ts';
+import { type RunningOptions, RunningContext } from '../running/runningContext.ts';
 import { GrowingGraph } from './growingGraph.ts';
 import { isSameState, pathOf, type Successors, type Visit } from './steppedModel.ts';
 import {
@@ -30,29 +30,29 @@ export class RunningWalker implements Walker {
   readonly #run: WalkRun;
   readonly #binding: AnyRunningBinding;
   readonly #options: RunningOptions;
-  #world: World<unknown>;
+  #context: RunningContext<unknown>;
 
   constructor(run: WalkRun, binding: AnyRunningBinding, options: RunningOptions) {
     this.#run = run;
     this.#binding = binding;
     this.#options = options;
-    this.#world = this.#newWorld();
+    this.#context = this.#newContext();
   }
 
   async walk(resume: Visit | undefined): Promise<Finding | undefined> {
-    if (this.#world.graph.values.size > valuesMax) this.#world = this.#newWorld();
-    const world = this.#world;
-    const graph = world.graph as GrowingGraph;
+    if (this.#context.graph.values.size > valuesMax) this.#context = this.#newContext();
+    const context = this.#context;
+    const graph = context.graph as GrowingGraph;
     const { random, starts, signal } = this.#run.setting;
     const [first = random.pick(starts), ...script] = resume === undefined ? [] : pathOf(resume);
-    const end = (): void => world.housing.limit.end();
+    const end = (): void => context.instances.limit.end();
     let session: Session<unknown> | undefined;
     let violation: ModelViolation | undefined;
     let rejection: Rejection | undefined;
     graph.reset();
     signal.addEventListener('abort', end);
     try {
-      session = await Session.start(world, starts.indexOf(first));
+      session = await Session.start(context, starts.indexOf(first));
       violation = await new Walk(this.#run, session, script).run();
     } catch (error) {
       if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.asked);
@@ -61,12 +61,12 @@ export class RunningWalker implements Walker {
       rejection ??= stopped;
       signal.removeEventListener('abort', end);
     }
-    return rejection ? mismatchIn(graph, runningFailure(world, session, rejection)) : violation;
+    return rejection ? mismatchIn(graph, runningFailure(context, session, rejection)) : violation;
   }
 
-  #newWorld(): World<unknown> {
+  #newContext(): RunningContext<unknown> {
     const { model, starts } = this.#run.setting;
-    return new World(new GrowingGraph(model, starts), this.#binding, this.#options);
+    return new RunningContext(new GrowingGraph(model, starts), this.#binding, this.#options);
   }
 }
 
@@ -91,7 +91,7 @@ class Walk {
   constructor(run: WalkRun, session: Session<unknown>, script: Visit[]) {
     this.#run = run;
     this.#session = session;
-    this.#graph = session.world.graph as GrowingGraph;
+    this.#graph = session.context.graph as GrowingGraph;
     this.#script = script;
   }
 
@@ -100,7 +100,7 @@ class Walk {
     await session.begin();
     let violation = this.#begin();
     while (violation === undefined && this.#isWithinBounds()) {
-      if (this.#script.length === 0 && session.world.offers) await session.offer(true);
+      if (this.#script.length === 0 && session.context.offers) await session.offer(true);
       if (run.isOver || !(await this.#step())) break;
       run.steps += 1;
       violation = this.#arrive();
@@ -160,12 +160,12 @@ class Walk {
 
   /** False where the walk ends. */
   async #step(): Promise<boolean> {
-    const { world } = this.#session;
+    const { context } = this.#session;
     const refused = new Set<number>();
     for (;;) {
-      const edges = edgesOf(world, this.#session.nodes, undefined).filter((edge) => {
+      const edges = edgesOf(context, this.#session.nodes, undefined).filter((edge) => {
         const label = this.#graph.edgeLabel[edge]!;
-        return world.call(label).action !== undefined && !refused.has(label);
+        return context.call(label).action !== undefined && !refused.has(label);
       });
       const scripted = this.#script.shift();
       const edge = this.#like(scripted, edges) ?? this.#chosen(edges);
@@ -194,7 +194,7 @@ class Walk {
   async #take(edge: number, firstChoice: number | undefined): Promise<boolean> {
     const [session, graph] = [this.#session, this.#graph];
     const label = graph.edgeLabel[edge]!;
-    const call = session.world.call(label);
+    const call = session.context.call(label);
     const choices = await session.choices(call);
     const order = this.#run.setting.random.shuffled([...choices.keys()]);
     order.sort((a, b) => Number(b === firstChoice) - Number(a === firstChoice));
@@ -224,16 +224,16 @@ class Walk {
   /** Throws unless the refusal only shows that hidden variables have other values. */
   #refused(edge: number): void {
     const [session, graph] = [this.#session, this.#graph];
-    const { world } = session;
+    const { context } = session;
     const label = graph.edgeLabel[edge]!;
-    const unable = session.nodes.filter((node) => edgesOf(world, [node], label).length === 0);
+    const unable = session.nodes.filter((node) => edgesOf(context, [node], label).length === 0);
     if (unable.length > 0) {
       session.nodes = unable;
       return;
     }
     const name = callText(graph, graph.labels[label]!);
     // The report follows the path to the first node, which the edge must continue.
-    const [own = edge] = edgesOf(world, session.nodes.slice(0, 1), label);
+    const [own = edge] = edgesOf(context, session.nodes.slice(0, 1), label);
     throw new Rejected({
       kind: 'missing',
       summary: `the model can do ${name} here, but it is not enabled in the code`,

@@ -9,12 +9,12 @@ import { hashOf } from '../../engine/value/value.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import type { Failure, FailingCase } from '../failure.ts';
 import { failureText } from '../failureText.ts';
-import { failureFacts } from '../keptTrace.ts';
+import { failureFacts } from '../savedFailure.ts';
 import type { ReplayOptions } from '../pure/subject.ts';
 import { RowReader } from '../rows.ts';
-import { caseRunner, traceOfCase } from '../shares/failingCase.ts';
-import type { SharedFailure } from '../shares/share.ts';
-import { Whereabouts } from '../whereabouts.ts';
+import { caseRunner, traceOfCase } from '../shards/failingCase.ts';
+import type { ShardFailure } from '../shards/shard.ts';
+import { FailureLocator } from '../failureLocator.ts';
 import { GrowingGraph } from './growingGraph.ts';
 import { isSameState, pathOf, type SteppedModel, type Visit } from './steppedModel.ts';
 import type { Mismatch, ModelViolation } from './walkRun.ts';
@@ -129,7 +129,7 @@ function withCall(failure: Failure, { action, args }: Failure): Failure {
   return { ...named, text: failureText(named) };
 }
 
-export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise<SharedFailure> {
+export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise<ShardFailure> {
   const { failure: original, path, probe } = found;
   if (path === undefined || o.signal.aborted) return { failure: original };
   const { binding, options } = o;
@@ -172,7 +172,7 @@ export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise
 export async function shrinkViolation(
   o: ShrinkSetting,
   found: ModelViolation,
-): Promise<SharedFailure> {
+): Promise<ShardFailure> {
   const { model } = o;
   const { property, visit } = found;
   const fails: Fails = (path) => {
@@ -191,7 +191,7 @@ export async function shrinkViolation(
     return { edge };
   });
   const { columns } = new RowReader(graph.values, graph.variables);
-  const where = new Whereabouts(graph, o.options.parameterNames, columns);
+  const where = new FailureLocator(graph, o.options.parameterNames, columns);
   const { enabled: _, failing: __, ...place } = where.of(node, edges);
   const summary =
     property === undefined

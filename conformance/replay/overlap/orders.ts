@@ -1,7 +1,7 @@
 /** The orders in which the model can perform a group of overlapping calls. */
 import { edgeSource } from '../../graph/graph.ts';
 import { edgesOf, type Nodes } from '../running/possible.ts';
-import type { World } from '../running/world.ts';
+import type { RunningContext } from '../running/runningContext.ts';
 
 /** What one call of a group reported. */
 export interface Answer {
@@ -35,7 +35,7 @@ type Moves = (
   before: Order['steps'],
 ) => readonly (number | undefined)[];
 
-function search<S>(world: World<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
+function search<S>(context: RunningContext<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
   let orders: Order[] = nodes.map((end) => ({ steps: [], end }));
   const calls = Array.from({ length: size }, (_, call) => call);
   for (let length = 0; length < size; length += 1) {
@@ -45,7 +45,7 @@ function search<S>(world: World<S>, nodes: Nodes, size: number, moves: Moves): O
         .flatMap((call) =>
           moves(call, end, steps).map((edge): Order => {
             if (edge === undefined) return { steps: [...steps, { call }], end };
-            return { steps: [...steps, { call, edge }], end: world.graph.edgeTarget[edge]! };
+            return { steps: [...steps, { call, edge }], end: context.graph.edgeTarget[edge]! };
           }),
         ),
     );
@@ -54,25 +54,29 @@ function search<S>(world: World<S>, nodes: Nodes, size: number, moves: Moves): O
 }
 
 /** Every order of the labels, in which a call is refused exactly where it is disabled. */
-export function modelOrders<S>(world: World<S>, nodes: Nodes, labels: readonly number[]): Order[] {
-  return search(world, nodes, labels.length, (call, node) => {
-    const edges = edgesOf(world, [node], labels[call]);
+export function modelOrders<S>(
+  context: RunningContext<S>,
+  nodes: Nodes,
+  labels: readonly number[],
+): Order[] {
+  return search(context, nodes, labels.length, (call, node) => {
+    const edges = edgesOf(context, [node], labels[call]);
     return edges.length === 0 ? [undefined] : edges;
   });
 }
 
 /** The orders that explain the results of the calls. */
 export function explainingOrders<S>(
-  world: World<S>,
+  context: RunningContext<S>,
   nodes: Nodes,
   answers: readonly Answer[],
 ): Order[] {
-  const actionOf = (call: number): string => world.graph.labels[answers[call]!.label]!.action;
+  const actionOf = (call: number): string => context.graph.labels[answers[call]!.label]!.action;
   const anyTaken = answers.some(({ taken }) => taken);
-  return search(world, nodes, answers.length, (call, node, before) => {
+  return search(context, nodes, answers.length, (call, node, before) => {
     const { label, taken, trust, after } = answers[call]!;
     if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
-    const edges = edgesOf(world, [node], label);
+    const edges = edgesOf(context, [node], label);
     if (taken) {
       // Two calls of one action that both succeed are the classic race, so they get no such excuse.
       const wasPreempted = before.some(
@@ -83,21 +87,21 @@ export function explainingOrders<S>(
     }
     const mayRefuse =
       edges.length === 0 ||
-      world.binding.refines === true ||
+      context.binding.refines === true ||
       // Labels do not say which choices are enabled.
-      world.call(label).choices !== undefined ||
+      context.call(label).choices !== undefined ||
       trust === 'unconfirmed' ||
       (trust !== 'strict' && anyTaken);
-    const silent = edges.filter((edge) => isControlOnly(world, edge));
+    const silent = edges.filter((edge) => isControlOnly(context, edge));
     return mayRefuse ? [undefined, ...silent] : silent;
   });
 }
 
 /** Whether some order passes through a state on the model's bound, whose steps are unknown. */
-export function leavesTheBound<S>(world: World<S>, orders: readonly Order[]): boolean {
-  const { edgeTarget } = world.graph;
+export function leavesTheBound<S>(context: RunningContext<S>, orders: readonly Order[]): boolean {
+  const { edgeTarget } = context.graph;
   return orders.some(({ steps }) =>
-    steps.slice(0, -1).some(({ edge }) => edge !== undefined && world.isLeaf(edgeTarget[edge]!)),
+    steps.slice(0, -1).some(({ edge }) => edge !== undefined && context.isLeaf(edgeTarget[edge]!)),
   );
 }
 
@@ -108,7 +112,7 @@ export function isContested(orders: readonly Order[], call: number): boolean {
   );
 }
 
-function isControlOnly<S>({ graph, reader, width }: World<S>, edge: number): boolean {
+function isControlOnly<S>({ graph, reader, width }: RunningContext<S>, edge: number): boolean {
   const [from, to] = [edgeSource(graph, edge), graph.edgeTarget[edge]!];
   return reader.isControlOnly(graph.states, from * width, to * width);
 }

@@ -8,7 +8,7 @@ import type { Nodes } from '../running/possible.ts';
 import type { Rejection } from '../running/rejected.ts';
 import { runningFailure } from '../running/runningFailure.ts';
 import type { Session } from '../running/session.ts';
-import type { PathEdge } from '../whereabouts.ts';
+import type { PathEdge } from '../failureLocator.ts';
 import { modelOrders, type Order } from './orders.ts';
 import type { OverlapReport } from './overlapReport.ts';
 import type { Gap } from './plan.ts';
@@ -34,13 +34,13 @@ const ordersMax = 6;
 /** The group itself failed. `failing` is omitted, since no sequential path reproduces it. */
 export function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
   const { session, node, nodes, path, calls } = group;
-  const { world } = session;
-  const { failing: _, enabled: __, ...place } = world.where.of(node, path);
+  const { context } = session;
+  const { failing: _, enabled: __, ...place } = context.where.of(node, path);
   const labels = calls.map(({ label }) => label);
-  const orders = modelOrders(world, nodes, labels);
+  const orders = modelOrders(context, nodes, labels);
   const report: FailureReport = {
     ...('row' in problem ? mismatch(group, problem, orders) : thrown(group, problem.rejection)),
-    ...world.where.label(labels[0]!),
+    ...context.where.label(labels[0]!),
     ...place,
     step: path.length + 1,
     overlap: {
@@ -58,18 +58,18 @@ export function followUpFailure<S>(
   rejection: Rejection,
 ): Failure {
   const { session, calls, path: before } = group;
-  const { world } = session;
+  const { context } = session;
   const node = session.nodes[0]!;
   const after = session.pathTo(node);
-  const resumed = after[0] === undefined ? node : edgeSource(world.graph, after[0].edge);
+  const resumed = after[0] === undefined ? node : edgeSource(context.graph, after[0].edge);
   const during = (orders.find(({ end }) => end === resumed) ?? orders[0]!).steps.flatMap(
     ({ call, edge }) => (edge === undefined ? [] : [{ edge, choice: calls[call]!.choice }]),
   );
   const path = [...before, ...during, ...after];
-  const { text: _, ...plain } = runningFailure(world, session, rejection);
+  const { text: _, ...plain } = runningFailure(context, session, rejection);
   const { failing: __, ...report }: FailureReport = {
     ...plain,
-    ...world.where.of(node, path),
+    ...context.where.of(node, path),
     summary: `after ${namesOf(group)} overlapped, ${plain.summary}`,
     step: path.length + 1,
     overlap: overlapOf(group, before.length + 1),
@@ -87,7 +87,7 @@ function mismatch<S>(
   { row, explaining }: Extract<Problem, { row: Int32Array }>,
   all: readonly Order[],
 ): Verdict {
-  const { where } = group.session.world;
+  const { where } = group.session.context;
   const ends = (explaining.length > 0 ? explaining : all).map(({ end }) => where.row(end));
   const what = explaining.length > 0 ? 'reaches this state' : 'gives these results';
   return {
@@ -109,12 +109,12 @@ function thrown<S>(group: Group<S>, { kind, summary, error }: Rejection): Verdic
 }
 
 function namesOf<S>({ session, calls }: Group<S>): string {
-  const names = calls.map(({ label }) => labelText(session.world.graph, label));
+  const names = calls.map(({ label }) => labelText(session.context.graph, label));
   return new Intl.ListFormat('en-GB').format(names);
 }
 
 function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapReport {
-  const { graph, where } = session.world;
+  const { graph, where } = session.context;
   return {
     step,
     calls: calls.map(({ label, choice, result, after }) => ({
@@ -135,7 +135,7 @@ function resultText(result: BegunCall['result']): string {
 }
 
 function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
-  const { graph, where } = session.world;
+  const { graph, where } = session.context;
   const texts = steps.map(({ call, edge }) => {
     const { label, choice } = calls[call]!;
     const name =

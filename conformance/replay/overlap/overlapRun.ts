@@ -7,11 +7,11 @@ import { real } from '../../runtime/realTimers.ts';
 import type { Failure } from '../failure.ts';
 import { Random } from '../../runtime/random.ts';
 import { NoAnswer, RunEnded } from '../running/answerLimit.ts';
-import { asOrigin, describeStrays } from '../running/origins.ts';
+import { asOrigin, describeUncaught } from '../running/origins.ts';
 import { rejectionOf } from '../running/rejected.ts';
 import { runningFailure } from '../running/runningFailure.ts';
 import { Session } from '../running/session.ts';
-import type { World } from '../running/world.ts';
+import type { RunningContext } from '../running/runningContext.ts';
 import { type Answer, explainingOrders, isContested, modelOrders, type Order } from './orders.ts';
 import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
 import type { OverlapCase } from './plan.ts';
@@ -43,11 +43,11 @@ export class OverlapRunner<S> {
   private readonly misses = new Map<number, number>();
 
   constructor(
-    private readonly world: World<S>,
+    private readonly context: RunningContext<S>,
     private readonly policy: Policy<S>,
     private readonly sockets: SocketWatch,
   ) {
-    this.stepper = new Stepper(world);
+    this.stepper = new Stepper(context);
   }
 
   async run(given: OverlapCase): Promise<CaseResult> {
@@ -68,7 +68,7 @@ export class OverlapRunner<S> {
     body: (session: Session<S>) => Promise<CaseResult>,
   ): Promise<CaseResult> {
     const { misses } = this;
-    const { start, edges } = pathTree(this.world.graph).pathTo(node);
+    const { start, edges } = pathTree(this.context.graph).pathTo(node);
     const path = [...edges, ...more];
     if (path.some((edge) => (misses.get(edge) ?? 0) >= missesMax)) return 'skipped';
     const attempt = async (session: Session<S>): Promise<CaseResult | undefined> => {
@@ -81,7 +81,7 @@ export class OverlapRunner<S> {
       }
       return body(session);
     };
-    while (!this.world.ended) {
+    while (!this.context.ended) {
       const result = await asOrigin(() => this.withSubject(start, seed, attempt));
       if (result !== undefined) return result;
     }
@@ -98,9 +98,9 @@ export class OverlapRunner<S> {
     const failed = (error: unknown): CaseResult =>
       error instanceof RunEnded
         ? 'skipped'
-        : runningFailure(this.world, session, rejectionOf(error, session?.asked));
+        : runningFailure(this.context, session, rejectionOf(error, session?.asked));
     try {
-      session = await Session.start(this.world, start, seed);
+      session = await Session.start(this.context, start, seed);
       await session.begin();
       result = await body(session);
     } catch (error) {
@@ -116,7 +116,7 @@ export class OverlapRunner<S> {
   }
 
   private async overlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
-    const { world, stepper } = this;
+    const { context, stepper } = this;
     const planned = this.planned(session, given);
     if (planned === undefined || this.sockets.seen) return 'skipped';
     const { runtime } = session.live;
@@ -127,14 +127,14 @@ export class OverlapRunner<S> {
     const { node, gap } = given;
     const path = session.pathTo(node);
     const group: Group<S> = { session, calls, gap, node, nodes: session.nodes, path };
-    describeStrays((rejection) => groupFailure(group, { rejection }));
+    describeUncaught((rejection) => groupFailure(group, { rejection }));
     const thrown = calls.find((call) => this.isFault(call, calls))?.result;
     if (thrown !== undefined && 'error' in thrown) return this.threw(group, thrown.error);
     if (calls.some(({ result }) => result === undefined)) return 'blocked';
     if (calls.some(({ result }) => 'error' in result!)) return 'threw';
     // A guard before `advance` runs before the other calls have taken effect.
     const answers = calls.map((call) => this.answerOf(call, runtime?.advances === advances));
-    const explaining = explainingOrders(world, session.nodes, answers);
+    const explaining = explainingOrders(context, session.nodes, answers);
     let match: Match;
     try {
       match = await this.matching(session, explaining);
@@ -147,15 +147,15 @@ export class OverlapRunner<S> {
   }
 
   private planned(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
-    const { world, stepper } = this;
-    const labels = edges.map((edge) => world.graph.edgeLabel[edge]!);
+    const { context, stepper } = this;
+    const labels = edges.map((edge) => context.graph.edgeLabel[edge]!);
     const keys = edges.map((edge) => stepper.known.get(edge)!.key);
     const choices = keys.filter((key) => key !== '');
     // A binding may assume that a choice is used once, as when it removes a message.
     const ids = keys.map((key, i) => (this.policy.strict ? `${labels[i]} ${key}` : key));
     if (new Set(ids.filter((_, i) => keys[i] !== '')).size < choices.length) return undefined;
     if (!this.policy.allows(session.nodes, labels)) return undefined;
-    const orders = modelOrders(world, session.nodes, labels);
+    const orders = modelOrders(context, session.nodes, labels);
     return labels.map((label, i) => ({
       label,
       contested: isContested(orders, i),
@@ -168,7 +168,7 @@ export class OverlapRunner<S> {
     if (!contested || this.policy.strict || result.error instanceof RunEnded) return true;
     if (calls.some(isTaken)) return false;
     // Every call lost. Refining code may refuse them all, but it may not deadlock.
-    return this.world.binding.refines !== true || result.error instanceof NoAnswer;
+    return this.context.binding.refines !== true || result.error instanceof NoAnswer;
   }
 
   private threw(group: Group<S>, error: unknown): CaseResult {
@@ -180,11 +180,11 @@ export class OverlapRunner<S> {
     { label, result, immediate, isVoid, after }: BegunCall,
     isTimeStill: boolean,
   ): Answer {
-    const { world } = this;
+    const { context } = this;
     const { answer } = result as { readonly answer: boolean | string };
     const done =
       typeof answer === 'string'
-        ? world.graph.labels.indexOf(world.outcome(world.call(label), answer).label)
+        ? context.graph.labels.indexOf(context.outcome(context.call(label), answer).label)
         : label;
     const confirmed = isVoid === true ? 'void' : 'awaited';
     const trust = immediate || !isTimeStill ? 'unconfirmed' : confirmed;
@@ -198,7 +198,7 @@ export class OverlapRunner<S> {
   private async matching(session: Session<S>, orders: readonly Order[]): Promise<Match> {
     const observe = async (): Promise<Match> => {
       const row = await session.look();
-      return { row, orders: orders.filter(({ end }) => this.world.shows(row, end)) };
+      return { row, orders: orders.filter(({ end }) => this.context.shows(row, end)) };
     };
     let found = await observe();
     if (orders.length === 0 || session.live.runtime?.autoAdvance === true) return found;
@@ -220,7 +220,7 @@ export class OverlapRunner<S> {
     const isIdle = ({ call, edge }: Order['steps'][number]): boolean =>
       edge === undefined && isTaken(calls[call]!);
     if (orders.every(({ steps }) => steps.some(isIdle))) return undefined;
-    describeStrays((rejection) => followUpFailure(group, orders, rejection));
+    describeUncaught((rejection) => followUpFailure(group, orders, rejection));
     // No single edge describes the group, so the session's path starts again after it.
     session.steps.length = 0;
     session.nodes = [...new Set(orders.map(({ end }) => end))];
@@ -233,7 +233,7 @@ export class OverlapRunner<S> {
       const rejection = rejectionOf(error, session.asked);
       // The late effect of one call may turn the result of one legal order into that of another.
       const [shown] = rejection.kind === 'mutated' ? (rejection.rows ?? []) : [];
-      const isLegal = shown && explaining.some(({ end }) => this.world.shows(shown, end));
+      const isLegal = shown && explaining.some(({ end }) => this.context.shows(shown, end));
       if (isLegal && session.steps.length === 0) return undefined;
       return followUpFailure(group, orders, rejection);
     }

@@ -5,7 +5,7 @@
 import { pathTree } from '../../graph/tour.ts';
 import { Random } from '../../runtime/random.ts';
 import { edgesOf } from '../running/possible.ts';
-import type { World } from '../running/world.ts';
+import type { RunningContext } from '../running/runningContext.ts';
 import { isContested, modelOrders } from './orders.ts';
 import type { Policy } from './policy.ts';
 
@@ -45,7 +45,7 @@ export class Plan<S> {
   private readonly random: Random;
 
   constructor(
-    private readonly world: World<S>,
+    private readonly context: RunningContext<S>,
     private readonly policy: Policy<S>,
     seed: number,
   ) {
@@ -65,7 +65,7 @@ export class Plan<S> {
 
   *cases(): Generator<OverlapCase, void, void> {
     const { random } = this;
-    const isSeeded = (this.world.binding.deterministic ?? false) !== false;
+    const isSeeded = (this.context.binding.deterministic ?? false) !== false;
     const seen = new Set<string>();
     for (let round = 0; round < roundsMax; round += 1) {
       for (const pairs of random.shuffled(this.classes)) {
@@ -82,7 +82,7 @@ export class Plan<S> {
 
   /** Pairs of the same actions in states nearer to the start, nearest first. */
   shallower({ node, edges }: Pair): Pair[] {
-    const { depth } = pathTree(this.world.graph);
+    const { depth } = pathTree(this.context.graph);
     const wanted = this.actionsOf(edges);
     return this.classes
       .filter(([first]) => this.actionsOf(first!.edges) === wanted)
@@ -92,18 +92,18 @@ export class Plan<S> {
 
   /** Whether one of the calls can disable another. */
   isContested({ node, edges }: Pair): boolean {
-    const labels = edges.map((edge) => this.world.graph.edgeLabel[edge]!);
-    const orders = modelOrders(this.world, [node], labels);
+    const labels = edges.map((edge) => this.context.graph.edgeLabel[edge]!);
+    const orders = modelOrders(this.context, [node], labels);
     return labels.some((_, call) => isContested(orders, call));
   }
 
   actionsOf(edges: readonly number[]): string {
-    const { labels, edgeLabel } = this.world.graph;
+    const { labels, edgeLabel } = this.context.graph;
     return edges.map((edge) => labels[edgeLabel[edge]!]!.action).join();
   }
 
   private nodes(): number[] {
-    const { order } = pathTree(this.world.graph);
+    const { order } = pathTree(this.context.graph);
     const all = order.length <= shallowNodes + sampledNodes;
     const deep = (): number => shallowNodes + this.random.below(order.length - shallowNodes);
     const places = all
@@ -114,21 +114,21 @@ export class Plan<S> {
 
   /** One edge for each call that can be made: edges of one label differ only by their choice. */
   private startable(node: number): number[] {
-    const { world } = this;
-    const { edgeLabel } = world.graph;
-    return edgesOf(world, [node], undefined).filter((edge, i, edges) => {
+    const { context } = this;
+    const { edgeLabel } = context.graph;
+    return edgesOf(context, [node], undefined).filter((edge, i, edges) => {
       const label = edgeLabel[edge]!;
       if (!this.policy.admits(label)) return false;
       const isFirst = edges.findIndex((other) => edgeLabel[other] === label) === i;
-      return isFirst || world.call(label).choices !== undefined;
+      return isFirst || context.call(label).choices !== undefined;
     });
   }
 
   private allows({ node, edges }: Pair): boolean {
-    const { world } = this;
-    const labels = edges.map((edge) => world.graph.edgeLabel[edge]!);
+    const { context } = this;
+    const labels = edges.map((edge) => context.graph.edgeLabel[edge]!);
     const repeatsChoice = edges.some(
-      (edge, i) => edges.indexOf(edge) < i && world.call(labels[i]!).choices !== undefined,
+      (edge, i) => edges.indexOf(edge) < i && context.call(labels[i]!).choices !== undefined,
     );
     return !repeatsChoice && this.policy.allows([node], labels);
   }
@@ -140,17 +140,18 @@ export class Plan<S> {
   }
 
   private classOf({ node, edges }: Pair): string {
-    const { world, policy } = this;
-    const { edgeLabel, edgeTarget, labels, values, states } = world.graph;
+    const { context, policy } = this;
+    const { edgeLabel, edgeTarget, labels, values, states } = context.graph;
     const [a, b] = edges.map((edge) => edgeLabel[edge]!) as [number, number];
     const others = new Set(labels[b]!.args.map((arg) => values.intern(arg)));
     const shared = labels[a]!.args.map((arg) => others.has(values.intern(arg)));
     const changed = edges.map((edge) =>
-      world.graph.variables.map(
-        (_, i) => states[node * world.width + i] !== states[edgeTarget[edge]! * world.width + i],
+      context.graph.variables.map(
+        (_, i) =>
+          states[node * context.width + i] !== states[edgeTarget[edge]! * context.width + i],
       ),
     );
-    const disables = edgesOf(world, [edgeTarget[edges[0]!]!], b).length === 0;
+    const disables = edgesOf(context, [edgeTarget[edges[0]!]!], b).length === 0;
     const sameCaller = policy.callerOf(a) === policy.callerOf(b);
     return [this.actionsOf(edges), shared, changed, disables, sameCaller].join(';');
   }

@@ -7,7 +7,7 @@ import { edgesOf } from '../running/possible.ts';
 import { changedByRefusing, Rejected } from '../running/rejected.ts';
 import type { Session } from '../running/session.ts';
 import { stays } from '../running/stays.ts';
-import type { World } from '../running/world.ts';
+import type { RunningContext } from '../running/runningContext.ts';
 
 /** What was learned by taking an edge alone. */
 export interface KnownStep {
@@ -28,21 +28,21 @@ export class Stepper<S> {
   steps = 0;
   private readonly wrongChoices = new Set<string>();
 
-  constructor(private readonly world: World<S>) {}
+  constructor(private readonly context: RunningContext<S>) {}
 
   /** A choice is identified by its value, or by its position if it is not a TLA+ value. */
   keyOf(choice: unknown, position: number): string {
     if (choice === undefined) return '';
     try {
-      return String(this.world.graph.values.intern(choice as TlaValue));
+      return String(this.context.graph.values.intern(choice as TlaValue));
     } catch {
       return `#${position}`;
     }
   }
 
   async follow(session: Session<S>, edge: number): Promise<Followed> {
-    const { graph } = this.world;
-    const call = this.world.call(graph.edgeLabel[edge]!);
+    const { graph } = this.context;
+    const call = this.context.call(graph.edgeLabel[edge]!);
     if (call.action === undefined) return 'missed';
     const known = this.known.get(edge)?.key;
     const attempts = (await session.choices(call))
@@ -67,15 +67,15 @@ export class Stepper<S> {
 
   /** Takes random steps, checking each, and tries the disabled actions in between. */
   async wander(session: Session<S>, random: Random, count: number): Promise<void> {
-    const { world } = this;
-    for (let i = 0; i < count && !session.nodes.some((node) => world.isLeaf(node)); i += 1) {
-      if (world.offers && !(await session.offer(false)))
+    const { context } = this;
+    for (let i = 0; i < count && !session.nodes.some((node) => context.isLeaf(node)); i += 1) {
+      if (context.offers && !(await session.offer(false)))
         throw changedByRefusing(await session.look());
       const { nodes } = session;
-      const edges = edgesOf(world, nodes.slice(0, 1), undefined).filter((edge) => {
-        const label = world.graph.edgeLabel[edge]!;
-        const isCertain = nodes.every((node) => edgesOf(world, [node], label).length > 0);
-        return isCertain && world.call(label).action !== undefined;
+      const edges = edgesOf(context, nodes.slice(0, 1), undefined).filter((edge) => {
+        const label = context.graph.edgeLabel[edge]!;
+        const isCertain = nodes.every((node) => edgesOf(context, [node], label).length > 0);
+        return isCertain && context.call(label).action !== undefined;
       });
       if (edges.length === 0) return;
       await this.anyChoice(session, random.pick(edges), random);
@@ -83,8 +83,8 @@ export class Stepper<S> {
   }
 
   private async anyChoice(session: Session<S>, edge: number, random: Random): Promise<void> {
-    const { graph } = this.world;
-    const call = this.world.call(graph.edgeLabel[edge]!);
+    const { graph } = this.context;
+    const call = this.context.call(graph.edgeLabel[edge]!);
     for (const choice of random.shuffled(await session.choices(call)))
       if ((await this.attempt(session, call, choice)) !== undefined) return;
     if (await stays(session, edge)) return;
@@ -109,9 +109,9 @@ export class Stepper<S> {
     this.steps += 1;
     await session.look();
     const done = session.done ?? call;
-    const edges = session.reached(this.world.graph.labels.indexOf(done.label));
+    const edges = session.reached(this.context.graph.labels.indexOf(done.label));
     if (edges.length === 0) session.forbid(done.label, choice, true);
-    if (edges.length === 1) this.world.coverage.cover(edges[0]!);
+    if (edges.length === 1) this.context.coverage.cover(edges[0]!);
     session.moved(edges, done, choice);
     return edges;
   }

@@ -52,7 +52,7 @@ export async function beginTogether<S>(
   for (const { label, find, contested } of planned) {
     for (let i = 0; begun.length > 0 && i < gap.count; i += 1)
       await (gap.unit === 'microtask' ? undefined : new Promise((done) => real.setImmediate(done)));
-    const call = session.world.call(label);
+    const call = session.context.call(label);
     // An earlier call may have consumed the choice or changed its position.
     const offered = session.choices(call);
     const choices = isPromise(offered) ? await offered : offered;

@@ -27,11 +27,11 @@ import {
   type FailureKind,
   type FailureReport,
 } from '../failure.ts';
-import { Offers, Thrown } from '../offers.ts';
+import { ActionInvoker, Thrown } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader, ViewError } from '../rows.ts';
 import { seal } from './seal.ts';
-import { choiceText, Whereabouts } from '../whereabouts.ts';
+import { choiceText, FailureLocator } from '../failureLocator.ts';
 
 export interface BehaviourOptions {
   readonly constants: Constants;
@@ -116,7 +116,7 @@ class Rejected extends Error {
 export class BehaviourRunner<S> {
   private readonly binding: Binding<S>;
   private readonly options: BehaviourOptions;
-  private readonly offers: Offers<S>;
+  private readonly offers: ActionInvoker<S>;
   private readonly numbers = new Map<EdgeLabel, number>();
   private readonly values: ValueTable;
   private readonly variables: readonly string[];
@@ -137,7 +137,7 @@ export class BehaviourRunner<S> {
     this.options = options;
     this.values = like.values;
     this.variables = like.variables;
-    this.offers = new Offers({ ...options, binding, labels: [] });
+    this.offers = new ActionInvoker({ ...options, binding, labels: [] });
     this.reader = new RowReader(like.values, like.variables, binding.hidden);
     this.row = new Int32Array(like.variables.length).fill(-1);
   }
@@ -356,7 +356,7 @@ export class BehaviourRunner<S> {
 
   private failure(trace: Trace, at: number, { rows = [], allowed = [], ...made }: Report): Failure {
     const graph = lineOf(trace);
-    const where = new Whereabouts(graph, this.options.parameterNames, this.reader.columns);
+    const where = new FailureLocator(graph, this.options.parameterNames, this.reader.columns);
     const {
       enabled: _,
       node: __,

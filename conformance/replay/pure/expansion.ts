@@ -8,7 +8,7 @@ import { serialize } from 'node:v8';
 import type { StateGraph } from '../../graph/graph.ts';
 import { labelText } from '../coverage.ts';
 import { asking } from '../failure.ts';
-import { Thrown, type Visit } from '../offers.ts';
+import { Thrown, type Visit } from '../actionInvoker.ts';
 import { seal } from './seal.ts';
 import type { Place, Subject } from './subject.ts';
 

@@ -8,10 +8,10 @@
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
 import { Expansion } from './expansion.ts';
-import { Thrown } from '../offers.ts';
+import { Thrown } from '../actionInvoker.ts';
 import { hasPrivateFields } from './privateFields.ts';
 import type { Place, Subject } from './subject.ts';
-import type { PathEdge } from '../whereabouts.ts';
+import type { PathEdge } from '../failureLocator.ts';
 
 const defaultPairsMax = 5_000_000;
 const progressEvery = 4096;

@@ -10,7 +10,7 @@ import type { Binding, ModelState } from '../../binding/binding.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
 import { Expansion } from './expansion.ts';
 import { type Failure, type FailureCount } from '../failure.ts';
-import { Thrown } from '../offers.ts';
+import { Thrown } from '../actionInvoker.ts';
 import { type Explored, exploreOfPairs } from './pairs.ts';
 import { type ReplayOptions, Subject } from './subject.ts';
 

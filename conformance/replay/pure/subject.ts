@@ -14,10 +14,10 @@ import {
 import { isChange } from './changed.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import { extraInitialState, asking, errorOf, FailureLog, type FailureReport } from '../failure.ts';
-import { Offers, Thrown } from '../offers.ts';
+import { ActionInvoker, Thrown } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader, ViewError } from '../rows.ts';
-import { Whereabouts } from '../whereabouts.ts';
+import { FailureLocator } from '../failureLocator.ts';
 
 /** Options for {@link replayGraph}. */
 export interface ReplayOptions {
@@ -52,11 +52,11 @@ export class Subject<S> {
   readonly graph: StateGraph;
   readonly binding: Binding<S>;
   readonly options: ReplayOptions;
-  readonly offers: Offers<S>;
+  readonly offers: ActionInvoker<S>;
   readonly reader: RowReader;
   readonly coverage: EdgeCoverage;
   readonly log: FailureLog;
-  readonly where: Whereabouts;
+  readonly where: FailureLocator;
   readonly width: number;
   /** By label: 1 where the binding ignores its action. */
   readonly ignored: Uint8Array;
@@ -73,11 +73,11 @@ export class Subject<S> {
     this.width = graph.variables.length;
     const ignored = new Set(binding.ignored);
     this.ignored = Uint8Array.from(graph.labels, ({ action }) => Number(ignored.has(action)));
-    this.offers = new Offers({ binding, labels: graph.labels, parameterNames, constants });
+    this.offers = new ActionInvoker({ binding, labels: graph.labels, parameterNames, constants });
     this.reader = new RowReader(graph.values, graph.variables, binding.hidden);
     this.coverage = new EdgeCoverage(graph, binding.ignored, options.taken);
     this.log = new FailureLog(options.maxFailures ?? 10);
-    this.where = new Whereabouts(graph, parameterNames, this.reader.columns);
+    this.where = new FailureLocator(graph, parameterNames, this.reader.columns);
   }
 
   get stopped(): boolean {

@@ -11,7 +11,7 @@ import type { Failure } from '../failure.ts';
 import { Guide } from '../guide.ts';
 import { Random } from '../../runtime/random.ts';
 import { type ReplayOptions, Subject } from './subject.ts';
-import type { PathEdge } from '../whereabouts.ts';
+import type { PathEdge } from '../failureLocator.ts';
 
 interface WalkGraphOptions extends ReplayOptions {
   readonly seed: number;

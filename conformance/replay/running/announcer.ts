@@ -23,28 +23,28 @@ export function announceStep<S>(
   nodes: Nodes,
   { offers, edge }: PlannedStep,
 ): Nodes | undefined {
-  const { world } = session;
-  const { graph } = world;
-  const remote = remoteOf<S>(world.binding);
+  const { context } = session;
+  const { graph } = context;
+  const remote = remoteOf<S>(context.binding);
   if (remote === undefined) return undefined;
-  const calls = edge < 0 ? [] : world.candidates(edge);
+  const calls = edge < 0 ? [] : context.candidates(edge);
   const call = calls.length === 1 ? calls[0] : undefined;
-  remote.announce(session.live.subject, offers ? disabledCalls(world, nodes) : [], call);
+  remote.announce(session.live.subject, offers ? disabledCalls(context, nodes) : [], call);
   if (call === undefined || session.mayDecline) return undefined;
   const label = graph.edgeLabel[edge]!;
   const edges: number[] = [];
-  for (const other of edgesOf(world, nodes, undefined)) {
+  for (const other of edgesOf(context, nodes, undefined)) {
     if (graph.edgeLabel[other] === label) edges.push(other);
     else if (isOtherOutcome(other)) return undefined;
   }
   const isDetermined =
-    edges.every((other) => world.sameView(graph.edgeTarget[other]!, graph.edgeTarget[edge]!)) &&
-    (nodes.length === 1 || nodes.every((node) => edgesOf(world, [node], label).length > 0));
-  return isDetermined ? targets(world, edges) : undefined;
+    edges.every((other) => context.sameView(graph.edgeTarget[other]!, graph.edgeTarget[edge]!)) &&
+    (nodes.length === 1 || nodes.every((node) => edgesOf(context, [node], label).length > 0));
+  return isDetermined ? targets(context, edges) : undefined;
 
   function isOtherOutcome(other: number): boolean {
     const { action } = graph.labels[graph.edgeLabel[other]!]!;
-    return action !== call!.label.action && world.binding.actions[action] === call!.action;
+    return action !== call!.label.action && context.binding.actions[action] === call!.action;
   }
 }
 
@@ -58,8 +58,10 @@ export class PathAnnouncer<S> {
     private readonly session: Session<S>,
     private readonly path: Path,
   ) {
-    const { world } = session;
-    this.announce(Array.from(world.graph.initial).filter((at) => world.sameView(at, path.start)));
+    const { context } = session;
+    this.announce(
+      Array.from(context.graph.initial).filter((at) => context.sameView(at, path.start)),
+    );
   }
 
   /** To be called once at each position of the path, in order. */
@@ -69,13 +71,13 @@ export class PathAnnouncer<S> {
   }
 
   private announce(from: Nodes): void {
-    const { world } = this.session;
+    const { context } = this.session;
     const isNew = (node: number): boolean =>
-      world.offered[node] !== 1 && !this.offeredNodes.has(node);
+      context.offered[node] !== 1 && !this.offeredNodes.has(node);
     for (let nodes: Nodes | undefined = from; nodes !== undefined;) {
       const at = this.offers.length;
       const offers: boolean =
-        world.offers && nodes.some(isNew) && !nodes.some((node) => world.isLeaf(node));
+        context.offers && nodes.some(isNew) && !nodes.some((node) => context.isLeaf(node));
       if (offers) for (const node of nodes) this.offeredNodes.add(node);
       this.offers.push(offers);
       nodes = announceStep(this.session, nodes, { offers, edge: this.path.edges[at] ?? -1 });

@@ -7,7 +7,7 @@
  */
 // Not the globals, which a subject may replace with fake timers.
 import { clearInterval, setInterval } from 'node:timers';
-import type { During } from '../offers.ts';
+import type { During } from '../actionInvoker.ts';
 
 export type Awaitable<T> = T | PromiseLike<T>;
 

@@ -5,7 +5,7 @@
 import type { EdgeLabel } from '../../graph/graph.ts';
 import type { ActionArguments, Constants } from '../../binding/binding.ts';
 import { BindingError } from '../../binding/binding.ts';
-import { namedArguments, own } from '../offers.ts';
+import { namedArguments, own } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import type {
   RunningAction,

@@ -2,9 +2,9 @@
 import type { StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { EdgeCoverage } from '../coverage.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import { traceOf } from '../pure/behaviours.ts';
-import { toursOf } from '../shares/paths.ts';
+import { toursOf } from '../shards/paths.ts';
 import { lackingStep, spoiltTrace } from '../spoiltTrace.ts';
 import type { PhaseContext } from './phases.ts';
 import { replayRunning, replayRunningTraces } from './replayRunning.ts';
@@ -15,12 +15,12 @@ const refiningTries = 20;
 export async function runControls(
   context: PhaseContext,
   coverage: EdgeCoverage,
-): Promise<KnownBadCase[]> {
+): Promise<NegativeControl[]> {
   const { graph, binding, settings } = context;
   const { constants, parameterNames, boundedLeaves = false, offers } = context.options;
   const { name, hidden, ignored } = binding;
   const model = { constants, parameterNames, boundedLeaves, seed: settings.seed, maxFailures: 1 };
-  const control = (what: string, { verdict }: { readonly verdict: string }): KnownBadCase => ({
+  const control = (what: string, { verdict }: { readonly verdict: string }): NegativeControl => ({
     check: 'replay',
     what,
     rejected: verdict === 'violation',
@@ -34,7 +34,7 @@ export async function runControls(
     const run = await replayRunning(corrupted, binding, { ...model, paths });
     return [control(`${name} on a model with corrupted states`, run)];
   }
-  const cases: KnownBadCase[] = [];
+  const cases: NegativeControl[] = [];
   const [first] = toursOf(graph, ignored, settings);
   if (first === undefined) return [];
   const trace = spoiltTrace(traceOf(graph, { ...first, edges: first.edges.slice(0, 10) }), hidden);

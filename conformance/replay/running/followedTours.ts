@@ -6,8 +6,8 @@ import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { edgeSource, type StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import { runPath } from './pathRun.ts';
-import { type GraphRun, Lanes, type ReplayRunningOptions } from './replayRunning.ts';
-import { World } from './world.ts';
+import { type GraphRun, ConcurrentRunner, type ReplayRunningOptions } from './replayRunning.ts';
+import { RunningContext } from './runningContext.ts';
 
 const tourLengthMax = 200;
 
@@ -16,16 +16,16 @@ export async function followedTours<S>(
   binding: RunningBinding<S>,
   options: ReplayRunningOptions,
 ): Promise<GraphRun> {
-  const world = new World(graph, binding, options);
-  const frontier = new Frontier(world);
+  const context = new RunningContext(graph, binding, options);
+  const frontier = new Frontier(context);
   // One lane, because each tour depends on what the previous ones reached.
-  const run = new Lanes(world, { ...options, lanes: 1 });
+  const run = new ConcurrentRunner(context, { ...options, lanes: 1 });
   const result = await run.all(frontier.tours(), async (path) => {
-    const ran = await runPath(world, path);
+    const ran = await runPath(context, path);
     frontier.markTried(path.edges.subarray(0, ran.steps + 1));
     return ran;
   });
-  const { coverage } = world;
+  const { coverage } = context;
   const perAction = coverage.actions(Object.keys(options.parameterNames));
   // Leaving a planned path is the purpose of `refines`, and not worth reporting.
   return { ...result, diverged: 0, coverage, perAction };
@@ -34,8 +34,8 @@ export async function followedTours<S>(
 class Frontier<S> {
   private readonly tried: Uint8Array;
 
-  constructor(private readonly world: World<S>) {
-    const { graph, binding } = world;
+  constructor(private readonly context: RunningContext<S>) {
+    const { graph, binding } = context;
     const ignored = graph.labels.map(({ action }) => binding.ignored?.includes(action) === true);
     this.tried = Uint8Array.from(graph.edgeLabel, (label) => Number(ignored[label]));
   }
@@ -46,7 +46,7 @@ class Frontier<S> {
 
   /** Searches breadth-first along the edges taken, again and again until nothing is left to try. */
   *tours(): Generator<Path, void, void> {
-    const { graph, coverage } = this.world;
+    const { graph, coverage } = this.context;
     const visited = new Set<number>();
     for (let found = true; found;) {
       found = false;
@@ -73,14 +73,14 @@ class Frontier<S> {
     let start = node;
     for (let edge = reachedBy.get(start)!; edge >= 0; edge = reachedBy.get(start)!) {
       edges.push(edge);
-      start = edgeSource(this.world.graph, edge);
+      start = edgeSource(this.context.graph, edge);
     }
     return { start, edges: Int32Array.from(edges.reverse()) };
   }
 
   /** The path, then `edge`, then more untried edges in case the code follows them. */
   private extended({ start, edges }: Path, edge: number): Path {
-    const { edgeOffset, edgeTarget } = this.world.graph;
+    const { edgeOffset, edgeTarget } = this.context.graph;
     this.tried[edge] = 1;
     const more = new Set([edge]);
     for (const last of more) {

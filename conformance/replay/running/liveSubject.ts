@@ -4,13 +4,13 @@
  */
 import type { CodeView, Constants, ModelState } from '../../binding/binding.ts';
 import { outcomeOf } from '../../binding/outcome.ts';
-import { type During, Thrown } from '../offers.ts';
+import { type During, Thrown } from '../actionInvoker.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { type AnswerLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { noRuntime, runtimeFor, type SubjectRuntime } from './runtimeFor.ts';
 
-export interface Housing<S> {
+export interface InstanceConfig<S> {
   readonly binding: RunningBinding<S>;
   readonly constants: Constants;
   readonly limit: AnswerLimit;
@@ -21,23 +21,27 @@ export interface Housing<S> {
 const noChoice: readonly unknown[] = [undefined];
 
 export class LiveSubject<S> {
-  private readonly housing: Housing<S>;
+  private readonly instances: InstanceConfig<S>;
   readonly subject: S;
   /** Present if the binding is deterministic. */
   readonly runtime: SubjectRuntime | undefined;
 
-  private constructor(housing: Housing<S>, subject: S, runtime: SubjectRuntime | undefined) {
+  private constructor(
+    instances: InstanceConfig<S>,
+    subject: S,
+    runtime: SubjectRuntime | undefined,
+  ) {
     this.runtime = runtime;
-    this.housing = housing;
+    this.instances = instances;
     this.subject = subject;
   }
 
   static async start<S>(
-    housing: Housing<S>,
+    instances: InstanceConfig<S>,
     initial: ModelState,
-    seed = housing.seed,
+    seed = instances.seed,
   ): Promise<LiveSubject<S>> {
-    const { binding, constants, limit } = housing;
+    const { binding, constants, limit } = instances;
     const runtime = binding.deterministic ? await runtimeFor(binding, seed) : undefined;
     let starting: Awaitable<S> | undefined;
     try {
@@ -45,18 +49,18 @@ export class LiveSubject<S> {
         runtime === undefined
           ? binding.start(constants, initial, noRuntime)
           : runtime.run(() => binding.start(constants, initial, runtime.api));
-      return new LiveSubject(housing, await limit.within('start', starting), runtime);
+      return new LiveSubject(instances, await limit.within('start', starting), runtime);
     } catch (error) {
       runtime?.close();
       const late = error instanceof NoAnswer || error instanceof RunEnded;
-      if (late && isPromise(starting)) stopWhenStarted(housing, starting);
+      if (late && isPromise(starting)) stopWhenStarted(instances, starting);
       throw asThrown('start', error);
     }
   }
 
   observe(): Awaitable<CodeView> {
     const observe = (): Awaitable<CodeView> =>
-      this.ask('observe', () => this.housing.binding.observe(this.subject));
+      this.ask('observe', () => this.instances.binding.observe(this.subject));
     const { runtime } = this;
     // Work that the last action left behind still belongs to that action.
     return runtime === undefined
@@ -69,7 +73,7 @@ export class LiveSubject<S> {
     const { choices } = call;
     if (choices === undefined) return noChoice;
     const given = this.ask('choices', () =>
-      choices(this.subject, call.args, this.housing.constants),
+      choices(this.subject, call.args, this.instances.constants),
     );
     return isPromise(given) ? given.then((each) => [...each]) : [...given];
   }
@@ -80,14 +84,14 @@ export class LiveSubject<S> {
     if (action === undefined) return false;
     const answer = this.ask<unknown>(
       'action',
-      () => action(this.subject, call.args, choice, this.housing.constants),
+      () => action(this.subject, call.args, choice, this.instances.constants),
       choice,
     );
     return isPromise(answer) ? answer.then(told) : told(answer);
   }
 
   async stop(): Promise<void> {
-    const { binding } = this.housing;
+    const { binding } = this.instances;
     try {
       if (binding.stop !== undefined) await this.ask('stop', () => binding.stop?.(this.subject));
     } finally {
@@ -103,7 +107,7 @@ export class LiveSubject<S> {
   private limited<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
     let answer: Awaitable<T>;
     try {
-      answer = this.housing.limit.within(during, call());
+      answer = this.instances.limit.within(during, call());
     } catch (error) {
       throw asThrown(during, error, choice);
     }
@@ -123,7 +127,7 @@ function asThrown(during: During, error: unknown, choice?: unknown): Error {
 }
 
 /** Nobody waits for it any more; it must not run on. */
-function stopWhenStarted<S>({ binding }: Housing<S>, starting: PromiseLike<S>): void {
+function stopWhenStarted<S>({ binding }: InstanceConfig<S>, starting: PromiseLike<S>): void {
   const stopping = async (): Promise<void> => {
     await binding.stop?.(await starting);
   };

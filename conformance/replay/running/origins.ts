@@ -45,7 +45,7 @@ export async function asOrigin<T>(
   return result;
 }
 
-export function describeStrays(describe: NonNullable<Origin['describe']>): void {
+export function describeUncaught(describe: NonNullable<Origin['describe']>): void {
   const origin = currentOrigin();
   if (origin !== undefined) origin.describe = describe;
 }

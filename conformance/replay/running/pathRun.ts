@@ -19,7 +19,7 @@ import { remoteOf } from './remote.ts';
 import { runningFailure } from './runningFailure.ts';
 import { stays } from './stays.ts';
 import { Session } from './session.ts';
-import type { World } from './world.ts';
+import type { RunningContext } from './runningContext.ts';
 
 export interface PathResult {
   /**
@@ -37,8 +37,12 @@ const restartsMax = 100;
 const rowsMax = 20;
 
 /** With a `probe`, the subject is asked for it after the last step. */
-export function runPath<S>(world: World<S>, path: Path, probe?: Probe): Promise<PathResult> {
-  return asOrigin(() => new PathRun(world, path, probe).run());
+export function runPath<S>(
+  context: RunningContext<S>,
+  path: Path,
+  probe?: Probe,
+): Promise<PathResult> {
+  return asOrigin(() => new PathRun(context, path, probe).run());
 }
 
 interface Attempt<S> {
@@ -50,7 +54,7 @@ interface Attempt<S> {
 type Went = 'on' | 'again' | 'diverged';
 
 class PathRun<S> {
-  private readonly world: World<S>;
+  private readonly context: RunningContext<S>;
   private readonly path: Path;
   /** Per step: attempts that were taken and led elsewhere, how often, and what was shown then. */
   private readonly tried = new Map<number, Map<string, number>>();
@@ -62,14 +66,14 @@ class PathRun<S> {
   private careful = -1;
   private announcer: PathAnnouncer<S> | undefined;
 
-  constructor(world: World<S>, path: Path, probe?: Probe) {
-    this.world = world;
+  constructor(context: RunningContext<S>, path: Path, probe?: Probe) {
+    this.context = context;
     this.path = path;
     this.probe = probe;
   }
 
   async run(): Promise<PathResult> {
-    for (let restarts = 0; restarts <= restartsMax && !this.world.ended; restarts += 1) {
+    for (let restarts = 0; restarts <= restartsMax && !this.context.ended; restarts += 1) {
       const result = await this.once();
       if (result !== undefined) return result;
     }
@@ -78,15 +82,15 @@ class PathRun<S> {
 
   /** Undefined: to be run again, on another subject. */
   private async once(): Promise<PathResult | undefined> {
-    const { world, path } = this;
+    const { context, path } = this;
     let session: Session<S> | undefined;
     let rejection: Rejection | undefined;
     let went: Went = 'on';
     try {
-      session = await Session.start(world, path.start);
-      if (remoteOf(world.binding)) this.announcer = new PathAnnouncer(session, path);
+      session = await Session.start(context, path.start);
+      if (remoteOf(context.binding)) this.announcer = new PathAnnouncer(session, path);
       went = await this.begin(session);
-      for (let at = 0; at < path.edges.length && went === 'on' && !world.ended; at += 1) {
+      for (let at = 0; at < path.edges.length && went === 'on' && !context.ended; at += 1) {
         if (!(await this.offered(session, at))) went = 'again';
         else went = await this.step(session, at);
       }
@@ -99,10 +103,10 @@ class PathRun<S> {
     rejection ??= stopped;
     const { steps = [], events = [] } = session ?? {};
     if (rejection !== undefined) {
-      const failure = runningFailure(world, session, rejection);
+      const failure = runningFailure(context, session, rejection);
       return { verdict: 'violation', steps: steps.length, events, failure };
     }
-    if (world.ended) return { verdict: 'unknown', steps: steps.length, events };
+    if (context.ended) return { verdict: 'unknown', steps: steps.length, events };
     if (went === 'again') return undefined;
     return { verdict: went === 'on' ? 'ok' : went, steps: steps.length, events };
   }
@@ -131,14 +135,14 @@ class PathRun<S> {
 
   /** Asks, once a node, for what the model does not allow there; false: to be run again. */
   private async offered(session: Session<S>, at: number): Promise<boolean> {
-    const { world, careful } = this;
+    const { context, careful } = this;
     const { nodes } = session;
     const isDue =
       this.announcer?.offersAt(at) ??
-      (careful === at || nodes.some((node) => world.offered[node] !== 1));
-    if (!world.offers || !isDue) return true;
-    if (nodes.some((node) => world.isLeaf(node))) return true;
-    for (const node of nodes) world.offered[node] = 1;
+      (careful === at || nodes.some((node) => context.offered[node] !== 1));
+    if (!context.offers || !isDue) return true;
+    if (nodes.some((node) => context.isLeaf(node))) return true;
+    for (const node of nodes) context.offered[node] = 1;
     // Observing a remote subject costs nothing, because its state comes with each reply.
     if (await session.offer(careful === at || this.announcer !== undefined)) return true;
     if (careful === at) throw changedByRefusing(await session.look());
@@ -148,9 +152,9 @@ class PathRun<S> {
 
   /** Asks for the probe, with every choice; false: to be run again, for the choices left. */
   private async asked(session: Session<S>): Promise<boolean> {
-    const { world, probe, probed } = this;
+    const { context, probe, probed } = this;
     if (probe === undefined) return true;
-    const call = world.calls.of(probe.label);
+    const call = context.calls.of(probe.label);
     for (const [i, choice] of (await session.choices(call)).entries()) {
       const key = this.keyOf(choice, i);
       if (probed.has(key)) continue;
@@ -160,7 +164,7 @@ class PathRun<S> {
       const isOtherOutcome = session.done?.label.action !== call.label.action;
       const declined = !taken || (isOtherOutcome && probe.allowed.length === 0);
       if (declined && session.isUnchanged()) continue;
-      const allowed = probe.allowed.some((row) => world.reader.equal(shown, row, 0));
+      const allowed = probe.allowed.some((row) => context.reader.equal(shown, row, 0));
       if (!taken || !allowed) session.forbid(session.done?.label ?? call.label, choice, taken);
       probed.add(key);
       return false;
@@ -169,9 +173,9 @@ class PathRun<S> {
   }
 
   private async step(session: Session<S>, at: number): Promise<Went> {
-    const { world, path } = this;
+    const { context, path } = this;
     const edge = path.edges[at]!;
-    const calls = world.candidates(edge);
+    const calls = context.candidates(edge);
     const refused: string[] = [];
     const repeats = calls.length > 1 || session.mayDecline ? 1 : 2;
     const tried = this.tried.get(at) ?? new Map<string, number>();
@@ -181,7 +185,7 @@ class PathRun<S> {
       if ((tried.get(key) ?? 0) >= repeats) continue;
       const answer = session.perform(call, choice);
       if (!(typeof answer === 'boolean' ? answer : await answer)) {
-        refused.push(callText(world.graph, call.label));
+        refused.push(callText(context.graph, call.label));
         continue;
       }
       const went = await this.taken(session, at, attempt);
@@ -197,24 +201,24 @@ class PathRun<S> {
 
   /** Whether the step led where the path does. */
   private async taken(session: Session<S>, at: number, attempt: Attempt<S>): Promise<boolean> {
-    const { world, path } = this;
+    const { context, path } = this;
     const { choice, key } = attempt;
     const call = session.done ?? attempt.call;
     const edge = path.edges[at]!;
     const shown = await session.look();
     const isOther = call !== attempt.call;
     const edges = session.reached(
-      isOther ? world.graph.labels.indexOf(call.label) : world.graph.edgeLabel[edge],
+      isOther ? context.graph.labels.indexOf(call.label) : context.graph.edgeLabel[edge],
     );
     if (edges.includes(edge)) {
-      world.coverage.cover(edge);
-      if (key !== '') world.choices.set(edge, key);
+      context.coverage.cover(edge);
+      if (key !== '') context.choices.set(edge, key);
       session.moved(edges, call, choice);
       return true;
     }
-    if (world.whole && edges.length === 0) session.forbid(call.label, choice, true);
+    if (context.whole && edges.length === 0) session.forbid(call.label, choice, true);
     const [other] = edges;
-    if (other !== undefined && edges.length === 1) world.coverage.cover(other);
+    if (other !== undefined && edges.length === 1) context.coverage.cover(other);
     const rows = this.rows.get(at) ?? [];
     if (rows.length < rowsMax) this.rows.set(at, [...rows, shown.slice()]);
     return false;
@@ -222,13 +226,13 @@ class PathRun<S> {
 
   /** No attempt leads on: the code cannot do it, unless it is where the model could not either. */
   private untaken(session: Session<S>, at: number, refused: readonly string[]): Went {
-    const { world, path } = this;
-    const { graph } = world;
+    const { context, path } = this;
+    const { graph } = context;
     const edge = path.edges[at]!;
     const target = graph.edgeTarget[edge]!;
     const number = graph.edgeLabel[edge]!;
     const label = graph.labels[number]!;
-    if (!allLead(world, session.nodes, { label: number, target })) return 'diverged';
+    if (!allLead(context, session.nodes, { label: number, target })) return 'diverged';
     const rows = this.rows.get(at) ?? [];
     const name = callText(graph, label);
     throw new Rejected({
@@ -261,7 +265,7 @@ class PathRun<S> {
         attempts.push({ call, choice, key: `${number} ${this.keyOf(choice, i)}` });
       });
     }
-    const known = this.world.choices.get(edge);
+    const known = this.context.choices.get(edge);
     const first = attempts.findIndex(({ key }) => key === known);
     if (first > 0) attempts.unshift(...attempts.splice(first, 1));
     return attempts;
@@ -271,7 +275,7 @@ class PathRun<S> {
   private keyOf(choice: unknown, place: number): string {
     if (choice === undefined) return '';
     try {
-      return String(this.world.graph.values.intern(choice as TlaValue));
+      return String(this.context.graph.values.intern(choice as TlaValue));
     } catch {
       return `#${place}`;
     }

@@ -6,10 +6,10 @@ import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Failure } from '../failure.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import { runOverlaps } from '../overlap/overlapPhase.ts';
-import { shardOf, toursOf } from '../shares/paths.ts';
-import type { PhaseCount, Shard, ShareSettings } from '../shares/share.ts';
+import { shardOf, toursOf } from '../shards/paths.ts';
+import type { PhaseCount, Shard, ReplaySettings } from '../shards/shard.ts';
 import { followedTours } from './followedTours.ts';
 import { type GraphRun, replayRunning, type ReplayRunningOptions } from './replayRunning.ts';
 import { walkRunning } from './walkRunning.ts';
@@ -18,7 +18,7 @@ export interface PhaseContext {
   readonly graph: StateGraph;
   readonly binding: AnyRunningBinding;
   readonly options: ReplayRunningOptions;
-  readonly settings: Omit<ShareSettings, 'offers' | 'maxFailures'>;
+  readonly settings: Omit<ReplaySettings, 'offers' | 'maxFailures'>;
   readonly shard: Shard;
 }
 
@@ -28,7 +28,7 @@ export interface PhaseResult extends Pick<
 > {
   readonly coverage?: EdgeCoverage;
   /** Negative controls that the phase ran itself. */
-  readonly knownBad?: readonly KnownBadCase[];
+  readonly knownBad?: readonly NegativeControl[];
   readonly warning?: string | readonly string[];
   /** Why the phase declined to check this subject. */
   readonly skipped?: string;
@@ -38,7 +38,7 @@ export interface Phase {
   /** A singular noun for one of its paths, as in "12 walks". */
   readonly name: string;
   /** The `--mode` that runs this phase alone. */
-  readonly mode?: ShareSettings['mode'];
+  readonly mode?: ReplaySettings['mode'];
   /** The name of its test in vitest. */
   readonly title: string;
   /** Default: the phase runs for every binding. */
@@ -94,7 +94,7 @@ export interface PhasesResult {
   readonly counts: readonly PhaseCount[];
   readonly diverged: number;
   readonly failures: readonly Failure[];
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   readonly warnings: readonly string[];
 }
 

@@ -4,16 +4,20 @@
  */
 import type { Call } from './calls.ts';
 import { remoteOf } from './remote.ts';
-import type { World } from './world.ts';
+import type { RunningContext } from './runningContext.ts';
 
 export type Nodes = readonly number[];
 
-export function initialNodes<S>(world: World<S>, row: Int32Array): Nodes {
-  return Array.from(world.graph.initial).filter((node) => world.shows(row, node));
+export function initialNodes<S>(context: RunningContext<S>, row: Int32Array): Nodes {
+  return Array.from(context.graph.initial).filter((node) => context.shows(row, node));
 }
 
 /** Edges of that label from any of the nodes; all labels where it is undefined. */
-export function edgesOf<S>({ graph }: World<S>, nodes: Nodes, label: number | undefined): number[] {
+export function edgesOf<S>(
+  { graph }: RunningContext<S>,
+  nodes: Nodes,
+  label: number | undefined,
+): number[] {
   const edges: number[] = [];
   for (const node of nodes) {
     const end = graph.edgeOffset[node + 1]!;
@@ -24,20 +28,20 @@ export function edgesOf<S>({ graph }: World<S>, nodes: Nodes, label: number | un
 }
 
 /** The bound calls that the model allows in none of the nodes, which the code must refuse. */
-export function disabledCalls<S>(world: World<S>, nodes: Nodes): Call<S>[] {
-  const { graph } = world;
-  const allowed = new Set(edgesOf(world, nodes, undefined).map((edge) => graph.edgeLabel[edge]));
+export function disabledCalls<S>(context: RunningContext<S>, nodes: Nodes): Call<S>[] {
+  const { graph } = context;
+  const allowed = new Set(edgesOf(context, nodes, undefined).map((edge) => graph.edgeLabel[edge]));
   const disabled: Call<S>[] = [];
-  for (const label of offerable(world, nodes)) {
+  for (const label of offerable(context, nodes)) {
     if (allowed.has(label)) continue;
-    const call = world.call(label);
-    if (call.action !== undefined && !world.isOneCall(call, allowed)) disabled.push(call);
+    const call = context.call(label);
+    if (call.action !== undefined && !context.isOneCall(call, allowed)) disabled.push(call);
   }
   return disabled;
 }
 
 /** An adapter is never offered an argument that may not exist, such as a message never sent. */
-function offerable<S>({ binding, graph }: World<S>, nodes: Nodes): Iterable<number> {
+function offerable<S>({ binding, graph }: RunningContext<S>, nodes: Nodes): Iterable<number> {
   const remote = remoteOf(binding);
   const [first, ...others] = nodes.map((node) => remote?.offerable(node));
   if (first === undefined) return graph.labels.keys();
@@ -45,24 +49,28 @@ function offerable<S>({ binding, graph }: World<S>, nodes: Nodes): Iterable<numb
 }
 
 /** The edges that lead to what is shown. */
-export function matching<S>(world: World<S>, edges: readonly number[], row: Int32Array): number[] {
-  return edges.filter((edge) => world.shows(row, world.graph.edgeTarget[edge]!));
+export function matching<S>(
+  context: RunningContext<S>,
+  edges: readonly number[],
+  row: Int32Array,
+): number[] {
+  return edges.filter((edge) => context.shows(row, context.graph.edgeTarget[edge]!));
 }
 
-export function targets<S>({ graph }: World<S>, edges: readonly number[]): Nodes {
+export function targets<S>({ graph }: RunningContext<S>, edges: readonly number[]): Nodes {
   if (edges.length === 1) return [graph.edgeTarget[edges[0]!]!];
   return [...new Set(edges.map((edge) => graph.edgeTarget[edge]!))].sort((a, b) => a - b);
 }
 
 /** Whether each of the nodes has an edge of that label that leads to what `target` shows. */
 export function allLead<S>(
-  world: World<S>,
+  context: RunningContext<S>,
   nodes: Nodes,
   o: { readonly label: number; readonly target: number },
 ): boolean {
   return nodes.every((node) =>
-    edgesOf(world, [node], o.label).some((edge) =>
-      world.sameView(world.graph.edgeTarget[edge]!, o.target),
+    edgesOf(context, [node], o.label).some((edge) =>
+      context.sameView(context.graph.edgeTarget[edge]!, o.target),
     ),
   );
 }

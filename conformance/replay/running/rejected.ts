@@ -2,7 +2,7 @@
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { AdapterError } from '../exec/adapterError.ts';
 import { errorOf, type FailureKind, type FailureReport } from '../failure.ts';
-import { Thrown } from '../offers.ts';
+import { Thrown } from '../actionInvoker.ts';
 import { NoAnswer } from './answerLimit.ts';
 
 export interface Rejection {

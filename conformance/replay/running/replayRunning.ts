@@ -18,7 +18,7 @@ import { failureText } from '../failureText.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
 import { type PathResult, runPath } from './pathRun.ts';
 import { remoteOf } from './remote.ts';
-import { type RunningOptions, World } from './world.ts';
+import { type RunningOptions, RunningContext } from './runningContext.ts';
 
 export interface ReplayRunningOptions extends RunningOptions {
   /** How many subjects may exist at once. Default: the binding's `subjects`, or 1. */
@@ -62,10 +62,10 @@ export async function replayRunning<S>(
   binding: RunningBinding<S>,
   options: ReplayRunningOptions & { readonly paths: Iterable<Path> },
 ): Promise<GraphRun> {
-  const world = new World(graph, binding, options);
-  const run = new Lanes(world, options);
-  const result = await run.all(options.paths, (path) => runPath(world, path));
-  const { coverage } = world;
+  const context = new RunningContext(graph, binding, options);
+  const run = new ConcurrentRunner(context, options);
+  const result = await run.all(options.paths, (path) => runPath(context, path));
+  const { coverage } = context;
   const perAction = coverage.actions(Object.keys(options.parameterNames));
   return { ...result, coverage, perAction };
 }
@@ -80,13 +80,13 @@ export async function replayRunningTraces<S>(
     readonly probe?: Probe;
   },
 ): Promise<RunningResult> {
-  const world = new World(noGraph(like), binding, options);
-  const run = new Lanes(world, options);
+  const context = new RunningContext(noGraph(like), binding, options);
+  const run = new ConcurrentRunner(context, options);
   return run.all(options.traces, (trace) => {
     const edges = Int32Array.from({ length: Math.max(0, trace.length - 1) }, (_, i) => i);
     return trace.length === 0
       ? Promise.resolve(emptyTrace())
-      : runPath(world.onTrace(trace), { start: 0, edges }, options.probe);
+      : runPath(context.onTrace(trace), { start: 0, edges }, options.probe);
   });
 }
 
@@ -125,8 +125,8 @@ interface Turn {
 }
 
 /** Runs things side by side, each lane one after the other, and adds up what came of them. */
-export class Lanes<S> {
-  private readonly world: World<S>;
+export class ConcurrentRunner<S> {
+  private readonly context: RunningContext<S>;
   private readonly options: ReplayRunningOptions;
   private readonly failed: FailedPath[] = [];
   private readonly histories: (readonly HistoryEvent[])[] = [];
@@ -135,8 +135,8 @@ export class Lanes<S> {
   private diverged = 0;
   private undecided = 0;
 
-  constructor(world: World<S>, options: ReplayRunningOptions) {
-    this.world = world;
+  constructor(context: RunningContext<S>, options: ReplayRunningOptions) {
+    this.context = context;
     this.options = options;
   }
 
@@ -145,15 +145,15 @@ export class Lanes<S> {
   }
 
   get lanes(): number {
-    return this.options.lanes ?? this.world.binding.subjects ?? 1;
+    return this.options.lanes ?? this.context.binding.subjects ?? 1;
   }
 
   /** A subject that timed out may still be running, so a sole lane cannot start another. */
   private isOver(pending: readonly Failure[] = []): boolean {
     const { maxFailures = maxFailuresDefault } = this.options;
     const failures = [...this.failed.map(({ failure }) => failure), ...pending];
-    if (this.world.ended || failures.length >= maxFailures) return true;
-    if (failures.length > 0 && remoteOf(this.world.binding)?.isBroken === true) return true;
+    if (this.context.ended || failures.length >= maxFailures) return true;
+    if (failures.length > 0 && remoteOf(this.context.binding)?.isBroken === true) return true;
     return this.lanes === 1 && failures.some(({ kind }) => kind === 'no-answer');
   }
 
@@ -201,7 +201,7 @@ export class Lanes<S> {
   private async within(work: () => Promise<void>): Promise<RunningResult> {
     const begun = performance.now();
     const { signal } = this.options;
-    const { limit } = this.world.housing;
+    const { limit } = this.context.instances;
     const end = (): void => limit.end();
     signal?.addEventListener('abort', end, { once: true });
     try {
@@ -236,7 +236,7 @@ export class Lanes<S> {
 
   private result(seconds: number): RunningResult {
     const { paths, steps, diverged, histories } = this;
-    const none = paths === 0 && !this.world.ended;
+    const none = paths === 0 && !this.context.ended;
     const failed = none
       ? [{ number: 0, failure: emptyFailure('there is no path to run') }]
       : this.failed.sort((a, b) => a.number - b.number);
@@ -254,7 +254,7 @@ export class Lanes<S> {
   }
 
   private reason(): string | undefined {
-    if (this.world.ended) return `the run was stopped after ${this.paths} paths`;
+    if (this.context.ended) return `the run was stopped after ${this.paths} paths`;
     if (this.undecided > 0)
       return `${this.undecided} paths could not be followed within the restart limit`;
     return undefined;

@@ -6,10 +6,10 @@ import { failureText } from '../failureText.ts';
 import { edgesOf } from './possible.ts';
 import type { Rejection } from './rejected.ts';
 import type { Session } from './session.ts';
-import type { World } from './world.ts';
+import type { RunningContext } from './runningContext.ts';
 
 export function runningFailure<S>(
-  world: World<S>,
+  context: RunningContext<S>,
   session: Session<S> | undefined,
   rejection: Rejection,
 ): Failure {
@@ -17,10 +17,10 @@ export function runningFailure<S>(
   const report: FailureReport = {
     kind,
     summary,
-    ...(label !== undefined && asked(world, label)),
-    ...(choice !== undefined && { choice: world.where.choice(choice) }),
-    ...failing(world, place(world, session), rejection),
-    ...compared(world, session, rejection),
+    ...(label !== undefined && asked(context, label)),
+    ...(choice !== undefined && { choice: context.where.choice(choice) }),
+    ...failing(context, place(context, session), rejection),
+    ...compared(context, session, rejection),
     ...(refused !== undefined && { refused }),
     ...(error !== undefined && { error }),
   };
@@ -28,7 +28,7 @@ export function runningFailure<S>(
 }
 
 function asked<S>(
-  { graph, options }: World<S>,
+  { graph, options }: RunningContext<S>,
   label: EdgeLabel,
 ): { action: string; args: NamedArgument[] } {
   const { action, args } = label;
@@ -38,43 +38,46 @@ function asked<S>(
   return { action, args: args.map((value, i) => ({ name: names[i] ?? '?', value: text(value) })) };
 }
 
-function place<S>(world: World<S>, session: Session<S> | undefined): Partial<FailureReport> {
+function place<S>(
+  context: RunningContext<S>,
+  session: Session<S> | undefined,
+): Partial<FailureReport> {
   const [node] = session?.nodes ?? [];
   if (session === undefined || node === undefined) return {};
-  const { enabled: _, ...where } = world.where.of(node, session.pathTo(node));
+  const { enabled: _, ...where } = context.where.of(node, session.pathTo(node));
   const step = session.steps.length + 1;
-  return { step, ...where, ...(world.whole && { enabled: enabled(world, session.nodes) }) };
+  return { step, ...where, ...(context.whole && { enabled: enabled(context, session.nodes) }) };
 }
 
 /** The case with what was asked for at its end; of no use where the graph is that of one trace. */
 function failing<S>(
-  world: World<S>,
+  context: RunningContext<S>,
   where: Partial<FailureReport>,
   { edge, label }: Rejection,
 ): Partial<FailureReport> {
-  if (!world.whole) {
+  if (!context.whole) {
     const { failing: _, ...rest } = where;
     return rest;
   }
-  const probe = label === undefined ? -1 : world.graph.labels.indexOf(label);
+  const probe = label === undefined ? -1 : context.graph.labels.indexOf(label);
   if (edge !== undefined) return asking(where, { edge });
   return probe < 0 ? where : asking(where, { probe });
 }
 
-function enabled<S>(world: World<S>, nodes: readonly number[]): string[] {
-  const { graph } = world;
-  const labels = new Set(edgesOf(world, nodes, undefined).map((edge) => graph.edgeLabel[edge]!));
+function enabled<S>(context: RunningContext<S>, nodes: readonly number[]): string[] {
+  const { graph } = context;
+  const labels = new Set(edgesOf(context, nodes, undefined).map((edge) => graph.edgeLabel[edge]!));
   return [...labels].map((label) => labelText(graph, label));
 }
 
 type Compared = Pick<FailureReport, 'after' | 'differences' | 'comparedWith' | 'alike'>;
 
 function compared<S>(
-  world: World<S>,
+  context: RunningContext<S>,
   session: Session<S> | undefined,
   { kind, label, rows = [], expected }: Rejection,
 ): Compared {
-  const { where, graph } = world;
+  const { where, graph } = context;
   if (expected !== undefined) {
     const target = where.row(expected);
     const near = rows[where.nearest(target, rows)];
@@ -89,7 +92,7 @@ function compared<S>(
   const [row] = rows;
   if (row === undefined || session === undefined) return { differences: [] };
   const number = label === undefined ? -1 : graph.labels.indexOf(label);
-  const same = number < 0 ? [] : edgesOf(world, session.nodes, number);
+  const same = number < 0 ? [] : edgesOf(context, session.nodes, number);
   const successors = same.map((edge) => where.row(graph.edgeTarget[edge]!));
   const near = successors[where.nearest(row, successors)];
   return {
@@ -97,16 +100,16 @@ function compared<S>(
     differences: where.differences(row, near ?? session.row),
     comparedWith:
       near === undefined ? 'the state before the step' : 'the nearest of its successors',
-    alike: alike(world, session, row).filter(
+    alike: alike(context, session, row).filter(
       (name) => label === undefined || name !== callText(graph, label),
     ),
   };
 }
 
 /** Steps of the model that lead to the very state the code showed. */
-function alike<S>(world: World<S>, session: Session<S>, row: Int32Array): string[] {
-  const { graph } = world;
-  const edges = edgesOf(world, session.nodes, undefined);
-  const leading = edges.filter((edge) => world.shows(row, graph.edgeTarget[edge]!));
+function alike<S>(context: RunningContext<S>, session: Session<S>, row: Int32Array): string[] {
+  const { graph } = context;
+  const edges = edgesOf(context, session.nodes, undefined);
+  const leading = edges.filter((edge) => context.shows(row, graph.edgeTarget[edge]!));
   return [...new Set(leading.map((edge) => labelText(graph, graph.edgeLabel[edge]!)))];
 }

@@ -6,20 +6,20 @@ import { type EdgeLabel, edgeSource } from '../../graph/graph.ts';
 import type { HistoryEvent } from '../../history/operation.ts';
 import { checkView } from '../../binding/binding.ts';
 import { callText } from '../coverage.ts';
-import { Thrown } from '../offers.ts';
+import { Thrown } from '../actionInvoker.ts';
 import { ViewError } from '../rows.ts';
-import type { PathEdge } from '../whereabouts.ts';
+import type { PathEdge } from '../failureLocator.ts';
 import { type Awaitable, isPromise } from './answerLimit.ts';
 import type { Call } from './calls.ts';
 import { LiveSubject } from './liveSubject.ts';
 import { currentOrigin } from './origins.ts';
 import { disabledCalls, edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
 import { Rejected } from './rejected.ts';
-import type { World } from './world.ts';
+import type { RunningContext } from './runningContext.ts';
 import { extraInitialState } from '../failure.ts';
 
 export class Session<S> {
-  readonly world: World<S>;
+  readonly context: RunningContext<S>;
   /** Per step: the edges it can have been, and its choice. */
   readonly steps: { readonly edges: readonly number[]; readonly choice: unknown }[] = [];
   readonly events: HistoryEvent[] = [];
@@ -35,18 +35,22 @@ export class Session<S> {
   readonly live: LiveSubject<S>;
   private readonly shown: Int32Array;
 
-  private constructor(world: World<S>, live: LiveSubject<S>) {
-    this.world = world;
+  private constructor(context: RunningContext<S>, live: LiveSubject<S>) {
+    this.context = context;
     this.live = live;
-    this.row = new Int32Array(world.width).fill(-1);
-    this.shown = new Int32Array(world.width).fill(-1);
+    this.row = new Int32Array(context.width).fill(-1);
+    this.shown = new Int32Array(context.width).fill(-1);
   }
 
   /** Starts a subject, which must show an initial state; `initial` is the one that is wanted. */
-  static async start<S>(world: World<S>, initial: number, seed?: number): Promise<Session<S>> {
+  static async start<S>(
+    context: RunningContext<S>,
+    initial: number,
+    seed?: number,
+  ): Promise<Session<S>> {
     const origin = currentOrigin();
-    const live = await LiveSubject.start(world.housing, world.state(initial), seed);
-    const session = new Session(world, live);
+    const live = await LiveSubject.start(context.instances, context.state(initial), seed);
+    const session = new Session(context, live);
     session.first = initial;
     if (origin !== undefined) origin.session = session;
     return session;
@@ -54,13 +58,13 @@ export class Session<S> {
 
   /** Compares the initial state; to be called once, before any step. */
   async begin(): Promise<void> {
-    const { world, live } = this;
+    const { context, live } = this;
     const observed = live.observe();
     const view = isPromise(observed) ? await observed : observed;
-    checkView(world.binding, world.graph.variables, view);
+    checkView(context.binding, context.graph.variables, view);
     this.read(view);
     this.row.set(this.shown);
-    this.nodes = initialNodes(world, this.row);
+    this.nodes = initialNodes(context, this.row);
     if (this.nodes.length > 0) return;
     throw new Rejected({
       kind: 'init',
@@ -84,7 +88,7 @@ export class Session<S> {
   }
 
   private isTaken(call: Call<S>, answer: boolean | string): boolean {
-    this.done = typeof answer === 'string' ? this.world.outcome(call, answer) : call;
+    this.done = typeof answer === 'string' ? this.context.outcome(call, answer) : call;
     return answer !== false;
   }
 
@@ -99,14 +103,14 @@ export class Session<S> {
   moved(edges: readonly number[], call: Call<S>, choice: unknown): void {
     this.asked = undefined;
     this.row.set(this.shown);
-    this.nodes = targets(this.world, edges);
+    this.nodes = targets(this.context, edges);
     this.steps.push({ edges, choice });
     this.record(call, choice);
   }
 
   /** One path of the model that agrees with all that was seen and ends in `node`. */
   pathTo(node: number): PathEdge[] {
-    const { graph } = this.world;
+    const { graph } = this.context;
     const path: PathEdge[] = [];
     let at = node;
     for (const { edges, choice } of this.steps.toReversed()) {
@@ -120,19 +124,19 @@ export class Session<S> {
 
   /** Where one step in `label` (any, where undefined) can have led, by what was observed last. */
   reached(label: number | undefined): number[] {
-    return matching(this.world, edgesOf(this.world, this.nodes, label), this.shown);
+    return matching(this.context, edgesOf(this.context, this.nodes, label), this.shown);
   }
 
   isUnchanged(): boolean {
-    return this.world.reader.equal(this.shown, this.row, 0);
+    return this.context.reader.equal(this.shown, this.row, 0);
   }
 
   /** Asks for all that the model allows in none of the nodes; `each` observes after every refusal. */
   async offer(each: boolean): Promise<boolean> {
-    const { world } = this;
-    const { graph } = world;
+    const { context } = this;
+    const { graph } = context;
     let asked = false;
-    for (const call of disabledCalls(world, this.nodes)) {
+    for (const call of disabledCalls(context, this.nodes)) {
       for (const choice of await this.choices(call)) {
         asked = true;
         const taken = await this.perform(call, choice);
@@ -151,7 +155,7 @@ export class Session<S> {
 
   /** Whether the code may decline what the model allows. A trace must be followed exactly. */
   get mayDecline(): boolean {
-    return this.world.whole && this.world.binding.refines === true;
+    return this.context.whole && this.context.binding.refines === true;
   }
 
   /** Checks that refusing `label` has left the subject unchanged. */
@@ -167,9 +171,9 @@ export class Session<S> {
 
   /** A result of an action that no edge has; `taken` is false where it was refused. */
   forbid(label: EdgeLabel, choice: unknown, taken: boolean): never {
-    const { graph } = this.world;
+    const { graph } = this.context;
     const name = callText(graph, label);
-    const same = edgesOf(this.world, this.nodes, graph.labels.indexOf(label)).length > 0;
+    const same = edgesOf(this.context, this.nodes, graph.labels.indexOf(label)).length > 0;
     const hint = this.isUnchanged()
       ? ' (the state is unchanged, but a disabled action must return false)'
       : '';
@@ -188,9 +192,9 @@ export class Session<S> {
     });
   }
 
-  private read(view: Parameters<World<S>['reader']['read']>[0]): void {
+  private read(view: Parameters<RunningContext<S>['reader']['read']>[0]): void {
     try {
-      this.world.reader.read(view, this.shown);
+      this.context.reader.read(view, this.shown);
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
       throw new Rejected({
@@ -201,11 +205,11 @@ export class Session<S> {
   }
 
   private record(call: Call<S>, choice: unknown): void {
-    const { history } = this.world.binding;
+    const { history } = this.context.binding;
     if (history === undefined) return;
     let seen: ReturnType<typeof history>;
     try {
-      seen = this.world.binding.history?.(call.label.action, call.args, choice);
+      seen = this.context.binding.history?.(call.label.action, call.args, choice);
     } catch (error) {
       throw new Thrown('history', error, choice);
     }

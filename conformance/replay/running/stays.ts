@@ -7,8 +7,8 @@ import type { Session } from './session.ts';
 
 /** True where `edge` is such a step, and the subject still shows what it must. */
 export async function stays<S>(session: Session<S>, edge: number): Promise<boolean> {
-  const { world } = session;
-  const { graph, reader } = world;
+  const { context } = session;
+  const { graph, reader } = context;
   const width = graph.variables.length;
   const [from, to] = [edgeSource(graph, edge), graph.edgeTarget[edge]!];
   if (!reader.isControlOnly(graph.states, from * width, to * width)) return false;
@@ -16,7 +16,7 @@ export async function stays<S>(session: Session<S>, edge: number): Promise<boole
   const label = graph.edgeLabel[edge]!;
   const edges = session.reached(label);
   if (!edges.includes(edge)) return false;
-  world.coverage.cover(edge);
-  session.moved(edges, world.call(label), undefined);
+  context.coverage.cover(edge);
+  session.moved(edges, context.call(label), undefined);
   return true;
 }

@@ -15,11 +15,11 @@ import { asOrigin } from './origins.ts';
 import type { PathResult } from './pathRun.ts';
 import { edgesOf, type Nodes } from './possible.ts';
 import { Rejected, rejectionOf, type Rejection } from './rejected.ts';
-import { type GraphRun, Lanes, type ReplayRunningOptions } from './replayRunning.ts';
+import { type GraphRun, ConcurrentRunner, type ReplayRunningOptions } from './replayRunning.ts';
 import { runningFailure } from './runningFailure.ts';
 import { stays } from './stays.ts';
 import { Session } from './session.ts';
-import { World } from './world.ts';
+import { RunningContext } from './runningContext.ts';
 
 interface WalkOptions extends ReplayRunningOptions {
   readonly seed: number;
@@ -45,12 +45,12 @@ export async function walkRunning<S>(
   binding: RunningBinding<S>,
   options: WalkOptions,
 ): Promise<GraphRun> {
-  const world = new World(graph, binding, options);
+  const context = new RunningContext(graph, binding, options);
   const ignored = new Set(binding.ignored);
   const left = Uint8Array.from(graph.labels, ({ action }) => Number(ignored.has(action)));
   const guide = new Guide(graph, left);
   const { steps = walkSteps, budgetMs = Infinity, shard = { index: 0, count: 1 } } = options;
-  const run = new Lanes(world, options);
+  const run = new ConcurrentRunner(context, options);
   const until = performance.now() + budgetMs;
   const isSkipped = (): boolean => performance.now() >= until;
   const size = Math.max(walksPerRound, run.lanes);
@@ -60,11 +60,11 @@ export async function walkRunning<S>(
     before = run.stepsTaken;
     return Array.from({ length: size }, (_, turn) => {
       const number = (round * size + turn) * shard.count + shard.index;
-      const walk = new Walk(world, guide.copy(), { ...options, number });
+      const walk = new Walk(context, guide.copy(), { ...options, number });
       return { run: () => walk.run(), isSkipped, ended: () => guide.merge(walk.guide) };
     });
   });
-  const { coverage } = world;
+  const { coverage } = context;
   const perAction = coverage.actions(Object.keys(options.parameterNames));
   return { ...result, coverage, perAction };
 }
@@ -79,16 +79,16 @@ export interface WalkGuide extends Pick<Guide, 'next' | 'take' | 'isDone'> {
 
 export class Walk<S, G extends WalkGuide = Guide> {
   readonly guide: G;
-  private readonly world: World<S>;
+  private readonly context: RunningContext<S>;
   private readonly random: Random;
   private readonly depth: number;
 
   constructor(
-    world: World<S>,
+    context: RunningContext<S>,
     guide: G,
     o: Pick<WalkOptions, 'seed' | 'depth'> & { readonly number: number },
   ) {
-    this.world = world;
+    this.context = context;
     this.guide = guide;
     this.random = new Random(o.seed, o.number);
     this.depth = o.depth ?? walkDepth;
@@ -99,13 +99,13 @@ export class Walk<S, G extends WalkGuide = Guide> {
   }
 
   private async walk(): Promise<PathResult> {
-    const { world, random } = this;
+    const { context, random } = this;
     let session: Session<S> | undefined;
     let rejection: Rejection | undefined;
     try {
-      session = await Session.start(world, random.pick([...world.graph.initial]));
+      session = await Session.start(context, random.pick([...context.graph.initial]));
       await session.begin();
-      for (let at = 0; at < this.depth && !world.ended; at += 1) {
+      for (let at = 0; at < this.depth && !context.ended; at += 1) {
         session.nodes = this.guide.arrive?.(session.nodes) ?? session.nodes;
         if (this.planned.length === 0) this.plan(session, this.depth - at);
         const { offers, edge, isLast } = this.planned.shift()!;
@@ -123,9 +123,9 @@ export class Walk<S, G extends WalkGuide = Guide> {
     }
     const { steps = [], events = [] } = session ?? {};
     if (rejection === undefined) {
-      return { verdict: world.ended ? 'unknown' : 'ok', steps: steps.length, events };
+      return { verdict: context.ended ? 'unknown' : 'ok', steps: steps.length, events };
     }
-    const failure = runningFailure(world, session, rejection);
+    const failure = runningFailure(context, session, rejection);
     return { verdict: 'violation', steps: steps.length, events, failure };
   }
 
@@ -146,9 +146,9 @@ export class Walk<S, G extends WalkGuide = Guide> {
 
   /** What is forbidden here is asked for where that was not done, and now and then again. */
   private isOfferDue(nodes: Nodes): boolean {
-    const { world, random } = this;
+    const { context, random } = this;
     const again = random.below(againEvery) === 0;
-    if (!world.offers || nodes.some((node) => world.isLeaf(node))) return false;
+    if (!context.offers || nodes.some((node) => context.isLeaf(node))) return false;
     // Marks of this walk alone: what other walks asked for must not change this one.
     if (!again && nodes.every((node) => this.asked.has(node))) return false;
     for (const node of nodes) this.asked.add(node);
@@ -163,22 +163,24 @@ export class Walk<S, G extends WalkGuide = Guide> {
 
   /** False once the code has refused everything that the model allows here. */
   private async decline(session: Session<S>, edge: number): Promise<boolean> {
-    const { world, guide, declined } = this;
-    const { edgeLabel } = world.graph;
-    await session.declined(world.call(edgeLabel[edge]!).label);
+    const { context, guide, declined } = this;
+    const { edgeLabel } = context.graph;
+    await session.declined(context.call(edgeLabel[edge]!).label);
     guide.take(edge);
     guide.avoid?.(edge);
     declined.add(edgeLabel[edge]!);
-    return edgesOf(world, session.nodes, undefined).some((each) => !declined.has(edgeLabel[each]!));
+    return edgesOf(context, session.nodes, undefined).some(
+      (each) => !declined.has(edgeLabel[each]!),
+    );
   }
 
   /** One step; false where the walk is at an end. */
   private async step(session: Session<S>, edge: number): Promise<boolean> {
-    const { world, random, guide } = this;
-    const { graph } = world;
+    const { context, random, guide } = this;
+    const { graph } = context;
     if (edge < 0) return false;
     const label = graph.edgeLabel[edge]!;
-    const call = world.call(label);
+    const call = context.call(label);
     for (const choice of random.shuffled(await session.choices(call))) {
       if (!(await session.perform(call, choice))) continue;
       await session.look();
@@ -186,7 +188,7 @@ export class Walk<S, G extends WalkGuide = Guide> {
       const edges = session.reached(done === call ? label : graph.labels.indexOf(done.label));
       if (edges.length === 0) session.forbid(done.label, choice, true);
       const taken = edges.includes(edge) ? edge : edges[0]!;
-      world.coverage.cover(taken);
+      context.coverage.cover(taken);
       guide.take(taken);
       // What another choice leads to may never come: the walk must not ask for it for ever.
       guide.take(edge);
@@ -200,7 +202,7 @@ export class Walk<S, G extends WalkGuide = Guide> {
       return true;
     }
     if (session.mayDecline) return this.decline(session, edge);
-    const able = session.nodes.filter((node) => edgesOf(world, [node], label).length > 0);
+    const able = session.nodes.filter((node) => edgesOf(context, [node], label).length > 0);
     if (able.length < session.nodes.length) {
       session.nodes = session.nodes.filter((node) => !able.includes(node));
       return true;

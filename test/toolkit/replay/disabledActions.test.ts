@@ -7,7 +7,7 @@ import { edgeTours } from '../../../conformance/graph/tour.ts';
 import type { Failure } from '../../../conformance/replay/failure.ts';
 import { replayRunning } from '../../../conformance/replay/running/replayRunning.ts';
 import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
-import { caseRunner } from '../../../conformance/replay/shares/failingCase.ts';
+import { caseRunner } from '../../../conformance/replay/shards/failingCase.ts';
 
 const given = {
   constants: {},

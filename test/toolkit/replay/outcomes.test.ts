@@ -5,7 +5,7 @@ import { outcome } from '../../../conformance/binding/outcome.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import { replayRunning } from '../../../conformance/replay/running/replayRunning.ts';
-import { makeCells, noting } from '../../../conformance/replay/shares/lastBegun.ts';
+import { makeCells, noting } from '../../../conformance/replay/shards/lastBegun.ts';
 import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
 
 const clients = ['ann', 'bob'];

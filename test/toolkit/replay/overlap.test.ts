@@ -10,7 +10,7 @@ import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { Failure } from '../../../conformance/replay/failure.ts';
 import { runOverlaps } from '../../../conformance/replay/overlap/overlapPhase.ts';
 import { runPhases } from '../../../conformance/replay/running/phases.ts';
-import { runningDefaults } from '../../../conformance/replay/shares/share.ts';
+import { runningDefaults } from '../../../conformance/replay/shards/shard.ts';
 import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
 import type { Runtime } from '../../../conformance/runtime/runtime.ts';
 

@@ -6,10 +6,10 @@ import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 import { edgeSource } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../../conformance/binding/loadBinding.ts';
-import { caseRunner, probeOf } from '../../../conformance/replay/shares/failingCase.ts';
-import { runShare } from '../../../conformance/replay/shares/runShare.ts';
-import type { ShareSettings } from '../../../conformance/replay/shares/share.ts';
-import { shrink } from '../../../conformance/replay/shares/shrink.ts';
+import { caseRunner, probeOf } from '../../../conformance/replay/shards/failingCase.ts';
+import { runShard } from '../../../conformance/replay/shards/runShard.ts';
+import type { ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
+import { shrink } from '../../../conformance/replay/shards/shrink.ts';
 import { runningVoting, VotingServer } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
 
@@ -36,15 +36,15 @@ function edgeFrom(node: number, action: string, arg: unknown): number {
   throw new Error(`no ${action}`);
 }
 
-function share(binding: unknown, mode: ShareSettings['mode']) {
-  const settings: ShareSettings = {
+function share(binding: unknown, mode: ReplaySettings['mode']) {
+  const settings: ReplaySettings = {
     ...{ mode, coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
     ...{ offers: true, maxFailures: 10 },
   };
   const job = { path: '', transpiled: '', settings, shard: { index: 0, count: 1 }, facts };
   const tools = { signal: new AbortController().signal, onProgress: () => undefined };
   const encoded = encodeGraph(graph, { effort: 'fast' });
-  return runShare({ ...job, graph: encoded }, tools, binding as AnyBinding | AnyRunningBinding);
+  return runShard({ ...job, graph: encoded }, tools, binding as AnyBinding | AnyRunningBinding);
 }
 
 describe('a failing case', () => {

@@ -5,13 +5,13 @@ import type { AnyBinding } from '../../../conformance/binding/loadBinding.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
 import type { ModelGraph } from '../../../conformance/model/modelGraph.ts';
-import { addUp } from '../../../conformance/replay/addUp.ts';
+import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';
 import { knownBadCases } from '../../../conformance/replay/replayModel.ts';
-import { packTraces } from '../../../conformance/replay/shares/packedTraces.ts';
-import type { ShareJob } from '../../../conformance/replay/shares/share.ts';
-import { runShare } from '../../../conformance/replay/shares/runShare.ts';
+import { packTraces } from '../../../conformance/replay/shards/packedTraces.ts';
+import type { ShardJob } from '../../../conformance/replay/shards/shard.ts';
+import { runShard } from '../../../conformance/replay/shards/runShard.ts';
 import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 
 interface Counter {
@@ -109,7 +109,7 @@ describe('a replay with ignored actions', () => {
 
   async function reportOf(
     binding: AnyBinding,
-    given: Pick<ShareJob, 'graph' | 'traces'>,
+    given: Pick<ShardJob, 'graph' | 'traces'>,
     count = 1,
   ) {
     const mode = given.graph === undefined ? 'trace' : 'edges';
@@ -119,14 +119,19 @@ describe('a replay with ignored actions', () => {
     const job = { path: '', transpiled: '', settings, facts: options, ...given };
     const answers = await Promise.all(
       Array.from({ length: count }, (_, index) =>
-        runShare({ ...job, shard: { index, count } }, tools, binding),
+        runShard({ ...job, shard: { index, count } }, tools, binding),
       ),
     );
     const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
     const model = given.graph && ({ graph } as ModelGraph);
     const run = { shard: { index: 0, count: 1 }, kept: false, cached: false, seconds: 0 };
-    return addUp(answers, { bound, settings, facts: options, ...run, ...(model && { model }) })
-      .report;
+    return mergeResults(answers, {
+      bound,
+      settings,
+      facts: options,
+      ...run,
+      ...(model && { model }),
+    }).report;
   }
 
   it('fails where they leave no edge to take', async () => {

@@ -1,25 +1,25 @@
 /** What the shares of a replay add up to: a pass only where something ran, and where bad cases failed. */
 import { describe, expect, it } from 'vitest';
 import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
-import { addUp } from '../../../conformance/replay/addUp.ts';
-import type { ShareAnswer, ShareSettings } from '../../../conformance/replay/shares/share.ts';
+import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
+import type { ShardResult, ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
 import { parameterNames, voting } from './voting.ts';
 
-const passed: ShareAnswer = {
+const passed: ShardResult = {
   ...{ verdict: 'ok', paths: 3, steps: 9, diverged: 0, failures: [], failureCount: 0, seconds: 1 },
   knownBad: [{ check: 'replay', what: 'a spoilt tour', rejected: true }],
 };
 
-function verdictOf(...answers: readonly ShareAnswer[]) {
+function verdictOf(...answers: readonly ShardResult[]) {
   const files = { cfg: '/p/Voting.cfg', name: 'Voting' };
   const bound = { binding: voting, path: '/p/voting.ts', files } as unknown as BoundModel;
-  const settings: ShareSettings = {
+  const settings: ReplaySettings = {
     ...{ mode: 'tours', coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
     ...{ offers: true, maxFailures: 10 },
   };
   const facts = { constants: {}, parameterNames, boundedLeaves: false };
   const given = { shard: { index: 0, count: 1 }, kept: false, cached: false, seconds: 1 };
-  const { report } = addUp(answers, { bound, settings, facts, ...given });
+  const { report } = mergeResults(answers, { bound, settings, facts, ...given });
   return {
     verdict: report.verdict,
     reason: report.reason,

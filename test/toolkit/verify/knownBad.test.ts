@@ -4,7 +4,7 @@ import type { TaskResult } from '../../../conformance/verify/task.ts';
 import { nothing } from '../../../conformance/verify/task.ts';
 import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
-import { addUp } from '../../../conformance/replay/addUp.ts';
+import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
 
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
@@ -52,8 +52,8 @@ describe('a replay', () => {
       shard: { index: 0, count: 1 },
       flags: {},
       facts: { parameterNames: {} },
-    } as unknown as Parameters<typeof addUp>[1];
-    return addUp([{ verdict: 'ok', ...counts, knownBad }], setting).report.verdict;
+    } as unknown as Parameters<typeof mergeResults>[1];
+    return mergeResults([{ verdict: 'ok', ...counts, knownBad }], setting).report.verdict;
   };
 
   it('fails where its spoilt case was accepted', () => {

@@ -1,12 +1,12 @@
 /**
  * What one thread is asked to replay and what it answers: plain data, both cross from one thread to
- * another. The shares of a run together are the whole of it.
+ * another. The shards of a run together are the whole of it.
  */
 import type { TourCoverage } from '../../graph/coverTours.ts';
 import type { Failure, FailureCount } from '../failure.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import type { ModelFacts } from '../../model/modelGraph.ts';
 import type { PackedLabel, PackedTraces } from './packedTraces.ts';
 
@@ -18,7 +18,7 @@ export interface Shard {
   readonly count: number;
 }
 
-export interface ShareSettings {
+export interface ReplaySettings {
   readonly mode: ReplayMode;
   readonly coverage: TourCoverage;
   /** How many edges in a row tours of paths cover. */
@@ -48,7 +48,7 @@ export const runningDefaults = {
   maxFailures: 10,
   allPhases: true,
   budgetMs: 20_000,
-} as const satisfies ShareSettings;
+} as const satisfies ReplaySettings;
 
 /** What one phase of a running binding's replay ran. */
 export interface PhaseCount {
@@ -64,12 +64,12 @@ export interface PackedProbe {
   readonly allowed: readonly Readonly<Record<string, string>>[];
 }
 
-export interface ShareJob {
+export interface ShardJob {
   readonly path: string;
   readonly transpiled: string;
-  readonly settings: ShareSettings;
+  readonly settings: ReplaySettings;
   readonly shard: Shard;
-  /** How many of the binding's `subjects` this share may use. Default: all. */
+  /** How many of the binding's `subjects` this shard may use. Default: all. */
   readonly subjects?: number;
   readonly facts: ModelFacts;
   /** As `encodeGraph` writes it; absent for traces. */
@@ -81,7 +81,7 @@ export interface ShareJob {
   readonly probes?: readonly (PackedProbe | undefined)[];
 }
 
-export interface SharedFailure {
+export interface ShardFailure {
   readonly failure: Failure;
   /** A trace that fails alone, shrunk, as ITF text; absent where no path of its own fails. */
   readonly trace?: string;
@@ -90,7 +90,7 @@ export interface SharedFailure {
   readonly foundSteps?: number;
 }
 
-export interface ShareAnswer {
+export interface ShardResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
   /** What the verdict does not cover. */
@@ -105,10 +105,10 @@ export interface ShareAnswer {
   readonly phases?: readonly PhaseCount[];
   /** Steps of traces that were not run: of ignored actions, and all after them. */
   readonly dropped?: number;
-  readonly failures: readonly SharedFailure[];
+  readonly failures: readonly ShardFailure[];
   readonly failureCount: number;
   /** All of them by kind and action, where not all are kept. */
   readonly counts?: readonly FailureCount[];
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   readonly seconds: number;
 }

@@ -9,12 +9,12 @@ import { warningText } from '../report/warningText.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { relativeTo } from './addUp.ts';
-import { byCause } from './causes.ts';
-import { replayBinding } from './replayBinding.ts';
-import { replayText } from './replayText.ts';
-import { shownFailure } from './shownFailure.ts';
-import type { ReplayMode, Shard, ShareSettings } from './shares/share.ts';
+import { relativeTo } from '../replay/mergeResults.ts';
+import { byCause } from '../replay/causes.ts';
+import { replayBinding } from '../replay/replayBinding.ts';
+import { replayText } from '../replay/replayText.ts';
+import { shownFailure } from '../replay/shownFailure.ts';
+import type { ReplayMode, Shard, ReplaySettings } from '../replay/shards/shard.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
 
 export interface ReplayFlags {
@@ -22,7 +22,7 @@ export interface ReplayFlags {
   readonly exec?: string;
   readonly debug?: boolean;
   readonly mode?: ReplayMode;
-  readonly coverage: ShareSettings['coverage'];
+  readonly coverage: ReplaySettings['coverage'];
   readonly inRow: number;
   readonly trace?: readonly string[];
   readonly num?: number;
@@ -47,7 +47,7 @@ export interface CommandEnvironment {
   readonly progress: ProgressSink;
 }
 
-export async function replayVerb(
+export async function runReplay(
   path: string,
   flags: ReplayFlags,
   around: CommandEnvironment,
@@ -60,7 +60,7 @@ export async function replayVerb(
     return replayBound(await bindingFiles({ ...given, path }), flags, around);
   }
   refuseGuided(flags);
-  const { withAdapter } = await import('./exec/withAdapter.ts');
+  const { withAdapter } = await import('../replay/exec/withAdapter.ts');
   const files = await specFiles({ ...given, spec: path });
   const onOutput = flags.debug ? (text: string) => void around.progress.write(text) : undefined;
   const { jar, parallel: processes } = flags;

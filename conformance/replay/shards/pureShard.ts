@@ -1,4 +1,4 @@
-/** A share of a replay of pure code: edges, tours, or walks of a graph. */
+/** A shard of a replay of pure code: edges, tours, or walks of a graph. */
 import type { Path } from '../../graph/tour.ts';
 import { BehaviourRunner, traceOf } from '../pure/behaviours.ts';
 import { unknownFields } from '../../binding/fields.ts';
@@ -9,24 +9,24 @@ import type { Failure } from '../failure.ts';
 import { walkGraph } from '../pure/walkGraph.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { knownBadCases } from '../replayModel.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import { shardOf, toursOf } from './paths.ts';
-import type { Ground, RawAnswer, ShareTools } from './runShare.ts';
-import type { ShareJob } from './share.ts';
+import type { ReplayContext, RawAnswer, ShardTools } from './runShard.ts';
+import type { ShardJob } from './shard.ts';
 import { spoiltTrace } from '../spoiltTrace.ts';
 
-type PureGround = Ground & { readonly binding: AnyBinding };
+type PureContext = ReplayContext & { readonly binding: AnyBinding };
 
 const progressEvery = 256;
 
-export function runPure(ground: PureGround, job: ShareJob, tools: ShareTools): RawAnswer {
-  if (job.settings.mode === 'edges') return edges(ground, job, tools);
-  if (job.settings.mode === 'walk') return walks(ground, job, tools);
-  return tours(ground, job, tools);
+export function runPure(context: PureContext, job: ShardJob, tools: ShardTools): RawAnswer {
+  if (job.settings.mode === 'edges') return edges(context, job, tools);
+  if (job.settings.mode === 'walk') return walks(context, job, tools);
+  return tours(context, job, tools);
 }
 
-function edges(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): RawAnswer {
-  const { graph, binding, options } = ground;
+function edges(context: PureContext, job: ShardJob, { onProgress }: ShardTools): RawAnswer {
+  const { graph, binding, options } = context;
   const { shard, settings } = job;
   if (shard.count > 1 && binding.decode === undefined) {
     throw new UsageError(
@@ -41,7 +41,7 @@ function edges(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
   return {
     verdict: result.verdict,
     ...(result.reason !== undefined && { reason: result.reason }),
-    warning: [...unknownFields(ground.binding), result.warning ?? []].flat(),
+    warning: [...unknownFields(context.binding), result.warning ?? []].flat(),
     taken,
     paths: result.pairs,
     steps: result.calls,
@@ -49,16 +49,16 @@ function edges(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
     failures: result.failures,
     failureCount: result.failureCount,
     counts: result.failureCounts,
-    knownBad: result.verdict === 'ok' ? knownBadCases(binding.name, ground, options) : [],
+    knownBad: result.verdict === 'ok' ? knownBadCases(binding.name, context, options) : [],
   };
 }
 
-function sharded(shard: ShareJob['shard']): { shard?: ShareJob['shard'] } {
+function sharded(shard: ShardJob['shard']): { shard?: ShardJob['shard'] } {
   return shard.count > 1 ? { shard } : {};
 }
 
-function walks(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): RawAnswer {
-  const { graph, binding, options } = ground;
+function walks(context: PureContext, job: ShardJob, { onProgress }: ShardTools): RawAnswer {
+  const { graph, binding, options } = context;
   const { settings, shard } = job;
   const { seed, depth, maxFailures } = settings;
   const steps = Math.ceil(settings.steps / shard.count);
@@ -73,12 +73,12 @@ function walks(ground: PureGround, job: ShareJob, { onProgress }: ShareTools): R
     diverged: 0,
     failures: result.failures,
     failureCount: result.failureCount,
-    knownBad: result.verdict === 'ok' ? knownBadCases(binding.name, ground, options) : [],
+    knownBad: result.verdict === 'ok' ? knownBadCases(binding.name, context, options) : [],
   };
 }
 
-function tours(ground: PureGround, job: ShareJob, tools: ShareTools): RawAnswer {
-  const { graph, binding, options } = ground;
+function tours(context: PureContext, job: ShardJob, tools: ShardTools): RawAnswer {
+  const { graph, binding, options } = context;
   const { settings, shard } = job;
   const coverage = new EdgeCoverage(graph);
   const runner = new BehaviourRunner(graph, binding, options);
@@ -108,15 +108,16 @@ function tours(ground: PureGround, job: ShareJob, tools: ShareTools): RawAnswer 
     diverged: 0,
     failures,
     failureCount: failures.length,
-    knownBad: failures.length === 0 && first !== undefined ? spoiltTour(ground, runner, first) : [],
+    knownBad:
+      failures.length === 0 && first !== undefined ? spoiltTour(context, runner, first) : [],
   };
 }
 
 function spoiltTour(
-  { graph, binding }: PureGround,
+  { graph, binding }: PureContext,
   runner: BehaviourRunner<unknown>,
   path: Path,
-): KnownBadCase[] {
+): NegativeControl[] {
   const spoilt = spoiltTrace(traceOf(graph, path), binding.hidden);
   if (spoilt === undefined) return [];
   const rejected = runner.run(spoilt).verdict === 'violation';

@@ -9,7 +9,7 @@ import { failureText } from '../failureText.ts';
 import { asOrigin, currentOrigin, type Origin, withOrigins } from '../running/origins.ts';
 import { runningFailure } from '../running/runningFailure.ts';
 import type { RunCase } from './failingCase.ts';
-import type { SharedFailure } from './share.ts';
+import type { ShardFailure } from './shard.ts';
 
 const reportedMax = 3;
 /** How long to wait for an error that a timer raises after its path has ended. */
@@ -27,11 +27,11 @@ export interface Locating {
   /** Repeats the replay, until `signal` aborts. */
   readonly rerun: (signal: AbortSignal) => Promise<unknown>;
   /** Shrinks a failure. `watched` turns a case runner into one that detects this error. */
-  readonly shrink: (failure: Failure, watched: (run: RunCase) => RunCase) => Promise<SharedFailure>;
+  readonly shrink: (failure: Failure, watched: (run: RunCase) => RunCase) => Promise<ShardFailure>;
   readonly signal: AbortSignal;
 }
 
-export class Strays {
+export class UncaughtErrors {
   /** The first few distinct errors, by message. */
   private readonly errors = new Map<string, unknown>();
   private readonly reported = new Set<string>();
@@ -46,13 +46,13 @@ export class Strays {
     if (origin === undefined || session === undefined) return;
     const failure = (): Failure =>
       origin.describe?.(rejectionOf(thrown)) ??
-      runningFailure(session.world, session, rejectionOf(thrown));
+      runningFailure(session.context, session, rejectionOf(thrown));
     const delayMs = performance.now() - (origin.endedAt ?? Infinity);
     this.onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
   };
 
   /** Failures with the steps that lead to each error seen so far, where it can be reproduced. */
-  async locate({ rerun, shrink, signal }: Locating): Promise<SharedFailure[]> {
+  async locate({ rerun, shrink, signal }: Locating): Promise<ShardFailure[]> {
     // Rejections are reported only once the microtask queue is empty.
     await setImmediate();
     if (this.errors.size === 0 || signal.aborted) return [];
@@ -71,7 +71,7 @@ export class Strays {
       const over = AbortSignal.any([signal, complete.signal]);
       await rerun(over);
       await wait(lingerMsMax, over);
-      const failures: SharedFailure[] = [];
+      const failures: ShardFailure[] = [];
       for (const [message, { failure, delayMs }] of found) {
         this.reported.add(message);
         failures.push(await shrink(failure(), (run) => this.watched(run, message, delayMs)));
@@ -81,7 +81,7 @@ export class Strays {
   }
 
   /** Failures, without a path, for the errors that `locate` has not reported. */
-  unlocated(): SharedFailure[] {
+  unlocated(): ShardFailure[] {
     const left = [...this.errors].filter(([message]) => !this.reported.has(message));
     return left.map(([, thrown]) => {
       const report = { ...rejectionOf(thrown), differences: [] };

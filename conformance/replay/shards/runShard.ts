@@ -1,5 +1,5 @@
 /**
- * One share of a replay, from plain data to plain data: the binding is loaded, the share's paths run,
+ * One shard of a replay, from plain data to plain data: the binding is loaded, the shard's paths run,
  * what fails is shrunk, and where nothing fails a spoilt case must.
  */
 import { setMaxListeners } from 'node:events';
@@ -16,31 +16,31 @@ import { closing } from '../running/closing.ts';
 import { remoteOf } from '../running/remote.ts';
 import { constantsOf } from '../replayModel.ts';
 import { caseRunner, type RunCase, traceOfCase } from './failingCase.ts';
-import { failureFacts } from '../keptTrace.ts';
+import { failureFacts } from '../savedFailure.ts';
 import { noting } from './lastBegun.ts';
-import { runPure } from './pureShare.ts';
-import { runRunning } from './runningShare.ts';
-import { runTraces } from './traceShare.ts';
-import type { ShareAnswer, SharedFailure, ShareJob } from './share.ts';
+import { runPure } from './pureShard.ts';
+import { runRunning } from './runningShard.ts';
+import { runTraces } from './traceShard.ts';
+import type { ShardResult, ShardFailure, ShardJob } from './shard.ts';
 import { shrink } from './shrink.ts';
-import type { Strays } from './strays.ts';
+import type { UncaughtErrors } from './uncaughtErrors.ts';
 
-export interface ShareTools {
+export interface ShardTools {
   readonly signal: AbortSignal;
   readonly onProgress: (done: number, total: number | undefined) => void;
-  /** Where this share, a thread of its own, notes which action it begins. */
-  readonly noted?: { readonly cells: Int32Array; readonly share: number };
-  /** Collects the errors that nothing awaits, where the share has a thread to itself. */
-  readonly strays?: Strays;
+  /** Where this shard, a thread of its own, notes which action it begins. */
+  readonly noted?: { readonly cells: Int32Array; readonly shard: number };
+  /** Collects the errors that nothing awaits, where the shard has a thread to itself. */
+  readonly strays?: UncaughtErrors;
 }
 
-/** What a share comes to before its failures are shrunk. */
-export type RawAnswer = Omit<ShareAnswer, 'failures' | 'seconds'> & {
+/** What a shard comes to before its failures are shrunk. */
+export type RawAnswer = Omit<ShardResult, 'failures' | 'seconds'> & {
   readonly failures: readonly Failure[];
 };
 
 /** A graph and the code that is held to it. */
-export interface Ground {
+export interface ReplayContext {
   readonly graph: StateGraph;
   readonly binding: AnyBinding | AnyRunningBinding;
   readonly options: ReplayOptions & { readonly seed: number };
@@ -51,26 +51,26 @@ const shrunkMax = 3;
 const repeatable: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
 
 /** Loads the job's binding and closes it afterwards, unless the caller passes one that it owns. */
-export async function runShare(
-  job: ShareJob,
-  tools: ShareTools,
+export async function runShard(
+  job: ShardJob,
+  tools: ShardTools,
   given?: AnyBinding | AnyRunningBinding,
-): Promise<ShareAnswer> {
+): Promise<ShardResult> {
   if (given !== undefined) return runLoaded(job, tools, given);
   const loaded = await loadAnyBinding(job.path, job.transpiled);
   return closing(loaded, () => runLoaded(job, tools, loaded));
 }
 
 async function runLoaded(
-  job: ShareJob,
-  tools: ShareTools,
+  job: ShardJob,
+  tools: ShardTools,
   loaded: AnyBinding | AnyRunningBinding,
-): Promise<ShareAnswer> {
+): Promise<ShardResult> {
   const begun = performance.now();
   // Every trace under way listens for the end of the run.
   setMaxListeners(0, tools.signal);
   const { noted } = tools;
-  const binding = noted === undefined ? loaded : noting(loaded, noted.cells, noted.share);
+  const binding = noted === undefined ? loaded : noting(loaded, noted.cells, noted.shard);
   const answer = job.graph === undefined ? await runTraces(job, binding, tools) : undefined;
   const seconds = (): number => (performance.now() - begun) / 1000;
   const { signal } = tools;
@@ -85,36 +85,33 @@ async function runLoaded(
   }
   const graph = decodeGraph(job.graph!);
   const { facts } = job;
-  const options: Ground['options'] = {
+  const options: ReplayContext['options'] = {
     seed: job.settings.seed,
     constants: constantsOf(graph, facts),
     parameterNames: facts.parameterNames,
     boundedLeaves: facts.boundedLeaves,
   };
-  const ground: Ground = { graph, binding, options };
+  const context: ReplayContext = { graph, binding, options };
   const run = async (until: AbortSignal): Promise<RawAnswer> =>
     isRunning(binding)
-      ? runRunning({ ...ground, binding }, job, { ...tools, signal: until })
-      : runPure({ ...ground, binding }, job, tools);
+      ? runRunning({ ...context, binding }, job, { ...tools, signal: until })
+      : runPure({ ...context, binding }, job, tools);
   const raw = await run(signal);
-  const failures: SharedFailure[] = [];
+  const failures: ShardFailure[] = [];
   for (const [i, failure] of causesFirst(raw.failures).entries()) {
-    const made = i < shrunkMax ? await shrunk(ground, failure, tools) : { failure };
+    const made = i < shrunkMax ? await shrunk(context, failure, tools) : { failure };
     // Shrunk, several may be one; all of them are counted.
     if (!failures.some((other) => other.failure.text === made.failure.text)) failures.push(made);
   }
   const located = await strays?.locate({
     signal,
     rerun: run,
-    shrink: (failure, watched) => shrunk(ground, failure, tools, watched),
+    shrink: (failure, watched) => shrunk(context, failure, tools, watched),
   });
   return withFailures({ ...raw, failures, seconds: seconds() }, located);
 }
 
-export function withFailures(
-  answer: ShareAnswer,
-  more: readonly SharedFailure[] = [],
-): ShareAnswer {
+export function withFailures(answer: ShardResult, more: readonly ShardFailure[] = []): ShardResult {
   if (more.length === 0) return answer;
   return {
     ...answer,
@@ -134,11 +131,11 @@ function byChance(failure: Failure): Failure {
 
 /** The failure of the shortest case found, with the trace that fails alone. */
 async function shrunk(
-  { graph, binding, options }: Ground,
+  { graph, binding, options }: ReplayContext,
   failure: Failure,
-  { signal }: ShareTools,
+  { signal }: ShardTools,
   watched = (run: RunCase): RunCase => run,
-): Promise<SharedFailure> {
+): Promise<ShardFailure> {
   const { failing } = failure;
   if (failing === undefined || signal.aborted) return { failure };
   const run = watched(caseRunner(graph, binding, options));

@@ -1,15 +1,15 @@
-/** The paths that one share of a replay runs: each belongs to one share, and together they are all. */
+/** The paths that one shard of a replay runs: each belongs to one shard, and together they are all. */
 import { coverTours } from '../../graph/coverTours.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { inWhole, withoutLabels } from '../../graph/subgraph.ts';
 import type { Path } from '../../graph/tour.ts';
-import type { Shard, ShareSettings } from './share.ts';
+import type { Shard, ReplaySettings } from './shard.ts';
 
 /** Tours of what is not ignored, in numbers of the whole graph. */
 export function* toursOf(
   graph: StateGraph,
   ignored: readonly string[] | undefined,
-  { coverage, seed, inRow }: Pick<ShareSettings, 'coverage' | 'seed' | 'inRow'>,
+  { coverage, seed, inRow }: Pick<ReplaySettings, 'coverage' | 'seed' | 'inRow'>,
 ): Generator<Path, void, void> {
   const isLeft = Uint8Array.from(graph.labels, ({ action }) =>
     Number(ignored?.includes(action) === true),

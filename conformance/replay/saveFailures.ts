@@ -10,8 +10,8 @@ import type { BoundModel } from '../model/bindingFiles.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { shellWord } from '../sources/shellWord.ts';
-import { relativeTo, replayWords } from './addUp.ts';
-import type { ShareAnswer } from './shares/share.ts';
+import { relativeTo, replayWords } from './mergeResults.ts';
+import type { ShardResult } from './shards/shard.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
 interface KeepOptions {
@@ -21,9 +21,9 @@ interface KeepOptions {
 }
 
 /** The report, whose failures name the files they were kept in. */
-export function keepFailures(
+export function saveFailures(
   report: ReplayReport,
-  answers: readonly ShareAnswer[],
+  answers: readonly ShardResult[],
   { bound, save, from = process.cwd() }: KeepOptions,
 ): ReplayReport {
   const shared = answers.flatMap(({ failures }) => failures);

@@ -13,16 +13,16 @@ import type { ModelFacts, ModelGraph } from '../model/modelGraph.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import type {
   PhaseCount,
-  ShareAnswer,
-  SharedFailure,
+  ShardResult,
+  ShardFailure,
   Shard,
-  ShareSettings,
-} from './shares/share.ts';
-import { runningDefaults } from './shares/share.ts';
+  ReplaySettings,
+} from './shards/shard.ts';
+import { runningDefaults } from './shards/shard.ts';
 
 interface Setting {
   readonly bound: BoundModel;
-  readonly settings: ShareSettings;
+  readonly settings: ReplaySettings;
   readonly shard: Shard;
   readonly facts: ModelFacts;
   readonly model?: ModelGraph;
@@ -38,8 +38,8 @@ const uncoveredMax = 100;
 const unproved =
   'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
 
-export function addUp(
-  answers: readonly ShareAnswer[],
+export function mergeResults(
+  answers: readonly ShardResult[],
   o: Setting,
 ): { report: ReplayReport; taken?: Uint8Array } {
   const { bound, settings, shard, model } = o;
@@ -50,7 +50,7 @@ export function addUp(
   if (failures.length === 0 && !undecided && nothing !== undefined)
     failures.push({ failure: emptyFailure(nothing) });
   const knownBad = onceEach(answers.flatMap((answer) => answer.knownBad));
-  const sum = (of: (answer: ShareAnswer) => number): number =>
+  const sum = (of: (answer: ShardResult) => number): number =>
     answers.reduce((total, answer) => total + of(answer), 0);
   const failureCount = sum((answer) => answer.failureCount);
   const accepted = knownBad.filter(({ rejected }) => !rejected);
@@ -94,7 +94,7 @@ export function addUp(
 }
 
 /** Why this run shows nothing; a kept failure of the initial state has no steps, and shows something. */
-function nothingRun(answers: readonly ShareAnswer[], o: Setting): string | undefined {
+function nothingRun(answers: readonly ShardResult[], o: Setting): string | undefined {
   const { mode } = o.settings;
   const what = mode === 'trace' || mode === 'simulation' ? 'trace' : 'tour';
   const where = o.shard.count > 1 ? ` for shard ${o.shard.index + 1} of ${o.shard.count}` : '';
@@ -114,7 +114,7 @@ function nothingTaken(coverage: EdgeCoverage | undefined, o: Setting): string | 
   return o.settings.mode === 'edges' ? onlyIgnored : 'the code took no step of the model';
 }
 
-function phasesOf(answers: readonly ShareAnswer[]): PhaseCount[] {
+function phasesOf(answers: readonly ShardResult[]): PhaseCount[] {
   const sums = new Map<string, PhaseCount>();
   for (const { name, paths, steps } of answers.flatMap(({ phases = [] }) => phases)) {
     const sum = sums.get(name) ?? { paths: 0, steps: 0 };
@@ -123,10 +123,10 @@ function phasesOf(answers: readonly ShareAnswer[]): PhaseCount[] {
   return [...sums.values()];
 }
 
-const droppedOf = (answers: readonly ShareAnswer[]): number =>
+const droppedOf = (answers: readonly ShardResult[]): number =>
   answers.reduce((sum, { dropped = 0 }) => sum + dropped, 0);
 
-function warningsOf(answers: readonly ShareAnswer[]): string[] {
+function warningsOf(answers: readonly ShardResult[]): string[] {
   const warnings = new Set(answers.flatMap(({ warning }) => warning ?? []));
   const dropped = droppedOf(answers);
   if (dropped > 0)
@@ -134,15 +134,15 @@ function warningsOf(answers: readonly ShareAnswer[]): string[] {
   return [...warnings];
 }
 
-const counted = (failures: readonly SharedFailure[]): FailureCount[] =>
+const counted = (failures: readonly ShardFailure[]): FailureCount[] =>
   failures.map(({ failure: { kind, action } }) => ({ kind, ...(action && { action }), count: 1 }));
 
 function notRejected(accepted: readonly { readonly what: string }[]): string {
   return `self-test failed: the checker accepted ${accepted.map(({ what }) => what).join(', ')}`;
 }
 
-function onceEach(cases: ShareAnswer['knownBad']): ShareAnswer['knownBad'] {
-  const byWhat = new Map<string, ShareAnswer['knownBad'][number]>();
+function onceEach(cases: ShardResult['knownBad']): ShardResult['knownBad'] {
+  const byWhat = new Map<string, ShardResult['knownBad'][number]>();
   for (const each of cases) {
     const known = byWhat.get(each.what);
     if (known === undefined || known.rejected) byWhat.set(each.what, each);
@@ -150,7 +150,7 @@ function onceEach(cases: ShareAnswer['knownBad']): ShareAnswer['knownBad'] {
   return [...byWhat.values()];
 }
 
-function coverageOf(answers: readonly ShareAnswer[], o: Setting): EdgeCoverage | undefined {
+function coverageOf(answers: readonly ShardResult[], o: Setting): EdgeCoverage | undefined {
   const { model, bound } = o;
   if (model === undefined) return undefined;
   const coverage = new EdgeCoverage(model.graph, bound.binding.ignored);
@@ -172,7 +172,7 @@ function actionsOf(coverage: EdgeCoverage | undefined, o: Setting): ReplayReport
  * Overlapping calls are repeated without the phases before them. Guided walks are repeated by the
  * share that failed, with enough steps in place of a time budget.
  */
-function upTo(failure: SharedFailure, answers: readonly ShareAnswer[], o: Setting): Setting {
+function upTo(failure: ShardFailure, answers: readonly ShardResult[], o: Setting): Setting {
   if (failure.failure.overlap !== undefined)
     return { ...o, settings: { ...o.settings, mode: 'overlap', allPhases: false } };
   if (o.settings.mode !== 'guided') return o;
@@ -219,7 +219,7 @@ export function relativeTo(path: string): string {
   return way.startsWith('-') ? `./${way}` : way;
 }
 
-function reported({ failure, steps, foundSteps }: SharedFailure, repeat: string): ReplayFailure {
+function reported({ failure, steps, foundSteps }: ShardFailure, repeat: string): ReplayFailure {
   const { failing: _, node: __, step: ___, alike: ____, error: _____, ...rest } = failure;
   const plain = JSON.parse(JSON.stringify(rest)) as Omit<ReplayFailure, 'repeat'>;
   return {

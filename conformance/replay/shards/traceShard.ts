@@ -1,5 +1,5 @@
 /**
- * A share of a replay of traces: TLC's random walks, counterexamples, kept failures. Nobody knows what
+ * A shard of a replay of traces: TLC's random walks, counterexamples, kept failures. Nobody knows what
  * else the model allows there, but for what a kept failure says of its last state.
  */
 import type { Trace } from '../../graph/traces/simulation.ts';
@@ -7,16 +7,16 @@ import { writeItf } from '../../graph/traces/itf.ts';
 import { BehaviourRunner, type BehaviourOptions, type Probe } from '../pure/behaviours.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../binding/loadBinding.ts';
 import type { Failure } from '../failure.ts';
-import { runGuided } from '../guided/guidedShare.ts';
+import { runGuided } from '../guided/guidedShard.ts';
 import type { ValueTable } from '../../value/table.ts';
 import { remoteOf } from '../running/remote.ts';
 import { replayRunningTraces } from '../running/replayRunning.ts';
 import { constantsOf } from '../replayModel.ts';
-import type { KnownBadCase } from '../knownBadCase.ts';
+import type { NegativeControl } from '../negativeControls.ts';
 import { unpackTraces } from './packedTraces.ts';
 import { shardOf } from './paths.ts';
-import type { PackedProbe, ShareAnswer, SharedFailure, ShareJob } from './share.ts';
-import type { ShareTools } from './runShare.ts';
+import type { PackedProbe, ShardResult, ShardFailure, ShardJob } from './shard.ts';
+import type { ShardTools } from './runShard.ts';
 import { spoiltTrace } from '../spoiltTrace.ts';
 
 interface Item {
@@ -34,10 +34,10 @@ interface Ran {
 type Run = (item: Item) => Promise<Ran>;
 
 export async function runTraces(
-  job: ShareJob,
+  job: ShardJob,
   binding: AnyBinding | AnyRunningBinding,
-  tools: ShareTools,
-): Promise<Omit<ShareAnswer, 'seconds'>> {
+  tools: ShardTools,
+): Promise<Omit<ShardResult, 'seconds'>> {
   if (job.guided !== undefined) return runGuided(job, binding, tools);
   const { traces, values, variables, labels } = unpackTraces(job.traces!);
   const { facts, shard, settings } = job;
@@ -55,7 +55,7 @@ export async function runTraces(
   const run = isRunning(binding)
     ? runningRun(like, binding, { ...options, seed: settings.seed, signal: tools.signal })
     : pureRun(like, binding, options);
-  const found: SharedFailure[] = [];
+  const found: ShardFailure[] = [];
   let [paths, steps, undecided] = [0, 0, 0];
   let first: Item | undefined;
   const one = async (item: Item): Promise<void> => {
@@ -138,8 +138,8 @@ function probeIn({ variables, values }: Like, { label, allowed }: PackedProbe): 
 function failed(
   { trace, probe }: Item,
   failure: Failure,
-  o: { readonly binding: { readonly name: string }; readonly job: ShareJob },
-): SharedFailure {
+  o: { readonly binding: { readonly name: string }; readonly job: ShardJob },
+): ShardFailure {
   const { step } = failure;
   const length = Math.min(trace.length, (step ?? trace.length) + 1);
   if (length === 0 || probe !== undefined) return { failure };
@@ -159,7 +159,7 @@ async function spoilt(
   { trace }: Item,
   run: Run,
   { name, hidden }: { readonly name: string; readonly hidden?: readonly string[] },
-): Promise<KnownBadCase[]> {
+): Promise<NegativeControl[]> {
   const bad = spoiltTrace(upTo(trace, Math.min(trace.length, 10)), hidden);
   if (bad === undefined) return [];
   const { failure } = await run({ trace: bad, probe: undefined });

@@ -18,10 +18,10 @@ import { EdgeCoverage } from '../coverage.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader } from '../rows.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
-import { Whereabouts } from '../whereabouts.ts';
+import { FailureLocator } from '../failureLocator.ts';
 import { AnswerLimit } from './answerLimit.ts';
 import { type Call, Calls } from './calls.ts';
-import type { Housing } from './liveSubject.ts';
+import type { InstanceConfig } from './liveSubject.ts';
 
 export interface RunningOptions {
   readonly constants: Constants;
@@ -39,11 +39,11 @@ export interface RunningOptions {
   readonly signal?: AbortSignal;
 }
 
-export class World<S> {
+export class RunningContext<S> {
   readonly graph: StateGraph;
   readonly binding: RunningBinding<S>;
   readonly options: RunningOptions;
-  readonly housing: Housing<S>;
+  readonly instances: InstanceConfig<S>;
   readonly calls: Calls<S>;
   readonly coverage: EdgeCoverage;
   readonly reader: RowReader;
@@ -54,13 +54,17 @@ export class World<S> {
   readonly offered: Uint8Array;
   /** By edge: the choice that it was taken by before. */
   readonly choices = new Map<number, string>();
-  private places: Whereabouts | undefined;
+  private places: FailureLocator | undefined;
 
   constructor(
     graph: StateGraph,
     binding: RunningBinding<S>,
     options: RunningOptions,
-    like?: { readonly housing: Housing<S>; readonly calls: Calls<S>; readonly whole: boolean },
+    like?: {
+      readonly instances: InstanceConfig<S>;
+      readonly calls: Calls<S>;
+      readonly whole: boolean;
+    },
   ) {
     const { constants, parameterNames } = options;
     const actions = new Set(Object.keys(parameterNames));
@@ -71,7 +75,7 @@ export class World<S> {
     this.options = options;
     this.width = graph.variables.length;
     this.whole = like?.whole ?? true;
-    this.housing = like?.housing ?? {
+    this.instances = like?.instances ?? {
       binding,
       constants,
       limit: new AnswerLimit(binding.stepMs),
@@ -84,14 +88,18 @@ export class World<S> {
   }
 
   /** The same subjects on one trace, as a graph of one line. */
-  onTrace(trace: Trace): World<S> {
-    const { housing, calls } = this;
-    return new World(lineOf(trace), this.binding, this.options, { housing, calls, whole: false });
+  onTrace(trace: Trace): RunningContext<S> {
+    const { instances, calls } = this;
+    return new RunningContext(lineOf(trace), this.binding, this.options, {
+      instances,
+      calls,
+      whole: false,
+    });
   }
 
-  get where(): Whereabouts {
+  get where(): FailureLocator {
     const { graph, options, reader } = this;
-    this.places ??= new Whereabouts(graph, options.parameterNames, reader.columns);
+    this.places ??= new FailureLocator(graph, options.parameterNames, reader.columns);
     return this.places;
   }
 

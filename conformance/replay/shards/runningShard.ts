@@ -1,16 +1,16 @@
-/** A share of a running binding's replay: its phases, then the negative controls. */
+/** A shard of a running binding's replay: its phases, then the negative controls. */
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
 import { unknownFields } from '../../binding/fields.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { runControls } from '../running/controls.ts';
 import { type PhaseContext, type PhasesResult, runPhases } from '../running/phases.ts';
-import type { Ground, RawAnswer, ShareTools } from './runShare.ts';
-import type { ShareJob } from './share.ts';
+import type { ReplayContext, RawAnswer, ShardTools } from './runShard.ts';
+import type { ShardJob } from './shard.ts';
 
 export async function runRunning(
-  ground: Ground & { readonly binding: AnyRunningBinding },
-  job: ShareJob,
-  tools: ShareTools,
+  ground: ReplayContext & { readonly binding: AnyRunningBinding },
+  job: ShardJob,
+  tools: ShardTools,
 ): Promise<RawAnswer> {
   const { graph, binding } = ground;
   const { settings, shard } = job;

@@ -49,7 +49,7 @@ interface Call<S> {
   readonly choices: BoundChoices<S> | undefined;
 }
 
-export class Offers<S> {
+export class ActionInvoker<S> {
   private readonly calls: Call<S>[] = [];
   private readonly binding: Binding<S>;
   private readonly parameterNames: ParameterNames;

@@ -30,7 +30,7 @@ export function choiceText({ values }: Pick<StateGraph, 'values'>, choice: unkno
   }
 }
 
-export class Whereabouts {
+export class FailureLocator {
   readonly reach: Reach;
   private readonly graph: StateGraph;
   private readonly parameterNames: ParameterNames;

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
 import type { Failure, FailingCase } from './failure.ts';
-import { probeOf } from './shares/failingCase.ts';
+import { probeOf } from './shards/failingCase.ts';
 
 const factName = 'bisim';
 

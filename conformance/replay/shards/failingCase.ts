@@ -9,10 +9,10 @@ import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../bindin
 import type { ReplayOptions } from '../pure/replayGraph.ts';
 import type { Failure, FailingCase } from '../failure.ts';
 import { failureText } from '../failureText.ts';
-import { Whereabouts } from '../whereabouts.ts';
+import { FailureLocator } from '../failureLocator.ts';
 import { runPath } from '../running/pathRun.ts';
 import { remoteOf } from '../running/remote.ts';
-import { World } from '../running/world.ts';
+import { RunningContext } from '../running/runningContext.ts';
 
 export type RunCase = (failing: FailingCase) => Promise<Failure | undefined>;
 
@@ -22,17 +22,17 @@ export function caseRunner(
   options: ReplayOptions,
 ): RunCase {
   if (isRunning(binding)) {
-    const world = new World(graph, binding, { ...options, offers: false });
+    const context = new RunningContext(graph, binding, { ...options, offers: false });
     return async (failing) => {
       // Dropping a step may also drop the message that the last call receives.
       const offerable = remoteOf(binding)?.offerable(endOf(graph, failing));
       if (failing.probe !== undefined && offerable?.includes(failing.probe) === false) return;
       const path = { start: failing.start, edges: Int32Array.from(failing.edges) };
-      return (await runPath(world, path, probeOf(graph, failing, binding))).failure;
+      return (await runPath(context, path, probeOf(graph, failing, binding))).failure;
     };
   }
   const runner = new BehaviourRunner(graph, binding, options);
-  const where = new Whereabouts(graph, options.parameterNames, new Int32Array(0));
+  const where = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
   return (failing) => {
     const { failure } = runner.run(traceOfCase(graph, failing), probeOf(graph, failing, binding));
     return Promise.resolve(failure && withEnabled(failure, where, graph, failing));
@@ -42,7 +42,7 @@ export function caseRunner(
 /** A trace alone does not tell what else the model allows where it failed; the graph does. */
 function withEnabled(
   failure: Failure,
-  where: Whereabouts,
+  where: FailureLocator,
   graph: StateGraph,
   { start, edges }: FailingCase,
 ): Failure {

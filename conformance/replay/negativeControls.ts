@@ -1,5 +1,5 @@
 /** A check that was shown something wrong, and whether it saw it. */
-export interface KnownBadCase {
+export interface NegativeControl {
   readonly check: string;
   readonly rejected: boolean;
   readonly what: string;

@@ -1,14 +1,14 @@
-/** A share of a replay in guided mode. Each share takes its own walks, and its part of the steps. */
+/** A shard of a replay in guided mode. Each shard takes its own walks, and its part of the steps. */
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
-import type { ShareTools } from '../shares/runShare.ts';
-import type { ShareAnswer, ShareJob } from '../shares/share.ts';
+import type { ShardTools } from '../shards/runShard.ts';
+import type { ShardResult, ShardJob } from '../shards/shard.ts';
 import { guidedWalks } from './guidedWalks.ts';
 
 export function runGuided(
-  { guided, settings, shard }: ShareJob,
+  { guided, settings, shard }: ShardJob,
   binding: AnyBinding | AnyRunningBinding,
-  { signal, onProgress }: ShareTools,
-): Promise<ShareAnswer> {
+  { signal, onProgress }: ShardTools,
+): Promise<ShardResult> {
   const { seed, depth, offers, budgetMs = Infinity } = settings;
   return guidedWalks(guided!, binding, {
     seed,
