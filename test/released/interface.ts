@@ -1,0 +1,137 @@
+/**
+ * Describes the public interface of a built checkout as lists of strings, so that compatibility is list
+ * inclusion. To add a release, save `describeInterface(checkout)` as `interface-COMMIT.json`.
+ */
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { z } from 'zod';
+
+export type Lists = Readonly<Record<string, readonly string[]>>;
+
+export interface Interface {
+  /** Runtime exports, by entry point. */
+  readonly exports: Lists;
+  /** All declared exports, including types, by entry point. */
+  readonly declarations: Lists;
+  /** By command: `flag`, and where they apply `flag value`, `flag repeats` and `flag=choice`. */
+  readonly bisim: Lists;
+  readonly triad: Lists;
+  /** By command: `path: types`, with `?` after a path that may be missing. */
+  readonly reports: Lists;
+  /** The same for the files that users write. */
+  readonly configs: Lists;
+}
+
+interface JsonSchema {
+  readonly type?: string | readonly string[];
+  readonly enum?: readonly unknown[];
+  readonly const?: unknown;
+  readonly anyOf?: readonly JsonSchema[];
+  readonly oneOf?: readonly JsonSchema[];
+  readonly items?: JsonSchema;
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly required?: readonly string[];
+  readonly additionalProperties?: JsonSchema | boolean;
+  readonly $ref?: string;
+}
+
+function fieldsOf(root: JsonSchema): string[] {
+  const found = new Map<string, { readonly types: Set<string>; readonly required: boolean }>();
+  const visit = (schema: JsonSchema, path: string, required: boolean): void => {
+    const { type, properties = {}, items, additionalProperties: others } = schema;
+    const isValue = schema.enum !== undefined || 'const' in schema;
+    for (const one of [type ?? (isValue ? 'value' : []), schema.$ref ?? []].flat()) {
+      if (!found.has(path)) found.set(path, { types: new Set(), required });
+      found.get(path)!.types.add(one);
+    }
+    for (const one of schema.anyOf ?? schema.oneOf ?? []) visit(one, path, required);
+    for (const [name, part] of Object.entries(properties)) {
+      visit(part, path === '' ? name : `${path}.${name}`, schema.required?.includes(name) ?? false);
+    }
+    if (items !== undefined) visit(items, `${path}[]`, true);
+    if (typeof others === 'object') visit(others, `${path}.*`, true);
+  };
+  visit(root, '', true);
+  return [...found].map(
+    ([path, { types, required }]) =>
+      `${path}${required ? '' : '?'}: ${[...types].sort().join('|')}`,
+  );
+}
+
+async function output(program: string, ...args: string[]): Promise<string> {
+  const options = { maxBuffer: 1 << 24 };
+  return (await promisify(execFile)(process.execPath, [program, ...args], options)).stdout;
+}
+
+async function commandsOf(program: string): Promise<Lists> {
+  const usage = (await output(program, '--help')).matchAll(/^ {2}(?:bisim|triad) ([a-z]+)(.*)$/gm);
+  const flagsOf = (line: string): string[] =>
+    [...line.matchAll(/--([a-z0-9-]+)(?: ([^\])]+))?[\])](\.\.\.)?/g)].flatMap(
+      ([, name = '', value, repeats]) => [
+        name,
+        ...(value === undefined ? [] : [`${name} value`]),
+        ...(repeats === undefined ? [] : [`${name} repeats`]),
+        ...(value?.includes('|') === true ? value.split('|').map((one) => `${name}=${one}`) : []),
+      ],
+    );
+  const commands = [...usage].map(([, name = '', line = '']) => [name, { name, line }] as const);
+  return mapValues(commands, async ({ name, line }) => {
+    const negated = (await output(program, name, '--help')).matchAll(/\/--(no-[a-z0-9-]+)/g);
+    return [...flagsOf(line), ...[...negated].map(([, flag = '']) => flag)];
+  });
+}
+
+function declarationsOf(file: string): string[] {
+  const text = readFileSync(file, 'utf8');
+  const listed = [...text.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, names = '']) =>
+    names.split(',').flatMap((name) => /(\w+)\s*$/.exec(name)?.[1] ?? []),
+  );
+  const declared = text.matchAll(
+    /^export (?:declare )?(?:function|class|const|interface|type) (\w+)/gm,
+  );
+  return [...new Set([...listed, ...[...declared].map(([, name = '']) => name)])].sort();
+}
+
+async function mapValues<T>(
+  entries: readonly (readonly [string, T])[],
+  describe: (value: T) => Promise<readonly string[]> | readonly string[],
+): Promise<Lists> {
+  const lists: Record<string, readonly string[]> = {};
+  for (const [name, value] of entries) lists[name] = await describe(value);
+  return lists;
+}
+
+const configSchemas = {
+  'bisim.config.ts': ['conformance/config.js', 'configSchema'],
+  scenario: ['conformance/report/schemas/scenario.js', 'scenarioFileSchema'],
+} as const;
+
+export async function describeInterface(root: string): Promise<Interface> {
+  const load = async (path: string) =>
+    (await import(pathToFileURL(join(root, path)).href)) as Record<string, unknown>;
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    exports: Record<string, { types: string; default: string }>;
+  };
+  const entries = Object.entries(exports).filter(([name]) => name !== './package.json');
+  const bisim = join(root, 'dist/conformance/cli.js');
+  const reports = (await output(bisim, 'schema', '--list')).trim().split(/\s+/);
+  return {
+    exports: await mapValues(entries, async (entry) => Object.keys(await load(entry.default))),
+    declarations: await mapValues(entries, ({ types }) => declarationsOf(join(root, types))),
+    bisim: await commandsOf(bisim),
+    triad: await commandsOf(join(root, 'dist/src/main.js')),
+    reports: await mapValues(
+      reports.map((name) => [name, name] as const),
+      async (name) => fieldsOf(JSON.parse(await output(bisim, 'schema', name)) as JsonSchema),
+    ),
+    configs: await mapValues(Object.entries(configSchemas), async ([path, name]) => {
+      const schema = (await load(`dist/${path}`))[name] as z.ZodType;
+      return fieldsOf(
+        z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as JsonSchema,
+      );
+    }),
+  };
+}
