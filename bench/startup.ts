@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { classArchive } from '../conformance/tlc/classArchive.ts';
+import { classArchive, classPathOf } from '../conformance/tlc/classArchive.ts';
 import { getJar } from '../conformance/tlc/jar.ts';
 import { findJava } from '../conformance/tlc/java.ts';
 import { runTlc } from '../conformance/tlc/run.ts';
@@ -32,6 +32,7 @@ writeFileSync(join(folder, 'Tick.cfg'), cfg);
 // The first run of all writes the archive.
 await runTlc({ module, cfg, timeoutMs: 60_000, memoryMb: 256, tiny: true });
 const archive = await classArchive({ jar, java, folder, write: false });
+const classPath = await classPathOf(jar, folder);
 
 const light = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx256m'];
 const variants: readonly (readonly [string, readonly string[]])[] = [
@@ -44,7 +45,7 @@ const variants: readonly (readonly [string, readonly string[]])[] = [
 function cpuSeconds(flags: readonly string[], run: number): number {
   const own = join(folder, `run-${run}`);
   mkdirSync(own);
-  const main = ['-cp', jar.path, 'tlc2.TLC', '-metadir', own, '-config', 'Tick.cfg', 'Tick.tla'];
+  const main = ['-cp', classPath, 'tlc2.TLC', '-metadir', own, '-config', 'Tick.cfg', 'Tick.tla'];
   const script = 'TIMEFORMAT="%U %S"; time "$0" "$@" >/dev/null';
   const args = [
     '-c',

@@ -2,7 +2,7 @@
 // ends in a SpecError with SANY's message and, where SANY names one, the file, line and column.
 
 import { basename } from 'node:path';
-import { classArchive } from '../tlc/classArchive.ts';
+import { classArchive, classPathOf } from '../tlc/classArchive.ts';
 import { lightCompiler } from '../tlc/flags.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
 import { findJava, type Java } from '../tlc/java.ts';
@@ -54,7 +54,7 @@ async function runClass(
       ...textFlags,
       ...archive.flags,
       '-cp',
-      jar.path,
+      await classPathOf(jar, stage.folder),
       mainClass,
       ...args,
     ],

@@ -3,16 +3,19 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import type { Jar } from './jar.ts';
 import type { Java } from './java.ts';
+import { launcherJar } from './launcher.ts';
 
 /** Java writes dynamic archives from 13 on; before 17 not with every collector. */
 const majorMin = 17;
+/** Java rejects an archive if the modification time of a jar has changed, so a rewritten launcher keeps its time. */
+const storedAt = new Date('2020-01-01T00:00:00Z');
 
 export interface ClassArchive {
   readonly flags: readonly string[];
@@ -34,7 +37,7 @@ export const noArchive: ClassArchive = {
 /** Java itself checks the jar's time and size against the archive; the key spares it the futile attempt. */
 async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
   const { mtimeMs } = await stat(jar.path);
-  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version].join('\n');
+  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join('\n');
   const name = createHash('sha256').update(key).digest('hex').slice(0, 32);
   return join(cacheFolder('classes', environment), `${name}.jsa`);
 }
@@ -54,10 +57,26 @@ async function store(path: string, content: string | Buffer): Promise<void> {
   try {
     makeFolder(dirname(path));
     await writeFile(temporary, content);
+    await utimes(temporary, storedAt, storedAt);
     await rename(temporary, path);
   } catch {
     await rm(temporary, { force: true }).catch(() => undefined);
   }
+}
+
+/**
+ * TLC's jar and the launcher. Every JVM that uses the archive needs this same class path. The
+ * launcher is written into `folder` if the cache cannot hold it.
+ */
+export async function classPathOf(jar: Jar, folder: string): Promise<string> {
+  const bytes = launcherJar();
+  const cached = join(cacheFolder('classes'), `launcher-${crc32(bytes).toString(16)}.jar`);
+  const isCached = async (): Promise<boolean> =>
+    bytes.equals(await readFile(cached).catch(() => Buffer.of()));
+  if (!(await isCached())) await store(cached, bytes);
+  const path = !cached.includes(delimiter) && (await isCached()) ? cached : join(folder, 'launcher.jar');
+  if (path !== cached) await writeFile(path, bytes);
+  return [jar.path, path].join(delimiter);
 }
 
 /** The JVM flags for this run: use the archive, or write it into `folder`. */

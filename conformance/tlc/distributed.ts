@@ -8,7 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { basename, join } from 'node:path';
 import { cfgText } from './cfgText.ts';
-import { classArchive } from './classArchive.ts';
+import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
 import { getJar, type Jar } from './jar.ts';
 import { findJava } from './java.ts';
@@ -53,6 +53,7 @@ async function freePort(): Promise<number> {
 interface Setting {
   readonly java: string;
   readonly jar: Jar;
+  readonly classPath: string;
   readonly stage: Stage;
   readonly host: string;
   readonly port: number;
@@ -86,14 +87,15 @@ export async function runDistributed(o: TlcOptions, d: Distribution): Promise<Tl
     const archive = await classArchive({ jar, java, folder: stage.folder, write: false });
     const memoryMb = Math.max(memoryMbMin, Math.floor(o.memoryMb / (d.workers + 1)));
     const startFlags = archive.flags;
-    const setting = { java: java.path, jar, stage, host, port, memoryMb, startFlags };
+    const classPath = await classPathOf(jar, stage.folder);
+    const setting = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
     const args = [
       ...javaFlags(setting, stage.tmp),
       `-Djava.rmi.server.hostname=${host}`,
       `-D${serverName}.expectedFPSetCount=0`,
       `-D${serverName}.report=${reportMs}`,
       '-cp',
-      jar.path,
+      classPath,
       serverName,
       '-tool',
       '-metadir',
@@ -201,7 +203,7 @@ async function workerRun(
     ...(s.host === loopback ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
     `-D${workerName}.threadCount=${o.threads}`,
     '-cp',
-    s.jar.path,
+    s.classPath,
     workerName,
     s.host,
   ];
@@ -233,7 +235,8 @@ export async function joinServer(o: {
   try {
     const { host, port, memoryMb, jar } = o;
     const { flags: startFlags } = await classArchive({ jar, java, folder: '', write: false });
-    const setting = { java: java.path, jar, stage, host, port, memoryMb, startFlags };
+    const classPath = await classPathOf(jar, stage.folder);
+    const setting = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
     const folder = join(stage.folder, 'worker');
     await mkdir(folder);
     const late = AbortSignal.timeout(o.timeoutMs);

@@ -4,7 +4,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { cfgText } from './cfgText.ts';
-import { classArchive, noArchive, type ClassArchive } from './classArchive.ts';
+import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
 import { runWithDump, type DumpedRun } from './dump.ts';
 import { FrameReader } from './frames.ts';
@@ -13,6 +13,7 @@ import type { SimulateMode } from './flags.ts';
 import { getJar, type Jar, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
+import { launcherClass } from './launcher.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './reading.ts';
 import { resultWithoutTlc, type TlcProgress, type TlcReading, type TlcResult } from './result.ts';
@@ -138,7 +139,9 @@ export async function runTlc(o: TlcOptions): Promise<TlcResult> {
     const archive = o.allowOverrides
       ? noArchive
       : await classArchive({ jar, java, folder: stage.folder, write: true });
-    return await runStaged(o, { jar, java: java.path, stage, root, archive });
+    // Overrides beside the spec come first, so that they win.
+    const classPath = [...stage.jars, await classPathOf(jar, stage.folder)].join(delimiter);
+    return await runStaged(o, { jar, java: java.path, stage, root, archive, classPath });
   } finally {
     await stage.remove();
   }
@@ -150,16 +153,12 @@ interface Staged {
   readonly stage: Stage;
   readonly root: string;
   readonly archive: ClassArchive;
-}
-
-/** What stands beside the spec comes first: an override is to override. */
-function classPath({ jar, stage }: Staged): string {
-  return [...stage.jars, jar.path].join(delimiter);
+  readonly classPath: string;
 }
 
 /**
- * Java waits 0.3 s for a thread with which TLC listens for workers, whether or not there are any: nobody else need.
- * But Java writes the archive as it ends, code of the user may do anything there, and TLC 1.8 has checks of its own.
+ * Usually the JVM is killed once TLC has concluded. But Java writes the archive as it exits, user
+ * code may do anything then, and TLC 1.8 has final checks.
  */
 function needsItsEnd({ allowOverrides }: TlcOptions, { archive, jar }: Staged): boolean {
   return archive.writes || allowOverrides === true || jar.rolling;
@@ -193,8 +192,8 @@ async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
     ...jvmFlags(o, s.stage),
     ...s.archive.flags,
     '-cp',
-    classPath(s),
-    'tlc2.TLC',
+    s.classPath,
+    launcherClass,
     ...tlcFlags(o, s.stage, s.root, dump?.path),
   ];
   const run = (onStart?: (stop: () => void) => void): Promise<JvmRun> =>

@@ -46,6 +46,11 @@ exec '${(await findJava()).path}' "$@"`;
     expect(next.flags).toEqual([]);
   });
 
+  it('starts TLC although the cache cannot be written', async () => {
+    writeFileSync(join(folder, 'cache'), 'a file');
+    expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
+  });
+
   it('does not fail a run with overrides', async () => {
     expect(await runTlc({ ...model, allowOverrides: true })).toMatchObject({ verdict: 'ok' });
   });

@@ -1,0 +1,68 @@
+import { once } from 'node:events';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { runTlc } from '../../../conformance/tlc/run.ts';
+import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+
+/** A process may end, and a descriptor close, between listing and reading it. */
+function orEmpty(read: () => string): string {
+  try {
+    return read();
+  } catch {
+    return '';
+  }
+}
+
+const procText = (path: string): string => orEmpty(() => readFileSync(`/proc/${path}`, 'utf8'));
+
+/** The local addresses of the process's listening TCP sockets. */
+function listeningAddresses(pid: number): string[] {
+  const open = readdirSync(`/proc/${pid}/fd`).map((fd) =>
+    orEmpty(() => readlinkSync(`/proc/${pid}/fd/${fd}`)),
+  );
+  const listening = '0A';
+  return ['tcp', 'tcp6']
+    .flatMap((table) => procText(`${pid}/net/${table}`).split('\n'))
+    .map((line) => line.trim().split(/\s+/))
+    .filter((row) => row[3] === listening && open.includes(`socket:[${row[9]}]`))
+    .map((row) => row[1]!);
+}
+
+const ownTlcs = (): number[] =>
+  readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => procText(`${pid}/status`).includes(`\nPPid:\t${process.pid}\n`))
+    .filter((pid) => procText(`${pid}/cmdline`).includes('Endless.tla'));
+
+describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', () => {
+  beforeAll(presentJar);
+
+  it('would be seen if there were any', async () => {
+    const before = listeningAddresses(process.pid).length;
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    expect(listeningAddresses(process.pid)).toHaveLength(before + 1);
+    server.close();
+  });
+
+  it.each([1, 2])('do not listen during a search with %i workers', async (workers) => {
+    const stop = new AbortController();
+    let seen: string[][] | undefined;
+    await runTlc({
+      module: join(specs, 'Endless.tla'),
+      cfg: 'INIT Init\nNEXT Next\n',
+      timeoutMs: 60_000,
+      memoryMb: 256,
+      workers,
+      signal: stop.signal,
+      // States are being explored, so the fingerprint set exists.
+      onProgress() {
+        seen ??= ownTlcs().map(listeningAddresses);
+        stop.abort();
+      },
+    });
+    expect(seen).toEqual([[]]);
+  });
+});
