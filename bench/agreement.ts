@@ -7,8 +7,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { safetyOf, type Found } from '../conformance/model/safety.ts';
-import { refuseEmpty } from '../conformance/model/refuseEmpty.ts';
+import { safetyOf, type Found } from '../conformance/check/safety.ts';
+import { refuseEmpty } from '../conformance/check/warnings.ts';
 import { specFiles, type SpecFiles } from '../conformance/model/specFiles.ts';
 import { Cache, cacheKey } from '../conformance/sources/cache.ts';
 import { specClosure } from '../conformance/sources/specClosure.ts';

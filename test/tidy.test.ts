@@ -17,7 +17,7 @@ import {
   readRecording,
   recordedStatesMax,
   recordingPath,
-} from '../conformance/model/recordedGraph.ts';
+} from '../conformance/check/recordedGraph.ts';
 import type { Rule, Violation } from './tidy/fileSet.ts';
 import { readRepository } from './tidy/fileSet.ts';
 import { hardRulesNameTests } from './tidy/hardRules.ts';

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { requireFile } from '../model/specFiles.ts';
-import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
+import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
 import { replayBinding, type ReplayBindingOptions } from '../replay/replayBinding.ts';
 import { modelValuesIn } from '../replay/modelTraces.ts';

@@ -42,7 +42,7 @@ function packageParts(folder: string): (string | Buffer)[] {
 
 /** Of the part of the toolkit that turns TLC's output into results and graphs, and judges its claims. */
 export function graphReader(): string {
-  return hashRooms('tlc', 'spec', 'value', 'graph', 'model');
+  return hashRooms('tlc', 'spec', 'value', 'graph', 'model', 'check');
 }
 
 /** Without a lockfile nobody knows which packages a binding runs on. */

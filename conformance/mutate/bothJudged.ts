@@ -4,7 +4,7 @@
 import { exploreInTurns } from '../engine/explore.ts';
 import { loadProgram, type ModelSource } from '../engine/loadProgram.ts';
 import type { Limits } from '../engine/turns.ts';
-import { partingText, type EngineSearch } from '../model/partingText.ts';
+import { partingText, type EngineSearch } from '../check/divergence.ts';
 import { nextStep } from '../report/nextStep.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { parseCfg } from '../spec/cfg.ts';

@@ -3,7 +3,7 @@
 
 import type { Limits } from '../engine/turns.ts';
 import { Variants } from '../engine/variants.ts';
-import { compareWithTlc, type EngineResult } from '../model/secondOpinion.ts';
+import { compareWithTlc, type EngineResult } from '../check/crossCheck.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { cfgText } from '../tlc/cfgText.ts';

@@ -5,7 +5,7 @@
  */
 import { basename } from 'node:path';
 import type { StateGraph } from '../graph/graph.ts';
-import { withEvaluatedLasso } from '../model/doubts.ts';
+import { withEvaluatedLasso } from '../check/counterexample.ts';
 import { type GraphOptions, graphOfModel, type PreparedModel } from '../spec/graphOf.ts';
 import { SpecError } from '../spec/specError.ts';
 import { runTlc } from '../tlc/run.ts';

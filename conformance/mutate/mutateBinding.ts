@@ -12,7 +12,7 @@ import { encodeGraph } from '../graph/saved/savedGraph.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { isRunning } from '../binding/loadBinding.ts';
 import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
-import { type ModelGraph, modelGraph } from '../model/modelGraph.ts';
+import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
 import { hashParts } from '../sources/contentHash.ts';

@@ -8,8 +8,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { withEvaluatedLasso } from '../model/doubts.ts';
-import type { TlcAsked } from '../model/partingText.ts';
+import { withEvaluatedLasso } from '../check/counterexample.ts';
+import type { TlcAsked } from '../check/divergence.ts';
 import type { Breach } from '../report/schemas/verifyReport.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';

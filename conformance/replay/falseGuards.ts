@@ -11,7 +11,7 @@ import { runGenerated } from '../validate/batch.ts';
 import { type Guard, GuardReader } from '../validate/guards.ts';
 import { loadModel, type LoadedModel } from '../validate/loadModel.ts';
 import { noneName, toolsName } from '../validate/tools.ts';
-import { tlcIfAny } from '../model/modelGraph.ts';
+import { tlcIfAny } from '../check/modelGraph.ts';
 
 interface GuardOptions {
   readonly jar?: string;

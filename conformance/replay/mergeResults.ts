@@ -9,7 +9,7 @@ import { onlyIgnored } from './pure/replayGraph.ts';
 import { remoteOf } from './running/remote.ts';
 import { emptyFailure } from './running/replayRunning.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
-import type { ModelFacts, ModelGraph } from '../model/modelGraph.ts';
+import type { ModelFacts, ModelGraph } from '../check/modelGraph.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import type {
   PhaseCount,

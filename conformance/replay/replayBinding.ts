@@ -18,7 +18,7 @@ import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
 import { mergeResults, relativeTo } from './mergeResults.ts';
 import { withFalseGuards } from './falseGuards.ts';
-import { type GraphSettings, type ModelGraph, modelGraph } from '../model/modelGraph.ts';
+import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';

@@ -37,7 +37,9 @@ export const noArchive: ClassArchive = {
 /** Java itself checks the jar's time and size against the archive; the key spares it the futile attempt. */
 async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
   const { mtimeMs } = await stat(jar.path);
-  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join('\n');
+  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join(
+    '\n',
+  );
   const name = createHash('sha256').update(key).digest('hex').slice(0, 32);
   return join(cacheFolder('classes', environment), `${name}.jsa`);
 }
@@ -74,7 +76,8 @@ export async function classPathOf(jar: Jar, folder: string): Promise<string> {
   const isCached = async (): Promise<boolean> =>
     bytes.equals(await readFile(cached).catch(() => Buffer.of()));
   if (!(await isCached())) await store(cached, bytes);
-  const path = !cached.includes(delimiter) && (await isCached()) ? cached : join(folder, 'launcher.jar');
+  const path =
+    !cached.includes(delimiter) && (await isCached()) ? cached : join(folder, 'launcher.jar');
   if (path !== cached) await writeFile(path, bytes);
   return [jar.path, path].join(delimiter);
 }

@@ -121,7 +121,14 @@ export function launcherJar(): Buffer {
     ...le2(name.length, 0),
   ];
   const file = [...le4(0x04034b50), ...entry, ...name, ...content];
-  const list = [...le4(0x02014b50), ...le2(zipVersion), ...entry, ...le2(0, 0, 0), ...le4(0, 0), ...name];
+  const list = [
+    ...le4(0x02014b50),
+    ...le2(zipVersion),
+    ...entry,
+    ...le2(0, 0, 0),
+    ...le4(0, 0),
+    ...name,
+  ];
   const end = [...le4(0x06054b50), ...le2(0, 0, 1, 1), ...le4(list.length, file.length), ...le2(0)];
   return Buffer.from([...file, ...list, ...end]);
 }

@@ -9,9 +9,9 @@ import {
   tlcOptions,
   type Exploration,
   type Exploring,
-  type Facts,
-} from '../model/exploration.ts';
-import { secondOpinion, type Examined } from '../model/secondOpinion.ts';
+  type ModelCheckResult,
+} from '../check/modelGraph.ts';
+import { secondOpinion, type Examined } from '../check/crossCheck.ts';
 import { behaviourText } from '../report/behaviourText.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
 import { hashParts } from '../sources/contentHash.ts';
@@ -28,7 +28,7 @@ export async function examineModel(
   if (source !== 'tlc' || facts?.verdict !== 'ok') return undefined;
   if (context.secondOpinion === false) return { opinion: { status: 'off', distinct: 0 } };
   const budgetMs = context.engineTimeoutMs ?? (isComplete ? context.limits.timeoutMs : undefined);
-  const name = hashParts(['second opinion', key, hashRooms('engine', 'model'), String(budgetMs)]);
+  const name = hashParts(['second opinion', key, hashRooms('engine', 'check'), String(budgetMs)]);
   const known = (await cache.getJson(name)) as Examined | undefined;
   if (known !== undefined) return known;
   tools.detail('second opinion');
@@ -47,7 +47,10 @@ export async function engineAgrees(o: Exploring): Promise<boolean> {
   return (await examineModel(o, await explore(o), true))?.opinion.status === 'agreed';
 }
 
-export function withObjection(facts: Facts, examined: Examined | undefined): Facts {
+export function withObjection(
+  facts: ModelCheckResult,
+  examined: Examined | undefined,
+): ModelCheckResult {
   if (examined?.objection === undefined) return facts;
   const { trace: _, ...verdict } = examined.objection;
   const shown = shownBehaviour(examined.objection, { parameterNames: facts.parameterNames });

@@ -14,14 +14,14 @@ import { hashParts } from '../sources/contentHash.ts';
 import { emptyReport } from './emptyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import { type AnyRunningBinding, isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
-import type { Exploration, Facts } from '../model/exploration.ts';
-import { explore, isRepeatable, isUnedited } from '../model/exploration.ts';
+import type { Exploration, ModelCheckResult } from '../check/modelGraph.ts';
+import { explore, isRepeatable, isUnedited } from '../check/modelGraph.ts';
 import { examineModel, withObjection } from './examineModel.ts';
 import { type Walked, walkedAnswer, walkModel } from './guidedTask.ts';
 import type { Histories } from './histories.ts';
 import { historiesOf, simulatedHistories } from './histories.ts';
 import type { Model } from '../model/project.ts';
-import { recordedStatesMax, writeRecording } from '../model/recordedGraph.ts';
+import { recordedStatesMax, writeRecording } from '../check/recordedGraph.ts';
 import type { Replayed } from '../replay/replayModel.ts';
 import { replay } from '../replay/replayModel.ts';
 import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
@@ -117,7 +117,7 @@ function notChecked({ name }: Model): TaskResult['skipped'][number] {
 }
 
 /** How the run differs from its row in models.json. */
-function mismatches({ row }: Model, facts: Facts): string[] {
+function mismatches({ row }: Model, facts: ModelCheckResult): string[] {
   const { expect } = row;
   // No model is there to show nothing, not even one that must fail.
   if (facts.kind === 'empty') {
@@ -143,7 +143,7 @@ function mismatches({ row }: Model, facts: Facts): string[] {
 const bad = new Set(['parse', 'config']);
 
 /** What kept TLC from a verdict, by who can mend it. */
-function errorOf({ name }: Model, facts: Facts): TaskError | undefined {
+function errorOf({ name }: Model, facts: ModelCheckResult): TaskError | undefined {
   if (facts.verdict === 'ok' || facts.verdict === 'violation') return undefined;
   const { kind = 'unknown', message = '' } = facts;
   const exit =
@@ -160,7 +160,7 @@ function errorOf({ name }: Model, facts: Facts): TaskError | undefined {
 async function record(
   { model, cache: _cache }: Work,
   explored: Exploration,
-  facts: Facts,
+  facts: ModelCheckResult,
 ): Promise<void> {
   if (facts.verdict !== 'ok' || facts.distinct > recordedStatesMax) return;
   const graph = explored.source === 'tlc' ? await explored.graph() : undefined;
@@ -170,7 +170,7 @@ async function record(
 async function onCode(
   work: Work,
   explored: Exploration,
-  facts: Facts,
+  facts: ModelCheckResult,
 ): Promise<{ result: OnCode; cached: boolean } | undefined> {
   const { model, context, tools, adapter } = work;
   const { binding } = model;
@@ -256,7 +256,7 @@ async function picturesOf(
 
 interface Parts {
   readonly explored: Exploration;
-  readonly facts: Facts;
+  readonly facts: ModelCheckResult;
   readonly expected: readonly string[];
   readonly done: OnCode | undefined;
 }

@@ -1,5 +1,5 @@
 /** The test that says what TLC says of the model itself. */
-import type { Facts } from '../model/exploration.ts';
+import type { ModelCheckResult } from '../check/modelGraph.ts';
 import { ConformanceError } from './conformanceError.ts';
 import type { ModelGraph } from './modelGraph.ts';
 
@@ -11,7 +11,7 @@ export function modelTitle({ name, facts, recorded }: ModelGraph): string {
     : `${name}: TLC finds nothing wrong in ${states}`;
 }
 
-export function checkFacts({ verdict, kind, message }: Facts): void {
+export function checkFacts({ verdict, kind, message }: ModelCheckResult): void {
   if (verdict === 'ok') return;
   throw new ConformanceError(message ?? `TLC reports ${verdict}: ${kind ?? 'no reason'}`);
 }

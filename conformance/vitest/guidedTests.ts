@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { boundModel } from '../model/bindingFiles.ts';
-import { tlcIfAny } from '../model/modelGraph.ts';
+import { tlcIfAny } from '../check/modelGraph.ts';
 import { taskError } from '../model/taskError.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { type GuidedAnswer, guidedWalks } from '../replay/guided/guidedWalks.ts';

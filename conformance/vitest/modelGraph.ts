@@ -5,18 +5,24 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Cache } from '../sources/cache.ts';
-import type { StateGraph } from '../graph/graph.ts';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
+import {
+  asModel,
+  contextOf,
+  tlcIfAny,
+  explore,
+  needsTlc,
+  type ModelCheckResult,
+} from '../check/modelGraph.ts';
 import { configSchema, findConfig, loadConfig, type Config } from '../config.ts';
-import { configNames } from '../sources/configNames.ts';
+import type { StateGraph } from '../graph/graph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
-import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
-import { asModel, contextOf, tlcIfAny } from '../model/modelGraph.ts';
-import { cacheFolder } from '../sources/cacheFolder.ts';
-import { explore, needsTlc, type Facts } from '../model/exploration.ts';
 import { constantsOf } from '../replay/replayModel.ts';
+import { Cache } from '../sources/cache.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
+import { configNames } from '../sources/configNames.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { isWatching, unsafeModel } from './unsafeModel.ts';
@@ -26,7 +32,7 @@ export interface ModelGraph {
   readonly name: string;
   readonly files: SpecFiles;
   /** What TLC said; absent where `missing` says why nobody could ask it. */
-  readonly facts?: Facts;
+  readonly facts?: ModelCheckResult;
   /** Only where TLC found nothing wrong. */
   readonly graph?: StateGraph;
   readonly missing?: string;
@@ -94,7 +100,7 @@ async function settings(root: string): Promise<Config> {
 }
 
 /** What replay needs to know of the model beside its graph. */
-export function replayFacts(graph: StateGraph, facts: Facts): ReplayOptions {
+export function replayFacts(graph: StateGraph, facts: ModelCheckResult): ReplayOptions {
   const { parameterNames, boundedLeaves } = facts;
   return { constants: constantsOf(graph, facts), parameterNames, boundedLeaves };
 }

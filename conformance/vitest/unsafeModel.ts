@@ -2,7 +2,7 @@
  * The edit loop of vitest's watch: a spec that an edit has made unsafe is told by the engine, without TLC. What must
  * hold: it says who found it; nothing passes by the engine's word.
  */
-import type { Facts } from '../model/exploration.ts';
+import type { ModelCheckResult } from '../check/modelGraph.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { behaviourText } from '../report/behaviourText.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
@@ -14,9 +14,9 @@ const limits = { timeoutMs: 5_000, memoryMb: 512, signal: new AbortController().
 export const isWatching = (): boolean => process.env['VITEST_MODE'] === 'WATCH';
 
 /** Undefined: TLC is to say it. */
-export async function unsafeModel(files: SpecFiles): Promise<Facts | undefined> {
+export async function unsafeModel(files: SpecFiles): Promise<ModelCheckResult | undefined> {
   const begun = performance.now();
-  const { safetyOf } = await import('../model/safety.ts');
+  const { safetyOf } = await import('../check/safety.ts');
   const { found } = await safetyOf({ ...limits, files, deadlock: undefined, jar: undefined });
   if (found?.verdict !== 'violation') return undefined;
   const { trace: _, ...said } = found;

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { decodeGraph } from '../../conformance/index.ts';
-import { readRecording } from '../../conformance/model/recordedGraph.ts';
+import { readRecording } from '../../conformance/check/recordedGraph.ts';
 import { findJava } from '../../conformance/tlc/java.ts';
 
 const here = import.meta.dirname;

@@ -15,6 +15,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['engine'],
     ['system'],
     ['model', 'smt'],
+    ['check'],
     ['types', 'validate'],
     ['linearize', 'prove', 'replay'],
     ['coverage', 'mutate', 'vitest'],

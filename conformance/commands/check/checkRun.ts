@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
-import type { CheckOptions, CheckResult, CheckStep } from './checkModel.ts';
+import type { CheckOptions, ModelResult, CheckStep } from '../../check/checkModel.ts';
 
 export interface RunFacts {
   readonly cwd: string;
@@ -12,7 +12,7 @@ export interface RunFacts {
   readonly expressions: boolean;
 }
 
-export function checkRun(result: CheckResult, o: CheckOptions, facts: RunFacts): CheckRun {
+export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts): CheckRun {
   const { tlc, jarFacts, verdict, kind } = result;
   const { named = o.files } = o;
   const steps = tlc.coverage.filter(({ initial }) => initial === undefined);
@@ -61,7 +61,7 @@ export function checkRun(result: CheckResult, o: CheckOptions, facts: RunFacts):
   };
 }
 
-function searchesAll({ model: { cfg } }: CheckResult, { mode }: RunFacts): boolean {
+function searchesAll({ model: { cfg } }: ModelResult, { mode }: RunFacts): boolean {
   const bounds = [...(cfg?.constraints ?? []), ...(cfg?.actionConstraints ?? [])];
   return mode !== 'simulate' && mode !== 'dfid' && bounds.length === 0;
 }
@@ -72,7 +72,7 @@ function stepOf({ action, args, state }: CheckStep): Step {
   return { action, ...(args === undefined ? {} : { args: [...args] }), state };
 }
 
-function backOf({ tlc: { back } }: CheckResult): CheckRun['back'] {
+function backOf({ tlc: { back } }: ModelResult): CheckRun['back'] {
   if (back?.action === undefined) return null;
   const { action, args } = back;
   return { action, ...(args === undefined ? {} : { args: [...args] }) };

@@ -8,18 +8,18 @@ import { columns, grouped, seconds } from '../../report/columns.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../report/secondOpinionText.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
-import type { CheckedSpec } from './checkedSpec.ts';
+import type { ModelInput } from '../../check/modelInput.ts';
 import { missingModule } from '../../tlc/missingModule.ts';
 import { isUntranslated } from '../../sources/pluscal.ts';
 import { shellWord } from '../../sources/shellWord.ts';
-import type { CheckResult } from './checkModel.ts';
+import type { ModelResult } from '../../check/checkModel.ts';
 
 const expressionsMax = 400;
 /** Other counterexamples shown in full. */
 const furtherMax = 3;
 const sourceMax = 60;
 
-export function checkText(run: CheckRun, result: CheckResult): string {
+export function checkText(run: CheckRun, result: ModelResult): string {
   const { tlc, parameterNames } = result;
   const lines = [headline(run), `  ${counts(run)}`];
   if (run.secondOpinion) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
@@ -49,7 +49,7 @@ export function checkText(run: CheckRun, result: CheckResult): string {
 }
 
 /** The flags of this verb, where those of the config would be of no use. */
-function nextOf({ kind, message, spec }: CheckRun, { model }: CheckResult): string {
+function nextOf({ kind, message, spec }: CheckRun, { model }: ModelResult): string {
   const missing = missingModule(message ?? '');
   if (missing !== undefined) return missing;
   if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
@@ -102,7 +102,7 @@ function coverageLines({ verdict, actions, neverTaken, mode }: CheckRun): string
 }
 
 /** Those never evaluated by themselves: that is what one looks for. */
-function expressionLines({ expressions }: CheckRun, model: CheckedSpec): string[] {
+function expressionLines({ expressions }: CheckRun, model: ModelInput): string[] {
   if (expressions.length === 0) return [];
   const source = sourceLines(model);
   const row = ({ location, count }: CheckRun['expressions'][number], indent = ''): string[] => {
@@ -131,7 +131,7 @@ function expressionLines({ expressions }: CheckRun, model: CheckedSpec): string[
 }
 
 /** By file name, as TLC's places have it; modules of TLC itself have no lines here. */
-function sourceLines({ closure }: CheckedSpec): (file: string) => readonly string[] {
+function sourceLines({ closure }: ModelInput): (file: string) => readonly string[] {
   const read = new Map<string, readonly string[]>();
   return (file) => {
     const known = read.get(file);

@@ -14,11 +14,11 @@ import type { ReportPage, ShownBehaviour } from '../../report/reportPage.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
-import type { CheckOptions, CheckResult } from './checkModel.ts';
-import type { CheckedSpec } from './checkedSpec.ts';
+import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
+import type { ModelInput } from '../../check/modelInput.ts';
 import { checksProgress } from './checkProgress.ts';
 import { checkText } from './checkText.ts';
-import { distributedSearch } from './distributedSearch.ts';
+import { distributedSearch } from '../../check/distributedSearch.ts';
 import { keepCounterexamples } from './keepCounterexamples.ts';
 import { requireHost } from './workerVerb.ts';
 import { runChecks, worst, type Checked } from './runChecks.ts';
@@ -267,7 +267,7 @@ function caseOf(spec: string, { run, result }: Checked): ReportCase {
 }
 
 /** An error may stand in a module that the spec extends, or in one of TLC's own. */
-function placeOf({ spec, location }: CheckRun, { closure, files }: CheckedSpec): Place {
+function placeOf({ spec, location }: CheckRun, { closure, files }: ModelInput): Place {
   if (location === null) return { file: spec };
   const { file, line } = location;
   if (file === basename(spec)) return { file: spec, line };
@@ -278,10 +278,10 @@ function placeOf({ spec, location }: CheckRun, { closure, files }: CheckedSpec):
 
 type Place = Pick<ReportCase, 'file' | 'line'>;
 
-const shown = ({ tlc, parameterNames }: CheckResult): ShownBehaviour =>
+const shown = ({ tlc, parameterNames }: ModelResult): ShownBehaviour =>
   shownBehaviour(tlc, { parameterNames });
 
-const shownFurther = ({ tlc, parameterNames }: CheckResult): ShownBehaviour[] =>
+const shownFurther = ({ tlc, parameterNames }: ModelResult): ShownBehaviour[] =>
   tlc.further.map((each) => shownBehaviour({ verdict: 'violation', ...each }, { parameterNames }));
 
 function pageOf(

@@ -22,7 +22,7 @@ import { isStillAsync } from '../../sources/contentHash.ts';
 import { unrepeatable } from '../../sources/repeatable.ts';
 import { getJar } from '../../tlc/jar.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import { checkedSpec } from './checkedSpec.ts';
+import { readModelInput } from '../../check/modelInput.ts';
 import { checksProgress } from './checkProgress.ts';
 import { exitCodeOf } from './checkRun.ts';
 import type { CommandEnvironment } from './checkVerb.ts';
@@ -65,7 +65,7 @@ export async function graphVerb(
     ...(flags.library ? { libraries: flags.library } : {}),
     community: flags.community,
   });
-  const { closure, cfgText, warnings } = checkedSpec(files);
+  const { closure, cfgText, warnings } = readModelInput(files);
   const key = await keyOf(files, flags);
   const isKept = flags.cache && unrepeatable(closure, cfgText) === undefined;
   const cache = isKept ? new Cache() : undefined;

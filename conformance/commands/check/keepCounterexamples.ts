@@ -10,7 +10,7 @@ import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import { outFolder } from './outFolder.ts';
+import { outFolder } from '../../check/outFolder.ts';
 import type { Checked } from './runChecks.ts';
 
 export async function keepCounterexamples(

@@ -3,14 +3,14 @@
  * the memory; an error of one is told once the others have ended, which it never stops.
  */
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
-import type { CheckOptions, CheckResult } from './checkModel.ts';
-import { checkModel } from './checkModel.ts';
+import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
+import { checkModel } from '../../check/checkModel.ts';
 import type { ChecksProgress } from './checkProgress.ts';
 import { checkRun, type RunFacts } from './checkRun.ts';
 
 export interface Checked {
   readonly run: CheckRun;
-  readonly result: CheckResult;
+  readonly result: ModelResult;
 }
 
 export async function runChecks(

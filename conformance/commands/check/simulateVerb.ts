@@ -8,7 +8,7 @@ import { join, relative, resolve } from 'node:path';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import { SimulationReader, type Trace } from '../../graph/traces/simulation.ts';
-import { judgedSimulation } from '../../model/simulation.ts';
+import { judgedSimulation } from '../../check/counterexample.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
@@ -23,10 +23,10 @@ import { Cache } from '../../sources/cache.ts';
 import { getJar } from '../../tlc/jar.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import { runTlc } from '../../tlc/run.ts';
-import { checkedSpec } from './checkedSpec.ts';
+import { readModelInput } from '../../check/modelInput.ts';
 import { exitCodeOf } from './checkRun.ts';
 import type { CommandEnvironment } from './checkVerb.ts';
-import { outFolder } from './outFolder.ts';
+import { outFolder } from '../../check/outFolder.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
 
@@ -57,7 +57,7 @@ export async function simulateVerb(
     ...(flags.library ? { libraries: flags.library } : {}),
     community: flags.community,
   });
-  const { warnings } = checkedSpec(files);
+  const { warnings } = readModelInput(files);
   const jar = await getJar({ signal, ...(flags.jar === undefined ? {} : { jar: flags.jar }) });
   const ran = await behaviours(files, flags, jar.path, signal);
   const found = { ...ran, tlc: { ...ran.tlc, warnings: [...warnings, ...ran.tlc.warnings] } };

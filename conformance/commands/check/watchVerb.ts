@@ -4,24 +4,23 @@
  * where the two differ, that is said, with the expression.
  */
 import { basename } from 'node:path';
-import type { TlcAsked } from '../../model/partingText.ts';
-import { safetyOf, type Safety } from '../../model/safety.ts';
+import type { TlcAsked } from '../../check/divergence.ts';
+import { safetyOf, type Safety, differenceOf } from '../../check/safety.ts';
+import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { grouped, seconds } from '../../report/columns.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { CheckReport } from '../../report/schemas/checkReport.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { showError } from '../../report/showError.ts';
+import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { delayOptimization } from '../v8Tuning.ts';
 import { checkVerb, type CheckFlags, type CommandEnvironment } from './checkVerb.ts';
-import { differenceOf } from './differenceOf.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
-import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 
 delayOptimization();
 

@@ -14,7 +14,7 @@ import { proveOutcome } from '../../report/proveOutcome.ts';
 import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { outFolder } from '../check/outFolder.ts';
+import { outFolder } from '../../check/outFolder.ts';
 import type { JarHashFlag, CommandContext } from '../command.ts';
 import { dumpQueries } from './dumpQueries.ts';
 import { proveProgress } from './proveProgress.ts';

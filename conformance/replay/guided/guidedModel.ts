@@ -1,7 +1,7 @@
 /** Reads what guided walks need to know about a model, as plain data that a worker thread can receive. */
 import { constantValues } from '../../engine/constantValues.ts';
 import type { Allowance } from '../../engine/value/budget.ts';
-import { type GraphSettings, type ModelFacts, tlcIfAny } from '../../model/modelGraph.ts';
+import { type GraphSettings, type ModelFacts, tlcIfAny } from '../../check/modelGraph.ts';
 import { ModelUndecided } from '../../model/modelUndecided.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';

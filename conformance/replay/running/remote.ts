@@ -2,7 +2,7 @@
  * What replay needs of a running binding whose subjects are in another process. A round trip costs
  * far more than a step, so replay announces the calls it will make, and they are sent together.
  */
-import type { ModelFacts, ModelGraph } from '../../model/modelGraph.ts';
+import type { ModelFacts, ModelGraph } from '../../check/modelGraph.ts';
 import type { Failure } from '../failure.ts';
 import type { ModelTraces } from '../modelTraces.ts';
 import type { Call } from './calls.ts';

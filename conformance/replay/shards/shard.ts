@@ -7,7 +7,7 @@ import type { Failure, FailureCount } from '../failure.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import type { NegativeControl } from '../negativeControls.ts';
-import type { ModelFacts } from '../../model/modelGraph.ts';
+import type { ModelFacts } from '../../check/modelGraph.ts';
 import type { PackedLabel, PackedTraces } from './packedTraces.ts';
 
 export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';

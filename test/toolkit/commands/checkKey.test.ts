@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { checkedSpec } from '../../../conformance/commands/check/checkedSpec.ts';
-import { checkKey, searchKey } from '../../../conformance/commands/check/checkKey.ts';
+import { readModelInput, checkKey, searchKey } from '../../../conformance/check/modelInput.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-key-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -36,7 +35,7 @@ function keys(change: Partial<typeof before>, o = options, j = jar, root = 'Top'
     libraryPaths: [],
     root: folder,
   };
-  const model = checkedSpec(files);
+  const model = readModelInput(files);
   return [checkKey(model, j, o), searchKey(model, j)];
 }
 

@@ -4,9 +4,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel, type CheckResult } from '../../../conformance/commands/check/checkModel.ts';
-import { distributedSearch } from '../../../conformance/commands/check/distributedSearch.ts';
-import { retrace } from '../../../conformance/commands/check/retrace.ts';
+import { checkModel, type ModelResult } from '../../../conformance/check/checkModel.ts';
+import { distributedSearch, retrace } from '../../../conformance/check/distributedSearch.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { TlcReader } from '../../../conformance/tlc/reading.ts';
 import type { TlcResult } from '../../../conformance/tlc/result.ts';
@@ -46,7 +45,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-function search(cfgText: string, onNews: (text: string) => void = () => {}): Promise<CheckResult> {
+function search(cfgText: string, onNews: (text: string) => void = () => {}): Promise<ModelResult> {
   const cfg = join(folder, 'Cube.cfg');
   writeFileSync(cfg, `SPECIFICATION Spec\n${cfgText}\n`);
   return checkModel({

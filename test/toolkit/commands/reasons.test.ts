@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel, type CheckOptions } from '../../../conformance/commands/check/checkModel.ts';
+import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
 import { checkRun } from '../../../conformance/commands/check/checkRun.ts';
 import { checkText } from '../../../conformance/commands/check/checkText.ts';
 import type { CheckRun } from '../../../conformance/report/schemas/checkReport.ts';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
-import { compareWithTlc, secondOpinion } from '../../../conformance/model/secondOpinion.ts';
+import { compareWithTlc, secondOpinion } from '../../../conformance/check/crossCheck.ts';
 import { runSpecMutant } from '../../../conformance/mutate/specMutant.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';

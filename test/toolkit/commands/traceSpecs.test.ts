@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
-import { withTlcInputs } from '../../../conformance/commands/check/tlcInputs.ts';
+import { withTlcInputs } from '../../../conformance/check/tlcInputs.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { refusedForSideEffects } from '../../../conformance/tlc/run.ts';
 import { hasIoCode } from '../../../conformance/tlc/sideEffects.ts';

@@ -2,11 +2,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { differenceOf, safetyOf, type Safety } from '../../../conformance/check/safety.ts';
 import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
-import { differenceOf } from '../../../conformance/commands/check/differenceOf.ts';
 import { fileChange } from '../../../conformance/commands/check/fileChange.ts';
 import { watchVerb } from '../../../conformance/commands/check/watchVerb.ts';
-import { safetyOf, type Safety } from '../../../conformance/model/safety.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import type { CheckReport, CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';

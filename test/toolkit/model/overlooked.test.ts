@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { overlooked } from '../../../conformance/model/overlooked.ts';
+import { cfgWarnings } from '../../../conformance/check/warnings.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 
 let folder: string;
@@ -33,7 +33,7 @@ const lift = [
 function notes(cfg: string, text: readonly string[] = lift): string[] {
   const path = join(folder, 'Lift.tla');
   writeFileSync(path, text.join('\r\n'));
-  return overlooked({ cfg: parseCfg(cfg), closure: [path] });
+  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] });
 }
 
 describe('a PROPERTY', () => {

@@ -9,7 +9,7 @@ import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { partingIn } from '../../../conformance/engine/parting.ts';
 import { inTurns } from '../../../conformance/engine/turns.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
-import { partingText, type TlcSaid } from '../../../conformance/model/partingText.ts';
+import { partingText, type TlcSaid } from '../../../conformance/check/divergence.ts';
 import { graphToSee } from '../../../conformance/spec/graphToSee.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';

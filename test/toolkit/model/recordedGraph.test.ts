@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readRecording } from '../../../conformance/model/recordedGraph.ts';
+import { readRecording } from '../../../conformance/check/recordedGraph.ts';
 
 const path = join(
   import.meta.dirname,

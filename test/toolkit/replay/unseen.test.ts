@@ -4,7 +4,7 @@ import { graphOf, labelsOf, type Model } from '../../../bench/modelGraph.ts';
 import type { AnyBinding } from '../../../conformance/binding/loadBinding.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
-import type { ModelGraph } from '../../../conformance/model/modelGraph.ts';
+import type { ModelGraph } from '../../../conformance/check/modelGraph.ts';
 import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';

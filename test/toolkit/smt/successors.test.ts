@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { toTla } from '../../../conformance/engine/tlaValues.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
 import { decodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
-import { readRecording } from '../../../conformance/model/recordedGraph.ts';
+import { readRecording } from '../../../conformance/check/recordedGraph.ts';
 import { loadInput } from '../../../conformance/prove/loadInput.ts';
 import type { Action } from '../../../conformance/smt/actions.ts';
 import { and, anyOf, not } from '../../../conformance/smt/logic/connectives.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../conformance/commands/check/checkModel.ts';
+import { checkModel } from '../../../conformance/check/checkModel.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { readCfgText } from '../../../conformance/tlc/cfgText.ts';
 import { cfgForTlc, cfgTokens } from '../../../conformance/tlc/cfgTokens.ts';

@@ -1,6 +1,6 @@
 // The expected values are those of TLC 1.8 with the Java code of the CommunityModules.
 import { describe, expect, it } from 'vitest';
-import { compareWithTlc } from '../../../conformance/model/secondOpinion.ts';
+import { compareWithTlc } from '../../../conformance/check/crossCheck.ts';
 import { withJavaDefinitions } from '../../../conformance/tlc/javaDefinitions.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';

@@ -16,7 +16,7 @@ import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { loadModule } from '../../../conformance/sources/loadModule.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { typesOf } from '../../../conformance/types/typesOf.ts';
-import { readRecording } from '../../../conformance/model/recordedGraph.ts';
+import { readRecording } from '../../../conformance/check/recordedGraph.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));

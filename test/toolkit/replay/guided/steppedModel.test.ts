@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findConfig, loadConfig } from '../../../../conformance/config.ts';
-import { modelGraph } from '../../../../conformance/model/modelGraph.ts';
+import { modelGraph } from '../../../../conformance/check/modelGraph.ts';
 import { loadProject, type Model } from '../../../../conformance/model/project.ts';
 import type { StateGraph } from '../../../../conformance/graph/graph.ts';
 import { labelText } from '../../../../conformance/replay/coverage.ts';

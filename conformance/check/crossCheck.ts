@@ -14,7 +14,7 @@ import { SpecError } from '../spec/specError.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcReading, TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
-import type { TlcAsked } from './partingText.ts';
+import type { TlcAsked } from './divergence.ts';
 
 export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
   /** Where TLC's graph is at hand, the states themselves are compared. */
@@ -22,11 +22,11 @@ export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 
 };
 
 /** What replaces TLC's verdict. */
-export type Objection = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
+export type Disagreement = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
 
 export interface Examined {
   readonly opinion: SecondOpinion;
-  readonly objection?: Objection;
+  readonly objection?: Disagreement;
 }
 
 export interface EngineResult {
@@ -125,6 +125,6 @@ export async function secondOpinion(
   const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs }, tlc.graph);
   const { opinion } = result;
   if (opinion.status !== 'disagreed') return { opinion };
-  const { objectionOf } = await import('./objection.ts');
+  const { objectionOf } = await import('./disagreement.ts');
   return { opinion, objection: await objectionOf(result, tlc, asked) };
 }

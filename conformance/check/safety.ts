@@ -3,19 +3,22 @@
 
 import { readFile } from 'node:fs/promises';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
-import type { Limits } from '../engine/turns.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import type { Program } from '../engine/program.ts';
 import { isForTlc } from '../engine/refused.ts';
 import { textOf } from '../engine/tlaValues.ts';
+import type { Limits } from '../engine/turns.ts';
 import type { Value } from '../engine/value/value.ts';
-import type { EngineSearch } from './partingText.ts';
-import { emptyInit } from './refuseEmpty.ts';
-import type { SpecFiles } from './specFiles.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
+import { grouped } from '../report/columns.ts';
+import { nextStep } from '../report/nextStep.ts';
+import type { CheckRun } from '../report/schemas/checkReport.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import { type EngineSearch, partingText, type TlcAsked } from './divergence.ts';
+import { emptyInit } from './warnings.ts';
 
 type Counts = Pick<TlcResult, 'distinct' | 'generated' | 'depth'>;
 export type Found = Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace'> &
@@ -97,4 +100,41 @@ function stepOf(
   return step === undefined
     ? { state }
     : { action: step.action, args: step.args.map(textOf), state };
+}
+
+// Whether the engine and TLC differ on a model's safety, and on which expression. What must hold: nothing is a difference
+// that the order of a search or a limit explains.
+
+/** The error to print. */
+export async function differenceOf(
+  safety: Safety,
+  run: CheckRun,
+  asked: TlcAsked,
+): Promise<string | undefined> {
+  const [engine, tlc] = wordsOf(safety, run) ?? [];
+  const { search } = safety;
+  if (engine === undefined || search === undefined) return undefined;
+  return [
+    `error: the engine and TLC differ on ${run.cfg}: ${engine}, says the engine; ${tlc}, says TLC.`,
+    await partingText(() => search, run, asked),
+    nextStep('disagreement'),
+  ].join('\n');
+}
+
+const saidOf = ({ property, kind }: Partial<Pick<CheckRun, 'property' | 'kind'>>): string =>
+  property ?? kind ?? 'no violation';
+
+/** TLC may have been kept from a verdict. Steps are not compared: TLC counts some more than once. */
+function wordsOf(
+  { found, mergesStates = false }: Safety,
+  run: CheckRun,
+): readonly [engine: string, tlc: string] | undefined {
+  if (found === undefined || (run.verdict !== 'ok' && run.verdict !== 'violation'))
+    return undefined;
+  // TLC looks at temporal properties before it has all states, and ends there.
+  if (run.kind === 'liveness') return undefined;
+  if (run.verdict !== found.verdict) return [saidOf(found), saidOf(run)];
+  // A search that ends at a violation has not seen all states.
+  if (run.verdict !== 'ok' || mergesStates || run.distinct === found.distinct) return undefined;
+  return [`${grouped(found.distinct)} distinct states`, grouped(run.distinct)];
 }

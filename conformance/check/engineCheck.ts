@@ -1,17 +1,17 @@
 /** Checks a model that the TLC at hand cannot run. What the engine cannot check either is inconclusive. */
 import { relative } from 'node:path';
-import { linesOf, WriteDenied } from '../../engine/host/dataFiles.ts';
-import type { Host } from '../../engine/host/host.ts';
-import { HostedModel } from '../../engine/host/hostedModel.ts';
-import { HostedSearch, SearchFailure } from '../../engine/host/hostedSearch.ts';
-import { isEndless, isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
-import { inTurns } from '../../engine/turns.ts';
-import { grouped } from '../../report/columns.ts';
-import { parseCfg } from '../../spec/cfg.ts';
-import { SpecError } from '../../spec/specError.ts';
-import type { Jar } from '../../tlc/jar.ts';
-import { resultWithoutTlc, type TlcReading, type TlcResult } from '../../tlc/result.ts';
-import { ValueError } from '../../value/valueError.ts';
+import { linesOf, WriteDenied } from '../engine/host/dataFiles.ts';
+import type { Host } from '../engine/host/host.ts';
+import { HostedModel } from '../engine/host/hostedModel.ts';
+import { HostedSearch, SearchFailure } from '../engine/host/hostedSearch.ts';
+import { isEndless, isForTlc, LimitReached, Refused } from '../engine/refused.ts';
+import { inTurns } from '../engine/turns.ts';
+import { grouped } from '../report/columns.ts';
+import { parseCfg } from '../spec/cfg.ts';
+import { SpecError } from '../spec/specError.ts';
+import type { Jar } from '../tlc/jar.ts';
+import { resultWithoutTlc, type TlcReading, type TlcResult } from '../tlc/result.ts';
+import { ValueError } from '../value/valueError.ts';
 import type { CheckOptions } from './checkModel.ts';
 import { dataFolders } from './tlcInputs.ts';
 

@@ -1,13 +1,13 @@
 /** Why the TLC at hand cannot check a model. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { compositionProperty, featuresOf } from '../../tlc/features.ts';
-import type { SimulateMode } from '../../tlc/flags.ts';
-import type { Jar } from '../../tlc/jar.ts';
-import type { TlcResult } from '../../tlc/result.ts';
-import { hasIoCode, usedOperator } from '../../tlc/sideEffects.ts';
-import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
-import type { CheckedSpec } from './checkedSpec.ts';
+import { compositionProperty, featuresOf } from '../tlc/features.ts';
+import type { SimulateMode } from '../tlc/flags.ts';
+import type { Jar } from '../tlc/jar.ts';
+import type { TlcResult } from '../tlc/result.ts';
+import { hasIoCode, usedOperator } from '../tlc/sideEffects.ts';
+import { moduleTexts } from '../tlc/stringOrder/specOrder.ts';
+import type { ModelInput } from './modelInput.ts';
 
 /** A file that is missing from TLC's temporary folder looks empty to these, and an empty log passes. */
 const silentReaders = new Map([
@@ -16,7 +16,7 @@ const silentReaders = new Map([
 ]);
 
 export const silentReader = (
-  { files, cfgText }: Pick<CheckedSpec, 'files' | 'cfgText'>,
+  { files, cfgText }: Pick<ModelInput, 'files' | 'cfgText'>,
   jar: Jar,
 ): string | undefined =>
   usedOperator(silentReaders, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
@@ -24,7 +24,7 @@ export const silentReader = (
 const noComposition = 'does not fully support \\cdot';
 
 export function shortfallBeforeRun(
-  { cfg, cfgText, files, closure }: CheckedSpec,
+  { cfg, cfgText, files, closure }: ModelInput,
   jar: Jar,
   allowOverrides = false,
 ): string | undefined {
@@ -42,7 +42,7 @@ export function shortfallBeforeRun(
 }
 
 /** For a run with Java overrides, where the engine cannot take over. */
-export function withReadWarning(tlc: TlcResult, model: CheckedSpec, jar: Jar): TlcResult {
+export function withReadWarning(tlc: TlcResult, model: ModelInput, jar: Jar): TlcResult {
   const reader = tlc.verdict === 'ok' ? silentReader(model, jar) : undefined;
   if (reader === undefined) return tlc;
   const warning = `TLC runs in a temporary folder, so ${reader} finds nothing at a relative path that the spec computes: use absolute paths`;
@@ -76,7 +76,7 @@ export function shortfallInRun(
 export function refuseStalledSimulation(
   tlc: TlcResult,
   { simulate: { num, depth } }: SimulateMode,
-  { cfg }: CheckedSpec,
+  { cfg }: ModelInput,
   jar: Jar,
 ): TlcResult {
   const constraints = [...(cfg?.constraints ?? []), ...(cfg?.actionConstraints ?? [])];

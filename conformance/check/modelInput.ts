@@ -4,18 +4,21 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { SpecFiles } from '../../model/specFiles.ts';
-import { specClosure } from '../../sources/specClosure.ts';
-import { UsageError } from '../../sources/usageError.ts';
-import { isOwnModelValue, parseCfg, type Cfg } from '../../spec/cfg.ts';
-import { SpecError } from '../../spec/specError.ts';
-import { readCfgText } from '../../tlc/cfgText.ts';
-import { specBytesMax } from '../../tlc/stage.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
+import { cacheKey } from '../sources/cache.ts';
+import { specClosure } from '../sources/specClosure.ts';
+import { hashRooms } from '../sources/toolkitRooms.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { isOwnModelValue, parseCfg, type Cfg } from '../spec/cfg.ts';
+import { SpecError } from '../spec/specError.ts';
+import { readCfgText } from '../tlc/cfgText.ts';
+import type { Jar } from '../tlc/jar.ts';
+import { specBytesMax } from '../tlc/stage.ts';
 
 /** The largest integer TLC can hold. */
 const integerMax = 2n ** 31n - 1n;
 
-export interface CheckedSpec {
+export interface ModelInput {
   readonly files: SpecFiles;
   /** Absolute paths of the module and all it may extend, sorted. */
   readonly closure: readonly string[];
@@ -26,7 +29,7 @@ export interface CheckedSpec {
   readonly warnings: readonly string[];
 }
 
-export function checkedSpec(files: SpecFiles): CheckedSpec {
+export function readModelInput(files: SpecFiles): ModelInput {
   const closure = specClosure(files.module, files.libraryPaths).files;
   const cfgText = readCfgText(files.cfg);
   const cfg = parsed(cfgText, basename(files.cfg));
@@ -78,4 +81,35 @@ function otherConstants(cfg: Cfg, files: SpecFiles, closure: readonly string[]):
   const names = strange.map(({ name }) => name).join(', ');
   const never = `${basename(files.cfg)} sets ${names}, which ${basename(files.module)} never mentions`;
   return [`${never}: TLC takes no notice of that`];
+}
+
+/**
+ * The name under which a verdict is kept. What must hold: it covers all that can change the verdict
+ * or what is shown with it: every module the spec may extend, the cfg, the jar, the options, and
+ * the part of the toolkit that reads TLC.
+ */
+
+export function checkKey(
+  { files, closure, cfgText }: ModelInput,
+  jar: Jar,
+  options: Readonly<Record<string, unknown>>,
+): string {
+  const modules = closure.flatMap((path) => [basename(path), readFileSync(path)]);
+  return cacheKey([
+    'check',
+    hashRooms('tlc', 'spec', 'value', 'engine', 'model', 'check'),
+    jar.sha256,
+    basename(files.module),
+    JSON.stringify(options),
+    cfgText,
+    ...modules,
+  ]);
+}
+
+/** Names all that a checkpoint of a search depends on: it is of no use to any other spec. */
+export function searchKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
+  const modules = closure.flatMap((path) => [basename(path), readFileSync(path)]);
+  // What several workers searched for a temporal property may lack behaviours: older checkpoints did not tell.
+  const form = cfg === undefined || cfg.properties.length > 0 ? 'search-2' : 'search';
+  return cacheKey([form, jar.sha256, basename(files.module), cfgText, ...modules]);
 }

@@ -5,9 +5,9 @@
  */
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UsageError } from '../../sources/usageError.ts';
-import type { TlcVerdict } from '../../tlc/result.ts';
-import type { Checkpoints } from '../../tlc/flags.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { TlcVerdict } from '../tlc/result.ts';
+import type { Checkpoints } from '../tlc/flags.ts';
 import { outFolder } from './outFolder.ts';
 
 /** TLC's own interval. */

@@ -2,7 +2,7 @@
  * Gives the steps of counterexamples their arguments, where the spec's Next can be taken apart.
  * What must hold: a spec of any other shape keeps its traces as TLC printed them.
  */
-import type { SpecFiles } from './specFiles.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { SpecError } from '../spec/specError.ts';

@@ -3,10 +3,10 @@
  * behaviours before another has added the state it came from (2.18 and all before it). What must
  * hold: TLC itself says whether it has a temporal formula to check, and then one worker searches.
  */
-import { hasParallelLiveness } from '../../tlc/features.ts';
-import { getJar } from '../../tlc/jar.ts';
-import type { TlcResult } from '../../tlc/result.ts';
-import { runTlc, type TlcOptions } from '../../tlc/run.ts';
+import { hasParallelLiveness } from '../tlc/features.ts';
+import { getJar } from '../tlc/jar.ts';
+import type { TlcResult } from '../tlc/result.ts';
+import { runTlc, type TlcOptions } from '../tlc/run.ts';
 
 /** Like runTlc, but restarts an affected TLC with one worker once it reports a temporal formula. */
 export async function temporalSearch(o: TlcOptions): Promise<TlcResult> {

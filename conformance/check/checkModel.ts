@@ -5,35 +5,35 @@
  */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { secondOpinion, type Examined } from '../../model/secondOpinion.ts';
-import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
-import type { Cache } from '../../sources/cache.ts';
-import type { SpecFiles } from '../../model/specFiles.ts';
-import { isStill } from '../../sources/contentHash.ts';
-import { unrepeatable } from '../../sources/repeatable.ts';
-import { formatCfg } from '../../spec/cfg.ts';
-import { featuresOf } from '../../tlc/features.ts';
-import { getJar, type Jar, type JarOptions } from '../../tlc/jar.ts';
-import type { TlcKind, TlcProgress, TlcResult, TlcVerdict } from '../../tlc/result.ts';
-import type { TlcOptions } from '../../tlc/run.ts';
-import { askedAgain } from './askedAgain.ts';
-import { checkedSpec, type CheckedSpec } from './checkedSpec.ts';
+import { secondOpinion, type Examined } from './crossCheck.ts';
+import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
+import type { Cache } from '../sources/cache.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
+import { isStill } from '../sources/contentHash.ts';
+import { unrepeatable } from '../sources/repeatable.ts';
+import { formatCfg } from '../spec/cfg.ts';
+import { featuresOf } from '../tlc/features.ts';
+import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
+import type { TlcKind, TlcProgress, TlcResult, TlcVerdict } from '../tlc/result.ts';
+import type { TlcOptions } from '../tlc/run.ts';
+import { locateEvaluationError } from './locateError.ts';
+import { readModelInput, type ModelInput } from './modelInput.ts';
 import { openCheckpoints } from './checkpoints.ts';
-import { checkKey, searchKey } from './checkKey.ts';
-import { hasNoBehaviour, refuseEmpty } from '../../model/refuseEmpty.ts';
-import { sameWalks } from '../../model/sameWalks.ts';
-import { type WalksAgain, withDoubts } from '../../model/doubts.ts';
-import { temporalSearch } from './temporalSearch.ts';
+import { checkKey, searchKey } from './modelInput.ts';
+import { hasNoBehaviour, refuseEmpty } from './warnings.ts';
+import { sameWalks } from './counterexample.ts';
+import { type WalksAgain, confirmCounterexample } from './counterexample.ts';
+import { temporalSearch } from './tlcSearch.ts';
 import {
   refuseStalledSimulation,
   shortfallBeforeRun,
   shortfallInRun,
   withReadWarning,
-} from './tlcShortfall.ts';
+} from './fallback.ts';
 import { withTlcInputs } from './tlcInputs.ts';
-import { namedTrace, type Named } from '../../model/namedTrace.ts';
-import { overlooked } from '../../model/overlooked.ts';
-import type { ParameterNames } from '../../spec/parameterNames.ts';
+import { namedTrace, type Named } from './namedTrace.ts';
+import { cfgWarnings } from './warnings.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
 
 export interface CheckOptions {
   readonly files: SpecFiles;
@@ -84,7 +84,7 @@ export interface CheckStep {
   readonly state: Readonly<Record<string, string>>;
 }
 
-export interface CheckResult {
+export interface ModelResult {
   readonly verdict: TlcVerdict;
   readonly kind: TlcKind | null;
   readonly property: string | null;
@@ -98,7 +98,7 @@ export interface CheckResult {
   readonly seconds: number;
   readonly decidedBy: 'tlc' | 'engine';
   readonly cached: boolean;
-  readonly model: CheckedSpec;
+  readonly model: ModelInput;
   readonly jarFacts: Jar;
   /** By action, as far as the spec's Next could be taken apart. */
   readonly parameterNames: ParameterNames;
@@ -110,10 +110,10 @@ export interface CheckResult {
   readonly secondOpinion?: SecondOpinion;
 }
 
-type Found = Named & Partial<Pick<CheckResult, 'secondOpinion' | 'decidedBy' | 'notes'>>;
+type Found = Named & Partial<Pick<ModelResult, 'secondOpinion' | 'decidedBy' | 'notes'>>;
 
-export async function checkModel(o: CheckOptions): Promise<CheckResult> {
-  const model = checkedSpec(o.files);
+export async function checkModel(o: CheckOptions): Promise<ModelResult> {
+  const model = readModelInput(o.files);
   const jar = await getJar({ ...o.jar, ...(o.signal ? { signal: o.signal } : {}) });
   const key = checkKey(model, jar, keyOptions(o));
   const chance = unrepeatable(model.closure, model.cfgText);
@@ -122,7 +122,7 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   const found = kept ?? (await foundNow(o, model, jar));
   const finished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
   // A file that changed while TLC ran: nobody knows which of its texts this verdict is of.
-  const keyNow = (): string => checkKey(checkedSpec(o.files), jar, keyOptions(o));
+  const keyNow = (): string => checkKey(readModelInput(o.files), jar, keyOptions(o));
   if (
     cacheable &&
     kept === undefined &&
@@ -134,7 +134,7 @@ export async function checkModel(o: CheckOptions): Promise<CheckResult> {
   return resultOf(found, { o, model, jar, chance, cached: kept !== undefined });
 }
 
-async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+async function foundNow(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
   if (model.cfg === undefined) return foundByEither(o, model, jar);
   const { alias, ...cfg } = model.cfg;
   const isAliasForTlc = alias === undefined || (featuresOf(jar).alias && o.alias !== false);
@@ -150,7 +150,7 @@ async function foundNow(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<
   return { ...found, tlc: await withAlias(found.tlc, o, model.cfgText) };
 }
 
-async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+async function foundByEither(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
   const cfgText = cfgFor(model, o);
   const byEngine = async (reason: string): Promise<Found> => {
     const { engineCheck } = await import('./engineCheck.ts');
@@ -167,7 +167,7 @@ async function foundByEither(o: CheckOptions, model: CheckedSpec, jar: Jar): Pro
   return reason === undefined ? found : byEngine(reason);
 }
 
-async function foundByTlc(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<Found> {
+async function foundByTlc(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
   const found = { ...(await searched(o, model, jar)), traceFiles: [] };
   let tlc: TlcResult = found;
   if (typeof o.mode !== 'object') tlc = refuseEmpty(found, model);
@@ -177,7 +177,7 @@ async function foundByTlc(o: CheckOptions, model: CheckedSpec, jar: Jar): Promis
   return { tlc: { ...tlc, ...objection }, secondOpinion: opinion };
 }
 
-async function examined(tlc: TlcResult, o: CheckOptions, model: CheckedSpec): Promise<Examined> {
+async function examined(tlc: TlcResult, o: CheckOptions, model: ModelInput): Promise<Examined> {
   const off = (reason: string): Examined => ({ opinion: { status: 'off', distinct: 0, reason } });
   if (o.secondOpinion === false) return off('the engine was switched off');
   if (typeof o.mode === 'object') return off('the engine repeats only breadth-first searches');
@@ -196,7 +196,7 @@ async function examined(tlc: TlcResult, o: CheckOptions, model: CheckedSpec): Pr
   return secondOpinion(tlc, asked, o.engineTimeoutMs);
 }
 
-async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: CheckedSpec): Promise<Named> {
+async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: ModelInput): Promise<Named> {
   const ask = cfg !== undefined && tlc.verdict === 'violation' && !o.signal?.aborted;
   if (!ask) return { tlc };
   const { jar, signal, mode } = o;
@@ -208,7 +208,7 @@ async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: CheckedSpe
   // Of a distributed search no more than the end may be known, which was found by another search.
   const found =
     o.run === undefined
-      ? await withDoubts(tlc, {
+      ? await confirmCounterexample(tlc, {
           ...asked,
           isTlcOnly: o.secondOpinion === false || o.allowOverrides === true,
           ...(walksAgain && { walksAgain }),
@@ -233,7 +233,7 @@ function keyOptions(o: CheckOptions): Record<string, unknown> {
   };
 }
 
-async function searched(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<TlcResult> {
+async function searched(o: CheckOptions, model: ModelInput, jar: Jar): Promise<TlcResult> {
   const { folder, minutes } = o.checkpoints ?? {};
   const checkpoints =
     folder === undefined
@@ -264,14 +264,16 @@ async function searched(o: CheckOptions, model: CheckedSpec, jar: Jar): Promise<
       ...(onProgress ? { onProgress } : {}),
     });
     await checkpoints?.ended(result.verdict);
-    return model.cfg === undefined ? result : await askedAgain(result, model.cfg, options);
+    return model.cfg === undefined
+      ? result
+      : await locateEvaluationError(result, model.cfg, options);
   } finally {
     await checkpoints?.release();
   }
 }
 
 /** The cfg as it is written, unless an option changes it. */
-function cfgFor({ cfg, cfgText }: CheckedSpec, o: CheckOptions): string {
+function cfgFor({ cfg, cfgText }: ModelInput, o: CheckOptions): string {
   if (cfg === undefined || (o.deadlock === undefined && o.liveness !== 'off'))
     return `${cfgText}\n`;
   return formatCfg({
@@ -285,7 +287,7 @@ function cfgFor({ cfg, cfgText }: CheckedSpec, o: CheckOptions): string {
 const isPlace = (property: string): boolean => /^line \d+, col \d+ /.test(property);
 
 /** TLC does not say which temporal property it means; where there is one alone, nobody need ask. */
-function withProperty(tlc: TlcResult, { cfg }: CheckedSpec): TlcResult {
+function withProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
   const [property, ...others] = cfg?.properties ?? [];
   const { kind, property: told } = tlc;
   const isTemporal = kind === 'liveness' || kind === 'doubtful' || kind === 'action-property';
@@ -297,7 +299,7 @@ function withProperty(tlc: TlcResult, { cfg }: CheckedSpec): TlcResult {
 
 interface Around {
   readonly o: CheckOptions;
-  readonly model: CheckedSpec;
+  readonly model: ModelInput;
   readonly jar: Jar;
   /** The word of the spec by which another run may come to another verdict. */
   readonly chance: string | undefined;
@@ -307,7 +309,7 @@ interface Around {
 function resultOf(
   { tlc: found, parameterNames, secondOpinion, decidedBy = 'tlc', notes = [] }: Found,
   around: Around,
-): CheckResult {
+): ModelResult {
   const { o, model, jar, chance, cached } = around;
   const told = withProperty(found, model);
   const tlc = { ...told, warnings: [...model.warnings, ...told.warnings] };
@@ -348,13 +350,13 @@ const chanceOf = (word: string | undefined): string[] =>
 
 function notesOf(
   tlc: TlcResult,
-  model: CheckedSpec,
+  model: ModelInput,
   o: CheckOptions,
-  decidedBy: CheckResult['decidedBy'],
+  decidedBy: ModelResult['decidedBy'],
 ): string[] {
   const checker = decidedBy === 'tlc' ? 'TLC' : 'the engine';
   const { cfg } = model;
-  const notes = cfg === undefined ? [] : overlooked({ cfg, closure: model.closure });
+  const notes = cfg === undefined ? [] : cfgWarnings({ cfg, closure: model.closure });
   for (const path of o.allowOverrides ? [] : model.closure) {
     const code = path.replace(/\.tla$/, '.class');
     if (existsSync(code))

@@ -6,14 +6,14 @@
 import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path';
-import { UsageError } from '../../sources/usageError.ts';
-import type { Jar } from '../../tlc/jar.ts';
-import { withKnownCases } from '../../tlc/placeholders.ts';
-import { importedCode } from '../../tlc/sideEffects.ts';
-import { makeStage } from '../../tlc/stage.ts';
-import { moduleTexts } from '../../tlc/stringOrder/specOrder.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { Jar } from '../tlc/jar.ts';
+import { withKnownCases } from '../tlc/placeholders.ts';
+import { importedCode } from '../tlc/sideEffects.ts';
+import { makeStage } from '../tlc/stage.ts';
+import { moduleTexts } from '../tlc/stringOrder/specOrder.ts';
 import type { CheckOptions } from './checkModel.ts';
-import { silentReader } from './tlcShortfall.ts';
+import { silentReader } from './fallback.ts';
 
 /** The lookbehind excludes a string that is only the end of a computed name. */
 const environmentUse =

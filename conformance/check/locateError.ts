@@ -5,19 +5,23 @@
  * first run; where the second says nothing more, nothing is changed.
  */
 import { basename } from 'node:path';
-import { addedValues } from '../../spec/addedValues.ts';
-import { modelValuesOf } from '../../spec/instances.ts';
-import { formatCfg, type Cfg } from '../../spec/cfg.ts';
-import type { TlcResult, TlcTraceStep } from '../../tlc/result.ts';
-import { runTlc, type TlcOptions } from '../../tlc/run.ts';
-import { ValueError } from '../../value/valueError.ts';
-import { ValueTable } from '../../value/table.ts';
+import { addedValues } from '../spec/addedValues.ts';
+import { modelValuesOf } from '../spec/instances.ts';
+import { formatCfg, type Cfg } from '../spec/cfg.ts';
+import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import { runTlc, type TlcOptions } from '../tlc/run.ts';
+import { ValueError } from '../value/valueError.ts';
+import { ValueTable } from '../value/table.ts';
 
 const moduleName = 'BisimWhere';
 /** One state, or those of Init once more: who waits longer would rather have the error as it is. */
 const askMsMax = 60_000;
 
-export async function askedAgain(found: TlcResult, cfg: Cfg, o: TlcOptions): Promise<TlcResult> {
+export async function locateEvaluationError(
+  found: TlcResult,
+  cfg: Cfg,
+  o: TlcOptions,
+): Promise<TlcResult> {
   const isEvaluation = found.kind === 'evaluation' || found.kind === 'assert';
   if (!isEvaluation || cfg.invariants.length === 0 || o.signal?.aborted) return found;
   const last = found.trace?.at(-1);

@@ -1,8 +1,8 @@
 /** A folder that the user named for what is written; made where it is missing. */
 import { stat } from 'node:fs/promises';
-import { UsageError } from '../../sources/usageError.ts';
-import { EnvironmentError } from '../../tlc/environmentError.ts';
-import { makeFolder } from '../../sources/makeFolder.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { EnvironmentError } from '../tlc/environmentError.ts';
+import { makeFolder } from '../sources/makeFolder.ts';
 
 export async function outFolder(path: string): Promise<void> {
   const found = await stat(path).catch(() => undefined);

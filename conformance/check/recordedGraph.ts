@@ -9,8 +9,8 @@ import { z } from 'zod';
 import { encodeGraph, recordingHeader } from '../graph/saved/savedGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { UsageError } from '../sources/usageError.ts';
-import type { Facts } from './exploration.ts';
-import type { Model } from './project.ts';
+import type { ModelCheckResult } from './modelGraph.ts';
+import type { Model } from '../model/project.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
 /** Models beyond this are not recorded: recordings stand in the repository. */
@@ -35,7 +35,7 @@ const headerSchema = z.object({
 
 interface Recording {
   readonly hash: string;
-  readonly facts: Facts;
+  readonly facts: ModelCheckResult;
   /** As `decodeGraph` reads it. */
   readonly graph: Uint8Array;
 }
@@ -67,7 +67,7 @@ function damaged(path: string, cause?: unknown): UsageError {
 /** Writes the recording aside and renames it; the seconds are left out, so that equal graphs are equal files. */
 export async function writeRecording(
   model: Model,
-  facts: Facts,
+  facts: ModelCheckResult,
   graph: StateGraph,
 ): Promise<string> {
   const path = recordingPath(model);

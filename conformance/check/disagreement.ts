@@ -4,11 +4,11 @@
 import { loadProgram } from '../engine/loadProgram.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
 import { cfgText } from '../tlc/cfgText.ts';
-import { askTlc, behavioursAlong, type AskOptions } from './behavioursAlong.ts';
-import { specOf } from './doubts.ts';
-import { partingText, type TlcAsked } from './partingText.ts';
+import { askTlc, behavioursAlong, type AskOptions } from './tlcQuery.ts';
+import { specOf } from './counterexample.ts';
+import { partingText, type TlcAsked } from './divergence.ts';
 import { foundOf, type Found } from './safety.ts';
-import type { EngineResult, Objection, SafeResult } from './secondOpinion.ts';
+import type { EngineResult, Disagreement, SafeResult } from './crossCheck.ts';
 
 const explainingMsMax = 120_000;
 
@@ -31,7 +31,7 @@ export async function objectionOf(
   { opinion, explored }: EngineResult,
   { distinct }: SafeResult,
   asked: TlcAsked,
-): Promise<Objection> {
+): Promise<Disagreement> {
   const text = cfgText(asked.cfg);
   const cfg = parseCfg(text);
   const program = await loadProgram({ ...asked, cfgText: text, isOracle: true });
