@@ -4,7 +4,7 @@
  * is there whole afterwards; a batch is there whole or not at all.
  */
 import { MemoryLevel } from 'memory-level';
-import { groupOf, groupsUntil, keyOf } from '../../src/storage/items/itemCodec.ts';
+import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
 import { hasPlace, itemMark } from '../../src/storage/placement.ts';
 import type { DiskState } from './processDisk.ts';
@@ -49,7 +49,10 @@ export class Tables {
 
   /** Some byte of what is stored is another one now; gives the group whose that was. */
   rot(random: SeededRandom, among: (key: Buffer) => boolean = () => true): number | undefined {
-    const keys = [...this.#durable.keys()].map((key) => Buffer.from(key, 'latin1')).filter(among);
+    const keys = [...this.#durable.keys()]
+      .map((key) => Buffer.from(key, 'latin1'))
+      // Receipts have no value and belong to no group.
+      .filter((key) => key.compare(receiptRange.gte) < 0 && among(key));
     if (keys.length === 0) return undefined;
     const key = random.pick(keys);
     const value = Buffer.from(this.#durable.get(textOf(key))!);

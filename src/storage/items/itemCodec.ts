@@ -7,6 +7,7 @@
  * Key of what is known of a group: 0 (1), group (4, big endian). Value: checksum (4), state (1),
  * zeros (3), applied slot (8); of one that had to do with a split (extent.ts) also its space (4), and
  * where its places begin and, after a zero, end.
+ * Key of a batch's receipt (batchChain.ts): 2 (1), the batch's number (8, big endian). No value.
  */
 import { crc32 } from 'node:zlib';
 import { readCount, writeCount } from '../fileFormat.ts';
@@ -29,6 +30,7 @@ export function latin1Of(key: ItemValue): string {
 
 const itemMark = 1;
 const groupMark = 0;
+const receiptMark = 2;
 const markBytes = 5;
 const sumBytes = 4;
 
@@ -110,6 +112,21 @@ export const groupKey = (group: number): Buffer => marked(groupMark, group);
 export const groupsFrom = Buffer.of(groupMark);
 export const groupsUntil = Buffer.of(groupMark + 1);
 export const groupOf = (key: Buffer): number => key.readUInt32BE(1);
+
+const receiptBytes = 9;
+
+export const receiptRange = { gte: Buffer.of(receiptMark), lt: Buffer.of(receiptMark + 1) };
+
+export function receiptKey(batch: number): Buffer {
+  const key = Buffer.alloc(receiptBytes, receiptMark);
+  key.writeBigUInt64BE(BigInt(batch), 1);
+  return key;
+}
+
+export function receiptNumber(key: Buffer): number {
+  if (key.length === receiptBytes) return Number(key.readBigUInt64BE(1));
+  throw new ItemsDamaged(`the item store is damaged at key ${key.toString('hex')}`);
+}
 
 const factsBytes = 12;
 const spaceBytes = 4;

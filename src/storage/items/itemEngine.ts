@@ -90,12 +90,3 @@ async function writeFormat(disk: Disk, kind: FileKind): Promise<void> {
 
 /** Earlier programs refuse the store from now on. */
 export const widen = (disk: Disk): Promise<void> => writeFormat(disk, itemFormat);
-
-/** Behind all keys: to compact from here to here writes down what is in memory, and no table anew. */
-const afterAll = Buffer.of(0xff);
-
-/**
- * With a synced write before it, all that was written without a sync is durable afterwards. That alone would not do: it
- * syncs the engine's newest log, and the one before may end in what is in no table yet.
- */
-export const settle = (engine: Engine): Promise<void> => engine.compactRange(afterAll, afterAll);

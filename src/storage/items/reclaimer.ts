@@ -16,7 +16,6 @@ import {
   keyOf,
   latin1Of,
 } from './itemCodec.ts';
-import { settle } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
 
 /** A smaller range is not worth rewriting the files around it. */
@@ -31,6 +30,8 @@ const sliceBytesMax = 64 << 20;
 const sliceKeyBytes = 48;
 /** No group has this number. */
 const noGroup = 0xffff_ffff;
+/** Compacting a range beyond all keys flushes the write buffer and rewrites no table. */
+const afterAll = Buffer.of(0xff);
 
 interface Deleted extends Segment {
   bytes: number;
@@ -162,7 +163,7 @@ export class Reclaimer {
    * among those forces the merge.
    */
   async #flush(): Promise<void> {
-    await settle(this.#engine);
+    await this.#engine.compactRange(afterAll, afterAll);
     await this.#engine.del(groupKey(noGroup));
     await this.#engine.compactRange(groupsFrom, groupsUntil);
   }

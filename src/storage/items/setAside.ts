@@ -1,6 +1,6 @@
 /**
- * An item store that is damaged as a whole: it does not open, or takes no writes, since tables that it
- * has to rewrite cannot be read. The node begins another one, and its replicas are built anew. What must
+ * An item store that is damaged as a whole: it does not open, has lost a batch, or takes no writes, since
+ * tables that it has to rewrite cannot be read. The node begins another one, and its replicas are built anew. What must
  * hold: not a byte of the old one goes before others are known to hold all of it.
  */
 import { basename, join } from 'node:path';
@@ -8,6 +8,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { Disk } from '../../world/disk.ts';
 import { removeFolder } from '../../world/removeFolder.ts';
 import { replaceFile } from '../wholeFile.ts';
+import { latestBatch } from './batchChain.ts';
 import { asDamage, decodeFacts, groupsFrom, groupsUntil, ItemsDamaged } from './itemCodec.ts';
 import { diskEngine, formatName, isBegun } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
@@ -54,10 +55,11 @@ async function opened(disk: Disk, folder: string, { isSuspect }: Start): Promise
   });
 }
 
-/** What is known of the groups can be read; of their items each is looked at when it is read. */
+/** Checks that no batch is missing and that the groups' facts are intact. Items are checked when read. */
 async function readable(disk: Disk, folder: string): Promise<Engine> {
   const engine = await diskEngine(disk, folder);
   try {
+    await latestBatch(engine);
     for await (const [key, value] of engine.iterator({ gte: groupsFrom, lt: groupsUntil })) {
       decodeFacts(key, value);
     }

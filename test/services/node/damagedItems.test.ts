@@ -34,7 +34,8 @@ async function damageOneBlock(): Promise<void> {
   const table = (await readdir(folder)).find((name) => name.endsWith('.ldb'))!;
   const bytes = await readFile(join(folder, table));
   const middle = bytes.length >> 1;
-  bytes.fill(0x55, middle, middle + 8);
+  // Long enough to include the end of a block: LevelDB does not notice all damage inside one.
+  bytes.fill(0x55, middle, middle + 600);
   await writeFile(join(folder, table), bytes);
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { copyRecord, entryOf } from '../../../src/services/replica/groupRecords.ts';
-import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
+import { ItemsDamaged, receiptRange } from '../../../src/storage/items/itemCodec.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { placedAfter } from '../../../src/storage/placement.ts';
@@ -149,7 +149,7 @@ describe('a group that is made while the region runs', () => {
     const disk = memoryDisk();
     const engine = await lastingEngine();
     await run(disk, writeAndEnd, engine);
-    const keys = (): Promise<readonly unknown[]> => engine.keys().all();
+    const keys = (): Promise<readonly unknown[]> => engine.keys({ lt: receiptRange.gte }).all();
     expect(await keys()).not.toEqual([]);
     const areGone = async (): Promise<void> => expect(await keys()).toEqual([]);
     await run(disk, () => vi.waitFor(areGone, { timeout: 20_000 }), engine);

@@ -105,7 +105,7 @@ describe('a copy at a slot', () => {
     copy.apply(1, writes(1, 3));
     await damaged.commit();
     for await (const [key, value] of engine.iterator()) {
-      if (key[0] === 0) continue;
+      if (key[0] !== 1) continue;
       value[value.length - 1]! ^= 1;
       await engine.put(key, value);
     }

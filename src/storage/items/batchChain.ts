@@ -1,0 +1,58 @@
+/**
+ * Detects batches that LevelDB has lost. It skips a damaged block of its journal, applies the later
+ * ones and reports nothing, so a group's slot could claim writes that are missing.
+ *
+ * Every batch therefore has a number. It stores a receipt under that number and deletes the receipt
+ * of its predecessor; the first batch also stores receipt 0, which is never deleted. An intact store
+ * holds no receipt, or exactly 0 and the latest. A lost batch leaves its predecessor's receipt behind
+ * or takes receipt 0 with it, and neither compaction nor a restart removes that evidence.
+ *
+ * Losing only the last batches leaves an earlier, consistent state, which the log brings up to date.
+ * Every batch is synced before the next is written, because a power cut can lose unsynced batches
+ * out of order, which would look like damage.
+ */
+import type { ChainedBatch } from 'classic-level';
+import { asDamage, ItemsDamaged, receiptKey, receiptNumber, receiptRange } from './itemCodec.ts';
+import type { Engine } from './itemStore.ts';
+
+type Batch = ChainedBatch<Engine, Buffer, Buffer>;
+
+const noValue = Buffer.alloc(0);
+
+/** The number of the latest batch, or 0 if there is none. Throws `ItemsDamaged` if one is missing. */
+export async function latestBatch(engine: Engine): Promise<number> {
+  const keys = await engine
+    .keys(receiptRange)
+    .all()
+    .catch((error: unknown) => {
+      throw asDamage(error, 'checking for lost writes');
+    });
+  const numbers = keys.map(receiptNumber);
+  const [first, latest = 0] = numbers;
+  if (first === undefined || (first === 0 && numbers.length === 2)) return latest;
+  const lost = first === 0 ? latest + 1 : 1;
+  throw new ItemsDamaged(`the item store is damaged: batch ${lost} is missing from its journal`);
+}
+
+/** All changes to a store's contents must be written through its chain. */
+export class BatchChain {
+  #latest: number;
+  #previous: Promise<unknown> = Promise.resolve();
+
+  constructor(latest: number) {
+    this.#latest = latest;
+  }
+
+  /** Resolves when the batch is durable. The number of a batch that failed is used again. */
+  write(batch: Batch): Promise<void> {
+    const written = this.#previous.then(async () => {
+      if (this.#latest === 0) batch.put(receiptKey(0), noValue);
+      else batch.del(receiptKey(this.#latest));
+      batch.put(receiptKey(this.#latest + 1), noValue);
+      await batch.write({ sync: true });
+      this.#latest += 1;
+    });
+    this.#previous = written.catch(() => undefined);
+    return written;
+  }
+}

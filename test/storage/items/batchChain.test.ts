@@ -1,0 +1,189 @@
+/** Damage to LevelDB's journal, in real files: a store opens in a state that it once had, or not at all. */
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { itemKey, ItemsDamaged, sealItem } from '../../../src/storage/items/itemCodec.ts';
+import { diskEngine, memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import type { Engine } from '../../../src/storage/items/itemStore.ts';
+import { asides, openItems } from '../../../src/storage/items/setAside.ts';
+import { realClock } from '../../../src/world/clock.ts';
+import { realDisk } from '../../../src/world/disk.ts';
+import { isLong } from '../../tier.ts';
+
+const options = { pendingBytesMax: 32 << 20 };
+/** LevelDB drops the rest of a damaged 32 KB block, so a value this large ends the gap. */
+const padding = 'x'.repeat(33_000);
+
+let root: string;
+let folders = 0;
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), 'triad-journal-'));
+});
+afterAll(() => rm(root, { recursive: true }));
+
+const newFolder = (): string => join(root, String((folders += 1)));
+
+const engineIn = async (folder: string): Promise<Engine> =>
+  diskEngine(await realDisk(folder), join(folder, 'items'));
+
+const storeIn = async (folder: string): Promise<ItemStore> =>
+  ItemStore.open(await engineIn(folder), options);
+
+function put(store: ItemStore, group: number, key: string, value?: string): Promise<void> {
+  const slot = store.applied(group) + 1;
+  store.apply(group, { first: slot, last: slot, writes: [{ key, value }] });
+  return store.commit();
+}
+
+async function* itemsOf(count: number, value: string): AsyncGenerator<Item> {
+  for (let i = 0; i < count; i += 1)
+    yield { key: Buffer.from(`copied-${i}`), value: Buffer.from(value) };
+}
+
+/** A copy of a closed store, in whose journal one bit is flipped. */
+async function corrupted(folder: string, offsetIn: (journal: Buffer) => number): Promise<string> {
+  const copy = newFolder();
+  await cp(folder, copy, { recursive: true });
+  const path = await journalOf(copy);
+  const journal = await readFile(path);
+  const offset = offsetIn(journal);
+  journal.writeUInt8(journal.readUInt8(offset) ^ (1 << (offset % 8)), offset);
+  await writeFile(path, journal);
+  return copy;
+}
+
+async function journalOf(folder: string): Promise<string> {
+  const names = await readdir(join(folder, 'items'));
+  return join(
+    folder,
+    'items',
+    names.find((name) => name.endsWith('.log'))!,
+  );
+}
+
+/** Includes numbers without a group, where leftover items would become part of a later replica. */
+async function contentsOf(store: ItemStore): Promise<string> {
+  const lines: string[] = [];
+  for (const group of [1, 2, 3])
+    lines.push(`${store.applied(group)} ${(await store.checksum(group)).sum}`);
+  return lines.join();
+}
+
+/** Starts as a node does. Returns the number of stores set aside, and the groups that are left. */
+async function start(folder: string): Promise<[number, number[]]> {
+  const disk = await realDisk(folder);
+  const engine = await openItems(disk, join(folder, 'items'), realClock);
+  const store = await ItemStore.open(engine, options);
+  await store.close();
+  return [(await asides(disk)).length, store.groups];
+}
+
+describe('a store with a gap in its journal', () => {
+  const changes: Record<string, [(store: ItemStore) => Promise<unknown>, (j: Buffer) => number]> = {
+    'an overwrite': [(store) => put(store, 1, 'key', 'new'), (j) => j.indexOf('new')],
+    'a delete': [(store) => put(store, 1, 'key'), (j) => j.indexOf('key')],
+    'the only write of a group': [(store) => put(store, 2, 'only', ''), (j) => j.indexOf('only')],
+    'a removal': [(store) => store.remove(1), (j) => j.indexOf('key')],
+    'the start of a removal': [(store) => store.remove(1), () => 10],
+    'part of a copy': [
+      (store) => store.install(2, 7, itemsOf(40, padding)),
+      (j) => j.indexOf('copied-3'),
+    ],
+  };
+
+  async function withGap(change: string): Promise<string> {
+    const [make, offsetIn] = changes[change]!;
+    const folder = newFolder();
+    const earlier = await storeIn(folder);
+    await put(earlier, 1, 'key', 'old');
+    await earlier.close();
+    const store = await storeIn(folder);
+    await make(store);
+    await put(store, 3, 'padding', padding);
+    await put(store, 3, 'later', 'survives');
+    await store.close();
+    return corrupted(folder, offsetIn);
+  }
+
+  it.each(Object.keys(changes))('is set aside if it lost %s', async (change) => {
+    const folder = await withGap(change);
+    expect(await start(folder)).toEqual([1, []]);
+    expect(await start(folder)).toEqual([1, []]);
+  });
+
+  it('is still refused after the journal has been compacted into tables', async () => {
+    const folder = await withGap('an overwrite');
+    const engine = await engineIn(folder);
+    await engine.compactRange(Buffer.of(0), Buffer.of(0xff));
+    await engine.close();
+    await expect(storeIn(folder)).rejects.toThrow('batch 2 is missing');
+    await expect(storeIn(folder)).rejects.toThrow('batch 2 is missing');
+    expect(await start(folder)).toEqual([1, []]);
+  });
+});
+
+it('any flipped bit in the journal leaves an earlier state or is detected', async () => {
+  const folder = newFolder();
+  const store = await storeIn(folder);
+  const states = [await contentsOf(store)];
+  const steps = [
+    () => put(store, 1, 'a', 'first'),
+    () => put(store, 2, 'b', padding),
+    () => put(store, 1, 'a', 'second'),
+    () => store.install(3, 9, itemsOf(2, padding)),
+    () => put(store, 1, 'a'),
+    () => store.remove(2),
+    () => put(store, 1, 'c', padding),
+    () => put(store, 3, 'copied-0', 'last'),
+  ];
+  for (const step of steps) {
+    await step();
+    states.push(await contentsOf(store));
+  }
+  await store.close();
+  const { length } = await readFile(await journalOf(folder));
+  const outcomes = new Set<string>();
+  for (let offset = 0; offset < length; offset += isLong ? 61 : 6_007) {
+    try {
+      const found = await storeIn(await corrupted(folder, () => offset));
+      const contents = await contentsOf(found).finally(() => found.close());
+      expect(states, `offset ${offset}`).toContain(contents);
+      outcomes.add('earlier state');
+    } catch (error) {
+      if (!(error instanceof ItemsDamaged)) throw error;
+      outcomes.add('detected');
+    }
+  }
+  expect([...outcomes].sort()).toEqual(['detected', 'earlier state']);
+}, 600_000);
+
+describe('an intact store', () => {
+  it('opens after concurrent commits, copies and removals of several batches each', async () => {
+    const engine = await memoryEngine();
+    const store = await ItemStore.open(engine, options);
+    await Promise.all([
+      put(store, 1, 'a', '1'),
+      store.install(2, 4, itemsOf(10_001, '')).then(() => store.remove(2)),
+      store.install(3, 4, itemsOf(1, '')),
+    ]);
+    const again = await ItemStore.open(engine, options);
+    expect([again.groups, (await again.checksum(2)).items]).toEqual([[1, 3], 0]);
+  });
+
+  it('opens after a version without receipts has written to it', async () => {
+    const folder = newFolder();
+    const store = await storeIn(folder);
+    await put(store, 1, 'a', '1');
+    await store.close();
+    const engine = await engineIn(folder);
+    await engine.put(itemKey(1, 'b'), sealItem(itemKey(1, 'b'), '2'));
+    await engine.close();
+    const upgraded = await storeIn(folder);
+    await put(upgraded, 1, 'c', '3');
+    await upgraded.close();
+    expect(await start(folder)).toEqual([0, [1]]);
+  });
+});
