@@ -23,8 +23,6 @@ export interface Called extends AskOptions {
   readonly endMs: number;
   /** Of one that was tried at another group before. */
   readonly ageMs?: () => number;
-  readonly unsure?: boolean;
-  readonly overdue?: boolean;
 }
 
 /** A write waits one more `answerMs` for each so many characters that it carries. */
