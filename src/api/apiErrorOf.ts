@@ -22,5 +22,7 @@ export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiE
   if (error instanceof DiskFull) return diskFull(error.message);
   if (error instanceof Unavailable) return unavailable();
   if (!(error instanceof OutcomeUnknown)) warn(error);
+  // The cause does not describe the write, but an unexpected one is still logged.
+  else if (error.cause !== undefined) apiErrorOf(error.cause, warn);
   return internal();
 }

@@ -81,9 +81,12 @@ export const batchWriteItem: Operation = async (given, context) => {
       ),
     ),
   );
-  // Whoever got nothing done at all is told why, unless transactions were in the way.
+  // If no write succeeded the request fails, unless only transactions were in the way. Throttling
+  // means that nothing was written, so an unknown outcome (500) takes precedence.
   const why =
-    errors.find((each) => each.isThrottling) ?? errors.find(({ status }) => status >= 500);
+    errors.find(({ status }) => status === 500) ??
+    errors.find((each) => each.isThrottling) ??
+    errors.find(({ status }) => status > 500);
   if (why !== undefined && errors.length === writes.length) throw why;
   const units = new Map<string, Units>();
   const left = new Map<string, Json[]>();

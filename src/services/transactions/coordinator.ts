@@ -53,9 +53,9 @@ const beginsMsMax = keptMs / 2;
 /** So often a table may change under one step. */
 const shapesMax = 8;
 
+/** Once a commit was requested, no error may reach the client as one that had no effect. */
 function unknown(cause: unknown): never {
-  const isAway = cause instanceof Unavailable;
-  throw isAway ? new OutcomeUnknown('a transaction may have committed', { cause }) : cause;
+  throw new OutcomeUnknown('a transaction may have committed', { cause });
 }
 
 /** What is left undone stands in the ledger, where a sweep finds it. */

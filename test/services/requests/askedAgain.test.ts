@@ -1,14 +1,17 @@
 /** How often nodes are asked that give no answer to rest on, on a wire and a clock of the test's own. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { connect, OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
+import { diskFullText } from '../../../src/services/requests/diskFullText.ts';
 import { readHello } from '../../../src/services/requests/hello.ts';
+import { droppedLine } from '../../../src/services/requests/knownNodes.ts';
 import {
   readRequest,
   timeGroup,
   writeResponse,
 } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
+import { placedAfter } from '../../../src/storage/placement.ts';
 import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
 import { drawFrom } from '../../../src/world/random.ts';
 import type { Wire } from '../../../src/world/wire.ts';
@@ -135,3 +138,63 @@ it.each([
     client.close();
   },
 );
+
+describe('a write that is retried', () => {
+  type Scripted = Pick<Response, 'status'> & { readonly value?: string; readonly afterMs?: number };
+  const group = placedAfter + 1;
+
+  /**
+   * The status or error name with which a write ends, if its attempts get these responses. The last
+   * one repeats. The range `{child}` redirects to another group, and any other range to none.
+   */
+  async function outcomeAfter(...responses: readonly Scripted[]): Promise<string> {
+    let attempts = 0;
+    const client = clientOf(1, (_, request) => {
+      if (request.group === timeGroup) return { status: 'noGroup', value: '0', leader: '' };
+      attempts += 1;
+      return { value: null, leader: '', ...responses[Math.min(attempts, responses.length) - 1]! };
+    });
+    const moved = (range: string) => (range === '{child}' ? group + 1 : undefined);
+    const ended = client
+      .ask(group, 'k', { kind: 'change', token: 't', change: '{}' }, { moved })
+      .then(
+        ({ status }) => status,
+        (error: Error) => error.name,
+      );
+    await vi.advanceTimersByTimeAsync(2 * timeoutMs);
+    client.close();
+    return ended;
+  }
+
+  const redirect: Scripted = { status: 'refused', value: '{child}' };
+  const doubts: Record<string, readonly Scripted[]> = {
+    'its leader stepped down': [{ status: 'unknown' }],
+    'it timed out': [{ status: 'ok', afterMs: 60_000 }],
+    'its leader stepped down and its group split': [{ status: 'unknown' }, redirect],
+  };
+  const rejections: readonly [what: string, last: Scripted, definite: string][] = [
+    ['a false condition', { status: 'failed' }, 'failed'],
+    ['throttling', { status: 'throttled' }, 'throttled'],
+    ['a redirect to no known group', { status: 'refused', value: '{gone}' }, 'refused'],
+    ['a wrong group count', { status: 'refused', value: '7' }, 'WrongRegion'],
+    ['a full disk', { status: 'busy', value: diskFullText('no space') }, 'Unavailable'],
+    ['a deleted group', { status: 'noGroup', value: droppedLine }, 'GroupGone'],
+    ['an expired deadline', { status: 'expired' }, 'Unavailable'],
+    ['a forgotten token', { status: 'expired', value: 'too old' }, 'Unavailable'],
+    ['a group without a leader', { status: 'notLeader' }, 'Unavailable'],
+  ];
+
+  it.each(rejections)('reports %s if no attempt was taken', async (_, last, definite) => {
+    expect(await outcomeAfter({ status: 'notLeader' }, redirect, last)).toBe(definite);
+  });
+
+  describe.each(Object.entries(doubts))('after %s', (_doubt, first) => {
+    it.each(rejections)('reports an unknown outcome instead of %s', async (_, last) => {
+      expect(await outcomeAfter(...first, last)).toBe('OutcomeUnknown');
+    });
+
+    it('succeeds once a leader accepts it, even after throttling', async () => {
+      expect(await outcomeAfter(...first, { status: 'throttled' }, { status: 'ok' })).toBe('ok');
+    });
+  });
+});

@@ -1,0 +1,74 @@
+/** An SDK treats a 4xx error as "not applied", so a write that may be applied must return 500. */
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
+import { Refused } from '../../src/item/refused.ts';
+import { Throttled } from '../../src/services/admission/tolls.ts';
+import { GroupGone, OutcomeUnknown } from '../../src/services/requests/client.ts';
+import { ItemClient } from '../../src/services/requests/itemClient.ts';
+import type { Changed } from '../../src/services/requests/itemClient.ts';
+import { Coordinator } from '../../src/services/transactions/coordinator.ts';
+import { ask, startedEndpoint } from './startedEndpoint.ts';
+import type { StartedEndpoint } from './startedEndpoint.ts';
+
+let endpoint: StartedEndpoint;
+const TableName = 'outcomes';
+const put = (k: string) => ({ TableName, Item: { k: { S: k } } });
+
+async function errorOf(operation: string, request: object): Promise<string | undefined> {
+  const { json } = await ask(endpoint.url, operation, JSON.stringify(request));
+  return (json['__type'] as string | undefined)?.split('#')[1];
+}
+
+/** Replaces the results of writes to the named items. The endpoint's own writes pass through. */
+function replaceWrites(results: Readonly<Record<string, () => Promise<Changed>>>): void {
+  const change = Reflect.get(ItemClient.prototype, 'change');
+  vi.spyOn(ItemClient.prototype, 'change').mockImplementation(function (this: ItemClient, ...args) {
+    const name = Object.keys(results).find((each) => args[1].includes(each));
+    return name === undefined ? change.apply(this, args) : results[name]!();
+  });
+}
+
+beforeAll(async () => {
+  endpoint = await startedEndpoint({ admission: { isHeld: true, serverMs: 60_000 } });
+  await errorOf('CreateTable', {
+    TableName,
+    AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+    KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+    BillingMode: 'PAY_PER_REQUEST',
+  });
+}, 120_000);
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => endpoint.close());
+
+it('does not report a batch as throttled if one of its writes may be applied', async () => {
+  replaceWrites({
+    'throttled-item': () => Promise.reject(new Throttled('partition')),
+    'unanswered-item': () => Promise.reject(new OutcomeUnknown('no response')),
+  });
+  const writes = ['throttled-item', 'unanswered-item'].map((k) => ({
+    PutRequest: { Item: put(k).Item },
+  }));
+  const RequestItems = { [TableName]: writes };
+  expect(await errorOf('BatchWriteItem', { RequestItems })).toBe('InternalServerError');
+});
+
+it('does not acknowledge a write that no group took', async () => {
+  replaceWrites({ 'moved-item': () => Promise.resolve({ isDone: false, seen: undefined }) });
+  expect(await errorOf('PutItem', put('moved-item'))).toBe('ResourceNotFoundException');
+});
+
+it('does not report a committed transaction as invalid', { timeout: 60_000 }, async () => {
+  vi.spyOn(Coordinator.prototype, 'release').mockRejectedValueOnce(new Refused('too large'));
+  const TransactItems = [{ Put: put('d') }];
+  expect(await errorOf('TransactWriteItems', { TransactItems })).toBe('InternalServerError');
+});
+
+it('answers 500 for any cause of an unknown outcome, and logs an unexpected one', () => {
+  const bug = new TypeError('a bug');
+  const warned: unknown[] = [];
+  for (const cause of [new GroupGone('deleted'), new Refused('invalid'), bug]) {
+    const error = apiErrorOf(new OutcomeUnknown('', { cause }), (each) => warned.push(each));
+    expect(error.status).toBe(500);
+  }
+  expect(warned).toEqual([bug]);
+});
