@@ -8,12 +8,13 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type AnyBinding, loadBinding } from '../conformance/binding/loadBinding.ts';
 import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProject, type Model, type Mutant } from '../conformance/model/project.ts';
-import { withCodeMutant } from '../conformance/mutate/codeMutant.ts';
+import { patchedFile } from '../conformance/mutate/seeded.ts';
+import { withStagedCode } from '../conformance/sources/stageCode.ts';
 import { columns, grouped } from '../conformance/report/columns.ts';
 import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
 import { type Kill, type Race, raceOn, strategies } from './guided/race.ts';
@@ -98,14 +99,9 @@ try {
     const { closure, path } = model.binding!;
     if (!races.has(model))
       races.set(model, await raceOn(model, libraries, await loadBinding(path, transpiled)));
-    const staging = {
-      patch: mutant.row,
-      file: resolve(root, mutant.row.file),
-      root,
-      closure,
-      temporary,
-    };
-    const binding = await withCodeMutant(staging, (entry) =>
+    const { file, mutated } = patchedFile(mutant.row, root);
+    const staging = { replaced: new Map([[file, mutated]]), root, closure, temporary };
+    const binding = await withStagedCode(staging, ({ entry }) =>
       loadBinding(entry, join(temporary, 'transpiled')),
     );
     const result = await measure(mutant, binding, races.get(model)!);

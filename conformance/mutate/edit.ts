@@ -1,8 +1,10 @@
 /**
- * One mutant: a piece of a source text, and what stands there instead. Edits are made from syntax
- * trees, so they name offsets, not texts to search for.
+ * The changes that make a mutant. A generated mutant is an edit, which comes from a syntax tree and
+ * names offsets. A mutant of mutants.json is a patch, which names a text to search for.
  */
-import { relative } from 'node:path';
+import { dirname, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '../sources/usageError.ts';
 
 export interface Edit {
   /** What kind of change, as `--only` names it. */
@@ -12,9 +14,9 @@ export interface Edit {
   readonly start: number;
   readonly end: number;
   readonly replacement: string;
-  /** The action or function it stands in. */
+  /** The action or function that contains it. */
   readonly inside: string;
-  /** The same text with something in the edited place that fails as soon as it is evaluated. */
+  /** An edit of the same place that fails as soon as it is evaluated. */
   readonly probe: { readonly start: number; readonly end: number; readonly replacement: string };
 }
 
@@ -29,6 +31,54 @@ type Piece = Pick<Edit, 'start' | 'end' | 'replacement'>;
 
 export function applyEdit(text: string, { start, end, replacement }: Piece): string {
   return text.slice(0, start) + replacement + text.slice(end);
+}
+
+/** The whole text of a mutant's file, and of its probe. */
+export interface MutatedFile {
+  readonly file: string;
+  readonly mutated: string;
+  readonly probed: string;
+}
+
+export interface Patch {
+  readonly id: string;
+  readonly file: string;
+  readonly find: string;
+  readonly replace: string;
+}
+
+/** Counts overlapping occurrences too. */
+function occurrences(text: string, find: string): number {
+  let count = 0;
+  for (let at = text.indexOf(find); at >= 0; at = text.indexOf(find, at + 1)) count += 1;
+  return count;
+}
+
+/** Throws unless the text to find occurs exactly once: a stale patch must never pass. */
+export function applyPatch(text: string, patch: Patch): string {
+  if (patch.find === '') {
+    throw new UsageError(
+      'empty-find',
+      `${patch.id} (${patch.file}): find is empty`,
+      'Give the text that the mutant replaces.',
+    );
+  }
+  const count = occurrences(text, patch.find);
+  if (count !== 1) {
+    throw new UsageError(
+      'patch-does-not-apply',
+      `${patch.id} (${patch.file}): find stands ${count} times in the file, not once`,
+      'Correct find in mutants.json so that it names one place of the source as it is now.',
+    );
+  }
+  if (patch.find === patch.replace) {
+    throw new UsageError(
+      'patch-changes-nothing',
+      `${patch.id} (${patch.file}): replace equals find`,
+      'Give a replacement that seeds the bug.',
+    );
+  }
+  return text.replace(patch.find, () => patch.replace);
 }
 
 /** The lines that an edit changes, as a diff has them. */
@@ -88,4 +138,12 @@ export function sampled<T>(all: readonly T[], max: number, seed: number): readon
     .slice(0, max)
     .sort((a, b) => a - b)
     .map((at) => all[at]!);
+}
+
+const toolkit = dirname(dirname(fileURLToPath(import.meta.url)));
+
+/** The toolkit's own files are never mutated. In its repository, that includes the sources of `dist`. */
+export function isToolkit(path: string): boolean {
+  const folders = [toolkit, toolkit.replace(`${sep}dist${sep}`, sep)];
+  return folders.some((folder) => path.startsWith(`${folder}${sep}`));
 }

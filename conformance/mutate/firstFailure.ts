@@ -4,9 +4,10 @@
  */
 import type { StateGraph } from '../graph/graph.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
+import type { Failure } from '../replay/failure.ts';
 import { replayGraph, type ReplayOptions } from '../replay/pure/replayGraph.ts';
 import { runPhases } from '../replay/running/phases.ts';
-import { runningDefaults } from '../replay/shards/shard.ts';
+import { runningDefaults, type ReplaySettings } from '../replay/shards/shard.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 
 /** Less than a replay takes, because every surviving mutant pays for it. */
@@ -22,11 +23,16 @@ export interface OnCode {
   readonly subjects?: number | undefined;
   /** The graph may have no edges: then the code must do nothing. */
   readonly mayStandStill?: boolean;
+  /** For a running binding. Default: short walks. */
+  readonly settings?: ReplaySettings;
 }
 
 interface Found {
   /** Undefined: the code does what the graph says. */
   readonly failure: string | undefined;
+  readonly first?: Failure | undefined;
+  /** Why a pure replay stopped early. */
+  readonly unfinished?: string | undefined;
   /** Pairs of a state of the graph and one of the code that a replay met; 0 for code that runs. */
   readonly pairs: number;
 }
@@ -39,8 +45,8 @@ async function replayUntil(signal: AbortSignal, graph: StateGraph, o: OnCode): P
   const { binding, timeoutMs, mayStandStill = false } = o;
   const options = { ...o.replay(graph), mayStandStill };
   if (!isRunning(binding)) {
-    const { failures, pairs } = replayGraph(graph, binding, { ...options, stopAfter: 1 });
-    return { failure: failures[0]?.summary, pairs };
+    const { failures, pairs, reason } = replayGraph(graph, binding, { ...options, stopAfter: 1 });
+    return { failure: failures[0]?.summary, first: failures[0], unfinished: reason, pairs };
   }
   const { constants, parameterNames, boundedLeaves = false } = options;
   const model = { constants, parameterNames, boundedLeaves };
@@ -49,11 +55,11 @@ async function replayUntil(signal: AbortSignal, graph: StateGraph, o: OnCode): P
     graph,
     binding,
     options: { ...model, maxFailures: 1, lanes: o.subjects ?? binding.subjects ?? 1, signal },
-    settings: { ...runningDefaults, steps: walkSteps, budgetMs },
+    settings: o.settings ?? { ...runningDefaults, steps: walkSteps, budgetMs },
     shard: { index: 0, count: 1 },
   });
   const [first] = failures;
-  if (first !== undefined) return { failure: first.summary, pairs: 0 };
+  if (first !== undefined) return { failure: first.summary, first, pairs: 0 };
   if (signal.aborted) throw new Error(`its replay did not end within ${timeoutMs / 1_000} s`);
   return {
     failure: coverage.replayed === 0 ? 'the code took no step of the model' : undefined,

@@ -11,9 +11,8 @@ import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { codeEdits, codeOperators } from './codeEdits.ts';
-import { type Edit, type Mutant, mutantsOf } from './edit.ts';
+import { type Edit, isToolkit, type Mutant, mutantsOf } from './edit.ts';
 import { SourceText, specEdits, specOperators } from './specEdits.ts';
-import { isToolkit } from './toolkitFiles.ts';
 import { typescriptOf } from './typescriptParser.ts';
 
 export interface Made {

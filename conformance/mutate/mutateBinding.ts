@@ -1,35 +1,37 @@
 /**
- * The mutation run of one binding: mutants of its spec and of its code, judged side by side, kept by
- * what they were judged on. What must hold: the unchanged code conforms to the unchanged model, or
- * nothing is mutated; and a run that was ended claims no score for what it did not judge.
+ * Mutation testing of one binding: generates mutants of its spec and code, and judges them in parallel.
+ *
+ * Invariants:
+ * - Nothing is mutated unless the unchanged code conforms to the unchanged model.
+ * - An interrupted run claims no score for mutants that it did not judge.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { Cache } from '../sources/cache.ts';
-import type { StateGraph } from '../graph/graph.ts';
-import { encodeGraph } from '../graph/saved/savedGraph.ts';
-import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { isRunning } from '../binding/loadBinding.ts';
-import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
+import { Variants } from '../engine/variants.ts';
+import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
+import { compareWithTlc } from '../check/crossCheck.ts';
 import { projectRoot } from '../model/specFiles.ts';
+import { hasLockfile, surroundings } from '../model/surroundings.ts';
+import { replayOptions } from '../replay/replayModel.ts';
+import { closing } from '../replay/running/closing.ts';
 import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
+import { Cache } from '../sources/cache.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { codeRoot } from '../sources/stageCode.ts';
-import { type GraphOptions, prepareModel } from '../spec/graphOf.ts';
-import { cacheFolder } from '../sources/cacheFolder.ts';
-import { closing } from '../replay/running/closing.ts';
-import { constantsOf } from '../replay/replayModel.ts';
-import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { CodePool } from './codePool.ts';
-import { assertConforms, assertCopyConforms, type Control } from './control.ts';
-import { applyEdit, diffOf, type Mutant, sampled } from './edit.ts';
-import { EngineEdits } from './engineEdits.ts';
-import type { OnCode } from './firstFailure.ts';
-import { judgeSpec, type SpecSetting } from './judgeSpec.ts';
-import { type Made, makeMutants } from './makeMutants.ts';
-import type { MutantJudgement } from './verdict.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { parseCfg } from '../spec/cfg.ts';
+import { prepareModel } from '../spec/graphOf.ts';
+import { cfgText } from '../tlc/cfgText.ts';
+import { applyEdit, diffOf, type Mutant, type MutatedFile, sampled } from './edit.ts';
+import { firstFailure, type OnCode } from './firstFailure.ts';
+import { CodeJudge, codeTarget } from './judge/code.ts';
+import { judgeGeneratedSpec } from './judge/spec.ts';
+import { firstLine, type GeneratedVerdict, judgeOnce } from './judge/verdict.ts';
+import { makeMutants } from './makeMutants.ts';
 
 interface MutateOptions {
   readonly spec: boolean;
@@ -38,7 +40,7 @@ interface MutateOptions {
   readonly max?: number;
   readonly seed: number;
   readonly parallel: number;
-  /** Of one mutant. */
+  /** The time limit for one mutant. */
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly cache: boolean;
@@ -50,267 +52,215 @@ interface MutateOptions {
   readonly onWarning?: (text: string) => void;
 }
 
-const form = 'mutate-5';
-/** Of the unchanged model and of the code on it. */
-const modelTimeoutMs = 600_000;
-/** A mutant that reaches more pairs than so many times those of the real code, and some, has no end. */
+const cacheFormat = 'mutate-6';
+/** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
+const baselineTimeoutMs = 600_000;
+/** A mutant's state is unbounded if it reaches more than `factor * pairs + spare` pairs. */
 const pairsFactor = 20;
 const pairsSpare = 2_000;
+
+interface Run {
+  readonly bound: BoundModel;
+  readonly options: MutateOptions;
+  readonly temporary: string;
+  readonly cache: Cache;
+  readonly model: ModelGraph;
+  readonly code: OnCode;
+  /** The text of each mutated file. */
+  readonly texts: ReadonlyMap<string, string>;
+}
+
+type Judge = (mutant: Mutant) => Promise<GeneratedVerdict>;
 
 /** Runs mutation testing on a binding's spec and code, like `bisim mutate`. */
 export async function mutateBinding(bound: BoundModel, o: MutateOptions): Promise<MutateReport> {
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
-  const run = new MutationRun(bound, o, temporary);
   try {
-    return await closing(bound.binding, () => run.report());
+    return await closing(bound.binding, () => mutateIn(temporary, bound, o));
   } finally {
-    await run.close();
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 
-class MutationRun {
-  readonly #begun = performance.now();
-  readonly #bound: BoundModel;
-  readonly #o: MutateOptions;
-  readonly #temporary: string;
-  readonly #subjects: number;
-  readonly #cache: Cache;
-  #codePool: CodePool | undefined;
-  /** Names the spec, all it extends, the cfg and the jar. */
-  #model = '';
+async function mutateIn(
+  temporary: string,
+  bound: BoundModel,
+  given: MutateOptions,
+): Promise<MutateReport> {
+  const started = performance.now();
+  const { binding, files } = bound;
+  const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = given;
+  // Mutants that are judged at the same time share the subjects that a running binding allows.
+  const subjects = isRunning(binding) ? (binding.subjects ?? 1) : given.parallel;
+  const options = { ...given, parallel: Math.min(given.parallel, subjects) };
+  const { mutants: possible, texts } = await makeMutants(bound, options);
+  const chosen = sampled(possible, max, seed);
+  const folder = given.cache ? cacheFolder('results') : join(temporary, 'cache');
+  const cache = new Cache({ folder, ...(onWarning && { warn: onWarning }) });
+  const model = await modelGraph(files, {
+    signal,
+    seed,
+    jar,
+    memoryMb,
+    timeoutMs: baselineTimeoutMs,
+    cache: folder,
+    ...(onWarning && { onWarning }),
+  });
+  const code: OnCode = {
+    binding,
+    replay: (graph) => replayOptions({ graph, facts: model.facts }),
+    timeoutMs,
+    signal,
+    subjects: Math.floor(subjects / options.parallel),
+  };
+  const rows = await judgeAll(chosen, { bound, options, temporary, cache, model, code, texts });
+  const count = (verdict: MutantRow['verdict']): number =>
+    rows.filter((row) => row.verdict === verdict).length;
+  const [killed, holes] = [count('killed'), count('hole')];
+  const withoutHoles = count('unknown') > 0 || killed === 0 ? 'unknown' : 'ok';
+  return {
+    schema: 'bisim.mutate.1',
+    verdict: signal.aborted ? 'interrupted' : holes > 0 ? 'violation' : withoutHoles,
+    binding: binding.name,
+    model: files.name,
+    possible: possible.length,
+    judged: rows.length,
+    killed,
+    holes,
+    equivalent: count('equivalent'),
+    outside: count('outside'),
+    score: killed + holes === 0 ? null : killed / (killed + holes),
+    mutants: rows,
+    seed,
+    seconds: (performance.now() - started) / 1_000,
+  };
+}
 
-  constructor(bound: BoundModel, o: MutateOptions, temporary: string) {
-    this.#bound = bound;
-    // Mutants that are judged at the same time share the subjects that a running binding allows.
-    const { binding } = bound;
-    const subjects = isRunning(binding) ? (binding.subjects ?? 1) : o.parallel;
-    this.#o = { ...o, parallel: Math.min(o.parallel, subjects) };
-    this.#subjects = Math.floor(subjects / this.#o.parallel);
-    this.#temporary = temporary;
-    const folder = o.cache ? cacheFolder('results') : join(temporary, 'cache');
-    this.#cache = new Cache({ folder, ...(o.onWarning && { warn: o.onWarning }) });
-  }
-
-  async close(): Promise<void> {
-    await this.#codePool?.close();
-  }
-
-  async report(): Promise<MutateReport> {
-    const { max = Infinity, seed } = this.#o;
-    const made = await makeMutants(this.#bound, this.#o);
-    const chosen = sampled(made.mutants, max, seed);
-    const model = await this.#modelGraph();
-    this.#model = model.key;
-    const control = await this.#control(model, chosen);
-    this.#o.onTotal?.(chosen.length);
-    const judge = await this.#judgeOf(chosen, { model, control }, made);
-    const rows = await this.#judgeAll(chosen, judge, made);
-    return this.#add(rows, made.mutants.length);
-  }
-
-  #modelGraph(): Promise<ModelGraph> {
-    const { signal, seed, jar, memoryMb, onWarning } = this.#o;
-    return modelGraph(this.#bound.files, {
-      signal,
-      seed,
-      jar,
-      memoryMb,
-      timeoutMs: modelTimeoutMs,
-      cache: this.#o.cache ? cacheFolder('results') : join(this.#temporary, 'cache'),
-      ...(onWarning && { onWarning }),
-    });
-  }
-
-  #onCode(model: ModelGraph): OnCode {
-    const { signal, timeoutMs } = this.#o;
-    const { binding } = this.#bound;
-    const replay = (graph: StateGraph): ReplayOptions => optionsOf({ ...model, graph });
-    return { binding, replay, timeoutMs, signal, subjects: this.#subjects };
-  }
-
-  async #control(model: ModelGraph, chosen: readonly Mutant[]): Promise<Control> {
-    const code = { ...this.#onCode(model), timeoutMs: modelTimeoutMs };
-    const given = { bound: this.#bound, graph: model.graph, code, temporary: this.#temporary };
-    const control = await assertConforms(given);
-    if (chosen.some(({ kind }) => kind === 'code')) await assertCopyConforms(given);
-    return control;
-  }
-
-  async #judgeOf(
-    chosen: readonly Mutant[],
-    { model, control }: { readonly model: ModelGraph; readonly control: Control },
-    { texts }: Made,
-  ): Promise<(mutant: Mutant) => Promise<MutantJudgement>> {
-    const hasSpec = chosen.some(({ kind }) => kind === 'spec');
-    const spec = hasSpec ? await this.#specSetting(model, { texts, mutants: chosen }) : undefined;
-    if (chosen.some(({ kind }) => kind === 'code')) this.#openCodePool(model, control);
-    return (mutant) => {
-      if (mutant.kind === 'spec') return judgeSpec(mutant, spec!);
-      const text = texts.get(mutant.file) ?? '';
-      return this.#codePool!.judge({
-        file: mutant.file,
-        mutated: applyEdit(text, mutant),
-        probed: applyEdit(text, mutant.probe),
-      });
+async function judgeAll(chosen: readonly Mutant[], run: Run): Promise<MutantRow[]> {
+  const { signal, parallel, memoryMb, onTotal, onStart, onDone } = run.options;
+  const original = await replayOriginal(run);
+  const workers = new CodeJudge({ threads: parallel, memoryMb });
+  try {
+    const ofSpec = chosen.filter(({ kind }) => kind === 'spec');
+    const judges = {
+      code: ofSpec.length < chosen.length ? await codeJudge(workers, original, run) : undefined,
+      spec: ofSpec.length > 0 ? await specJudge(ofSpec, run) : undefined,
     };
-  }
-
-  async #specSetting(model: ModelGraph, { texts, mutants }: Made): Promise<SpecSetting> {
-    const { module, cfg, libraryPaths, bound } = this.#bound.files;
-    const { timeoutMs, memoryMb, signal, jar } = this.#o;
-    const tlc: GraphOptions = {
-      module,
-      cfg,
-      libraryPaths,
-      bound,
-      timeoutMs,
-      memoryMb,
-      signal,
-      tiny: true,
-      ...(jar !== undefined && { jar: { jar } }),
-      cache: this.#cache,
-    };
-    const prepared = await prepareModel(tlc, 'replay');
-    if (!prepared.model) throw new Error(`TLC: ${prepared.tlc?.message ?? 'no model'}`);
-    const { graph } = model;
-    const engine = new EngineEdits({
-      source: tlc,
-      limits: { timeoutMs, memoryMb, signal },
-      cfg,
-      mutants,
-      texts,
-      distinct: graph.nodeCount,
-    });
-    return { ...this.#onCode(model), tlc, texts, graph, engine, model: prepared.model };
-  }
-
-  #openCodePool({ graph, facts }: ModelGraph, { pairs, ms }: Control): void {
-    const { constants, parameterNames, boundedLeaves } = facts;
-    const { closure, files } = this.#bound;
-    const data = {
-      graph: encodeGraph(graph, { hash: '', effort: 'fast' }),
-      constants,
-      parameterNames,
-      boundedLeaves,
-      root: codeRoot(files.root, closure.files),
-      closure,
-      temporary: this.#temporary,
-      pairsMax: pairsFactor * pairs + pairsSpare,
-      timeoutMs: this.#o.timeoutMs,
-      subjects: this.#subjects,
-    };
-    const { timeoutMs, memoryMb, parallel } = this.#o;
-    this.#codePool = new CodePool({ threads: parallel, data, timeoutMs, realMs: ms, memoryMb });
-  }
-
-  /** Several at once; each lane takes the next mutant when it is done with its last. */
-  async #judgeAll(
-    chosen: readonly Mutant[],
-    judge: (mutant: Mutant) => Promise<MutantJudgement>,
-    made: Made,
-  ): Promise<MutantRow[]> {
+    onTotal?.(chosen.length);
+    const environment = surroundings(run.bound.files.root);
     const rows: (MutantRow | undefined)[] = [];
-    const open = chosen.entries();
-    const { signal, onStart, onDone, parallel } = this.#o;
-    const surrounded = surroundings(this.#bound.files.root);
-    const lane = async (): Promise<void> => {
-      for (const [at, mutant] of open) {
+    const queue = chosen.entries();
+    const drain = async (): Promise<void> => {
+      for (const [index, mutant] of queue) {
         if (signal.aborted) return;
         onStart?.(mutant.id);
-        const key = this.#key(mutant, surrounded);
-        const row = await this.#judged(mutant, key, made, () => judge(mutant));
+        const row = await rowOf(mutant, judges[mutant.kind]!, { ...run, environment });
         if (signal.aborted) return;
-        rows[at] = row;
+        rows[index] = row;
         onDone?.(row);
       }
     };
-    const abort = (): void => void this.close();
-    signal.addEventListener('abort', abort, { once: true });
-    try {
-      await Promise.all(Array.from({ length: parallel }, lane));
-    } finally {
-      signal.removeEventListener('abort', abort);
-    }
+    await Promise.all(Array.from({ length: parallel }, drain));
     return rows.filter((row) => row !== undefined);
-  }
-
-  #key(mutant: Mutant, surrounded: string): string | undefined {
-    const { closure, hash, files } = this.#bound;
-    if (closure.opaque !== undefined || !hasLockfile(files.root)) return undefined;
-    const { start, end, replacement, kind } = mutant;
-    const { timeoutMs, memoryMb, jar = '' } = this.#o;
-    const piece = JSON.stringify([
-      kind,
-      relative(files.root, mutant.file),
-      start,
-      end,
-      replacement,
-    ]);
-    const limits = JSON.stringify([timeoutMs, memoryMb, jar]);
-    return hashParts([form, piece, limits, this.#model, hash, surrounded]);
-  }
-
-  async #judged(
-    mutant: Mutant,
-    key: string | undefined,
-    { texts }: Made,
-    judge: () => Promise<MutantJudgement>,
-  ): Promise<MutantRow> {
-    const { root } = this.#bound.files;
-    const { id, kind, operator, line, inside } = mutant;
-    const file = relative(root, mutant.file);
-    const diff = diffOf(texts.get(mutant.file) ?? '', mutant);
-    const facts = { id, kind, operator, file, line, inside, ...diff };
-    const known = key && ((await this.#cache.getJson(key)) as MutantJudgement | undefined);
-    if (known) return { ...facts, ...known, cached: true };
-    try {
-      const judgement = await judge();
-      // What a limit said of a busy machine is not kept.
-      const isKept = judgement.by !== 'limit' && !this.#o.signal.aborted;
-      const projectFolder = projectRoot(dirname(this.#bound.path));
-      if (key !== undefined && isKept && isUnchanged(projectFolder, this.#bound)) {
-        await this.#cache.putJson(key, judgement);
-      }
-      return { ...facts, ...judgement, cached: false };
-    } catch (error) {
-      const reason = error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error);
-      return { ...facts, verdict: 'unknown', by: '', reason, seconds: 0, cached: false };
-    }
-  }
-
-  #add(rows: MutantRow[], possible: number): MutateReport {
-    const count = (verdict: MutantRow['verdict']): number =>
-      rows.filter((row) => row.verdict === verdict).length;
-    const { signal, seed } = this.#o;
-    const [killed, holes] = [count('killed'), count('hole')];
-    const verdict = signal.aborted
-      ? 'interrupted'
-      : holes > 0
-        ? 'violation'
-        : count('unknown') > 0 || killed === 0
-          ? 'unknown'
-          : 'ok';
-    return {
-      schema: 'bisim.mutate.1',
-      verdict,
-      binding: this.#bound.binding.name,
-      model: this.#bound.files.name,
-      possible,
-      judged: rows.length,
-      killed,
-      holes,
-      equivalent: count('equivalent'),
-      outside: count('outside'),
-      score: killed + holes === 0 ? null : killed / (killed + holes),
-      mutants: rows,
-      seed,
-      seconds: (performance.now() - this.#begun) / 1_000,
-    };
+  } finally {
+    await workers.close();
   }
 }
 
-function optionsOf({ graph, facts }: Pick<ModelGraph, 'graph' | 'facts'>): ReplayOptions {
-  const { parameterNames, boundedLeaves } = facts;
-  return { constants: constantsOf(graph, facts), parameterNames, boundedLeaves, maxFailures: 1 };
+/** A kill proves nothing if the unchanged code fails too. */
+async function replayOriginal({ bound, model, code }: Run): Promise<{ pairs: number; ms: number }> {
+  const started = performance.now();
+  const { failure, pairs } = await firstFailure(model.graph, {
+    ...code,
+    timeoutMs: baselineTimeoutMs,
+  });
+  if (failure === undefined) return { pairs, ms: performance.now() - started };
+  throw new UsageError(
+    'not-conforming',
+    `the code does not conform to ${bound.files.name}: ${failure}`,
+    'Run bisim replay first: mutants are judged against code that conforms.',
+  );
+}
+
+function mutatedFile(mutant: Mutant, { texts }: Run): MutatedFile {
+  const { file, probe } = mutant;
+  const text = texts.get(file) ?? '';
+  return { file, mutated: applyEdit(text, mutant), probed: applyEdit(text, probe) };
+}
+
+async function codeJudge(
+  workers: CodeJudge,
+  original: { readonly pairs: number; readonly ms: number },
+  run: Run,
+): Promise<Judge> {
+  const { closure, files } = run.bound;
+  const { signal, timeoutMs, subjects } = run.code;
+  const { constants, parameterNames, boundedLeaves } = run.model.facts;
+  const target = codeTarget(run.model.graph, {
+    facts: { constants, parameterNames, boundedLeaves },
+    root: codeRoot(files.root, closure.files),
+    closure,
+    temporary: run.temporary,
+    pairsMax: pairsFactor * original.pairs + pairsSpare,
+    timeoutMs,
+    subjects,
+  });
+  await workers.assertCopyPasses({ target: { ...target, timeoutMs: baselineTimeoutMs } }, signal);
+  return async (mutant) => {
+    const job = { target, mutant: mutatedFile(mutant, run) };
+    const { verdict, by, reason } = await workers.judge(job, signal, original.ms);
+    return { verdict, by, reason };
+  };
+}
+
+async function specJudge(mutants: readonly Mutant[], run: Run): Promise<Judge> {
+  const { module, cfg, libraryPaths, bound } = run.bound.files;
+  const { timeoutMs, memoryMb, signal, jar } = run.options;
+  const { graph } = run.model;
+  const source = { module, cfg, libraryPaths, bound, ...(jar !== undefined && { jar: { jar } }) };
+  const tlc = { ...source, timeoutMs, memoryMb, signal, tiny: true, cache: run.cache };
+  const { model, tlc: refused } = await prepareModel(tlc, 'replay');
+  if (!model) throw new Error(`TLC: ${refused?.message ?? 'no model'}`);
+  const variants = new Variants(
+    tlc,
+    mutants.map((mutant) => {
+      const { file, mutated: after } = mutatedFile(mutant, run);
+      return { file, before: run.texts.get(file) ?? '', after };
+    }),
+  );
+  let compared: ReturnType<typeof compareWithTlc> | undefined;
+  const engineAgrees = async (): Promise<boolean> =>
+    (await (compared ??= compareWithTlc(graph.nodeCount, tlc))).opinion.status === 'agreed';
+  const baseline = { tlc, model, cfg: parseCfg(cfgText(cfg)), graph, code: run.code, engineAgrees };
+  return (mutant) => {
+    const engine = { variants, index: mutants.indexOf(mutant) };
+    return judgeGeneratedSpec(mutatedFile(mutant, run), engine, baseline);
+  };
+}
+
+async function rowOf(
+  mutant: Mutant,
+  judge: Judge,
+  { bound, options, cache, model, texts, environment }: Run & { readonly environment: string },
+): Promise<MutantRow> {
+  const { root } = bound.files;
+  const { id, kind, operator, line, inside, start, end, replacement } = mutant;
+  const { timeoutMs, memoryMb, jar = '', signal } = options;
+  const file = relative(root, mutant.file);
+  const diff = diffOf(texts.get(mutant.file) ?? '', mutant);
+  const row = { id, kind, operator, file, line, inside, ...diff };
+  const asked = JSON.stringify([kind, file, start, end, replacement, timeoutMs, memoryMb, jar]);
+  const key =
+    bound.closure.opaque === undefined && hasLockfile(root)
+      ? hashParts([cacheFormat, asked, model.key, bound.hash, environment])
+      : undefined;
+  // A kill by a limit may be due to a busy machine.
+  const isReusable = ({ by }: GeneratedVerdict): boolean =>
+    by !== 'limit' && !signal.aborted && isUnchanged(projectRoot(dirname(bound.path)), bound);
+  try {
+    return { ...row, ...(await judgeOnce({ cache, key, isReusable }, () => judge(mutant))) };
+  } catch (error) {
+    const reason = firstLine(error instanceof Error ? error.message : String(error));
+    return { ...row, verdict: 'unknown', by: '', reason, seconds: 0, cached: false };
+  }
 }

@@ -9,7 +9,7 @@ import type { ReplayOptions, ReplayResult } from './pure/replayGraph.ts';
 import type { TlaValue } from '../value/value.ts';
 import { unknownFields } from '../binding/fields.ts';
 import type { AnyBinding } from '../binding/loadBinding.ts';
-import type { ModelCheckResult } from '../check/modelGraph.ts';
+import type { ModelFacts } from '../check/modelGraph.ts';
 import { verifyOnly } from '../report/verifyOnly.ts';
 import { byCause } from './causes.ts';
 import type { Failure } from './failure.ts';
@@ -35,13 +35,13 @@ export interface Replayed {
 /** A replay and its setting: what the spec's constants are, in the graph's own values. */
 export interface Setting {
   readonly graph: StateGraph;
-  readonly facts: ModelCheckResult;
+  readonly facts: ModelFacts;
   readonly binding: AnyBinding;
 }
 
 export function constantsOf(
   graph: Pick<StateGraph, 'values'>,
-  facts: Pick<ModelCheckResult, 'constants'>,
+  facts: Pick<ModelFacts, 'constants'>,
 ): Record<string, TlaValue> {
   const parsed = Object.entries(facts.constants).map(
     ([name, text]) => [name, graph.values.value(graph.values.parse(text))] as const,

@@ -54,6 +54,19 @@ export function stageCode({ root, closure, replaced, temporary }: StageCodeOptio
   return { entry: join(folder, relative(root, closure.entry)), folder, dispose };
 }
 
+/** Stages a copy for the duration of `use`. */
+export async function withStagedCode<T>(
+  options: StageCodeOptions,
+  use: (staged: StagedCode) => Promise<T>,
+): Promise<T> {
+  const staged = stageCode(options);
+  try {
+    return await use(staged);
+  } finally {
+    staged.dispose();
+  }
+}
+
 const used = new Set<number>();
 let copies = 0;
 

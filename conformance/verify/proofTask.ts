@@ -1,11 +1,9 @@
 /** A proof of models.json and its mutants, which share one solver process. */
-import { readFileSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
 import type { DeclaredProof } from '../model/declaredProof.ts';
-import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
 import type { MutantRow } from '../model/tables.ts';
-import { applyPatch } from '../mutate/patch.ts';
-import type { MutantVerdict } from '../mutate/specMutant.ts';
+import { asModule } from '../mutate/judge/spec.ts';
+import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { loadInput } from '../prove/loadInput.ts';
 import { prove } from '../prove/prove.ts';
@@ -13,13 +11,11 @@ import type { ProofRequest } from '../prove/request.ts';
 import { defaultProperties } from '../prove/request.ts';
 import type { ProofTools } from '../prove/run.ts';
 import { openSolver } from '../prove/solver/solver.ts';
-import { failedObligations, obligationTitle, proofSummary } from '../report/proofText.ts';
+import { proofSummary } from '../report/proofText.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
-import type { MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
+import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
-import type { Judged } from './judgedMutant.ts';
-import { reported } from './judgedMutant.ts';
 import type { ProofTask, TaskResult } from './task.ts';
 import { nothing } from './task.ts';
 
@@ -58,44 +54,26 @@ function verdictOf({ result, satisfiability }: ProofReport): VerifiedProof['verd
   return answers.includes('unknown') ? 'unknown' : 'ok';
 }
 
-/** A refused translation, a crash or a limit says nothing about the seeded bug. */
-function mutantVerdict(report: ProofReport, property: string): Omit<MutantVerdict, 'seconds'> {
-  const [failed] = failedObligations(report);
-  const [problem] = report.problems;
-  if (failed?.counterexample?.confirmed)
-    return { verdict: 'killed', reason: failed.counterexample.title };
-  if (problem !== undefined) return { verdict: 'error', reason: problem.message };
-  if (failed === undefined) return { verdict: 'survived', reason: `${property} is still proved` };
-  return {
-    verdict: 'error',
-    reason: `neither proved nor refuted: ${obligationTitle(failed)}`,
-  };
-}
-
-async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work): Promise<Judged> {
+async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work) {
   if (control.verdict !== 'ok') {
     const reason = `its control ${control.name} did not pass (${control.verdict})`;
-    return { verdict: 'error', reason, seconds: 0, cached: false };
+    return { verdict: 'error', reason } as const;
   }
-  const text = applyPatch(readFileSync(resolve(work.context.root, row.file), 'utf8'), row);
-  const request = await requestOf(work, [{ name: basename(row.file, '.tla'), text }]);
+  const { file, mutated } = patchedFile(row, work.context.root);
+  const request = await requestOf(work, asModule(file, mutated));
   const { report } = await prove({ ...request, focus: row.property }, work.prover);
-  return { ...mutantVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
+  return { ...proofVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
 }
 
 async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskResult> {
   const { proof, prover, tools } = work;
   const { report } = await prove({ ...(await requestOf(work)), skipInstance: true }, prover);
   const verified = { name: proof.name, room: proof.room, verdict: verdictOf(report), ...report };
-  const mutants: MutantReport[] = [];
-  const errors: TaskError[] = [];
-  for (const row of rows) {
-    const judged = await reported({ row, model: proof }, tools, () =>
-      judgeMutant(row, verified, work),
-    );
-    mutants.push(judged.report);
-    errors.push(...judged.errors);
-  }
+  const { mutants, errors } = await judgeEach(
+    rows.map((row) => ({ row, model: proof })),
+    tools,
+    ({ row }) => judgeMutant(row, verified, work),
+  );
   const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
   const line =
     proofSummary(report) +

@@ -2,8 +2,7 @@
 import { emptyReport } from './emptyReport.ts';
 import { runKnownBad } from './knownBad.ts';
 import { runModel } from './modelTask.ts';
-import { runCodeMutants } from './mutantTasks.ts';
-import { runSpecMutants } from './specMutantTasks.ts';
+import { runCodeMutants, runSpecMutants } from './mutantTasks.ts';
 import type { Task, TaskResult } from './task.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';

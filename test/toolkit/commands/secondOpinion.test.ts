@@ -1,10 +1,10 @@
 // The engine confirms TLC's "no error". The disagreements here are real bugs of TLC 1.7.
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
 import { compareWithTlc, secondOpinion } from '../../../conformance/check/crossCheck.ts';
-import { runSpecMutant } from '../../../conformance/mutate/specMutant.ts';
+import { asModule, checkWithTlc, seededVerdict } from '../../../conformance/mutate/judge/spec.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
@@ -215,18 +215,10 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
   });
 
   it('does not kill a mutant by a false liveness violation', async () => {
-    const model = await asked(join(folder, 'Live.cfg'));
-    await writeFile(model.cfg, 'SPECIFICATION Spec PROPERTY Starved');
-    const patch = { id: 'L1', file: 'Model.tla', find: 'Leads(3, 9)', replace: 'FALSE ~> n = 9' };
-    const { module: file } = model;
-    const { verdict } = await runSpecMutant({
-      ...model,
-      patch,
-      file,
-      property: 'Starved',
-      modules: [file],
-      libraries: [],
-    });
+    const model = await asked('SPECIFICATION Spec PROPERTY Starved');
+    const text = (await readFile(model.module, 'utf8')).replace('Leads(3, 9)', 'FALSE ~> n = 9');
+    const tlc = await checkWithTlc({ ...model, modules: asModule(model.module, text) });
+    const verdict = seededVerdict(tlc, 'Starved');
     expect(verdict).toMatchObject({
       verdict: 'error',
       reason: expect.stringContaining('disagreement'),

@@ -4,11 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
-import { loadAnyBinding } from '../../../conformance/binding/loadBinding.ts';
-import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
-import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
-import { CodePool } from '../../../conformance/mutate/codePool.ts';
-import { assertCopyConforms } from '../../../conformance/mutate/control.ts';
+import { CodeJudge, codeTarget } from '../../../conformance/mutate/judge/code.ts';
 import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
 import { loadModule } from '../../../conformance/sources/loadModule.ts';
 import { stageCode } from '../../../conformance/sources/stageCode.ts';
@@ -32,57 +28,51 @@ function written(name: string, text: string): string {
   return join(root, name);
 }
 
+const { signal } = new AbortController();
+const judge = new CodeJudge({ threads: 1, memoryMb: 256 });
+afterAll(() => judge.close());
+
+const targetOf = (entry: string, timeoutMs = 60_000) =>
+  codeTarget(graph, {
+    facts,
+    root,
+    temporary,
+    closure: codeClosure(entry),
+    pairsMax: 9,
+    timeoutMs,
+  });
+
 it('refuses code whose unchanged copy fails', async () => {
   written('limits.json', '{}');
   const reads = `import { readFileSync } from 'node:fs'; readFileSync(new URL('./limits.json', import.meta.url));`;
-  const path = written('reads.ts', light(reads));
-  const bound = { closure: codeClosure(path), files: { root } } as BoundModel;
-  const { signal } = new AbortController();
-  const code = {
-    binding: await loadAnyBinding(path),
-    replay: () => facts,
-    timeoutMs: 60_000,
-    signal,
-  };
-  await expect(assertCopyConforms({ bound, graph, code, temporary })).rejects.toThrow(
+  const target = targetOf(written('reads.ts', light(reads)));
+  await expect(judge.assertCopyPasses({ target }, signal)).rejects.toThrow(
     /fails without any mutant.*limits\.json/,
   );
 }, 60_000);
 
 const file = written('light.ts', light());
 
-function poolOf(limits: { timeoutMs: number; realMs: number }): CodePool {
-  const code = {
-    root,
-    temporary,
-    closure: codeClosure(file),
-    pairsMax: 9,
-    timeoutMs: limits.timeoutMs,
-  };
-  const data = { ...facts, ...code, graph: encodeGraph(graph, { effort: 'fast' }) };
-  return new CodePool({ threads: 1, data, memoryMb: 256, ...limits });
-}
+const jobOf = (mutated: string, probed = '', timeoutMs?: number) => ({
+  target: targetOf(file, timeoutMs),
+  mutant: { file, mutated: light(mutated), probed: light(probed) },
+});
 
 it('counts no kill for text that does not parse, nor for a thread that ends after the replay', async () => {
-  const pool = poolOf({ timeoutMs: 60_000, realMs: 1 });
-  try {
-    const unparsed = await pool.judge({ file, mutated: light('const = ;'), probed: light() });
-    expect(unparsed.verdict).toBe('invalid');
-    const survivor = pool.judge({ file, mutated: light(), probed: light('process.exit(1);') });
-    await expect(survivor).rejects.toThrow(/survived the replay/);
-  } finally {
-    await pool.close();
-  }
+  expect((await judge.judge(jobOf('const = ;'), signal, 1)).verdict).toBe('invalid');
+  const survivor = judge.judge(jobOf('', 'process.exit(1);'), signal, 1);
+  await expect(survivor).rejects.toThrow(/survived the replay/);
 }, 120_000);
 
-it('counts no kill for a limit that the real code comes near to', async () => {
-  const pool = poolOf({ timeoutMs: 20, realMs: 10 });
-  try {
-    const endless = pool.judge({ file, mutated: light('for (;;);'), probed: light() });
-    await expect(endless).rejects.toThrow(/the real code takes/);
-  } finally {
-    await pool.close();
-  }
+it('counts no kill for a limit that the real code comes near to, or was not timed against', async () => {
+  const endless = jobOf('for (;;);', '', 20);
+  await expect(judge.judge(endless, signal, 10)).rejects.toThrow(/the real code takes/);
+  await expect(judge.judge(endless, signal)).rejects.toThrow(/does not end within 0.02 s$/);
+}, 120_000);
+
+it('stops a mutant that never returns when the run is interrupted', async () => {
+  const interrupted = judge.judge(jobOf('for (;;);'), AbortSignal.timeout(200), 1);
+  await expect(interrupted).rejects.toThrow(/abort/);
 }, 120_000);
 
 it('loads each copy of JavaScript anew', async () => {

@@ -3,10 +3,11 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { withCodeMutant } from '../../../conformance/mutate/codeMutant.ts';
-import { applyPatch } from '../../../conformance/mutate/patch.ts';
+import { applyPatch, type Patch } from '../../../conformance/mutate/edit.ts';
+import { patchedFile } from '../../../conformance/mutate/seeded.ts';
 import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
 import { loadModule } from '../../../conformance/sources/loadModule.ts';
+import { withStagedCode } from '../../../conformance/sources/stageCode.ts';
 
 const patch = { id: 'M1', file: 'lock.ts', find: 'free', replace: 'true' };
 
@@ -53,42 +54,38 @@ describe('a code mutant', () => {
   });
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-  const options = () => ({
-    patch: { id: 'M1', file: 'src/lock.ts', find: 'holders === 0', replace: 'true' },
-    file: join(root, 'src/lock.ts'),
-    root,
-    closure: codeClosure(join(root, 'test/binding.ts')),
-    temporary,
-  });
+  const guard = { id: 'M1', file: 'src/lock.ts', find: 'holders === 0', replace: 'true' };
+  function withMutant<T>(change: Patch, use: (entry: string) => Promise<T>): Promise<T> {
+    const { file, mutated } = patchedFile(change, root);
+    const closure = codeClosure(join(root, 'test/binding.ts'));
+    const replaced = new Map([[file, mutated]]);
+    return withStagedCode({ root, closure, temporary, replaced }, ({ entry }) => use(entry));
+  }
   const run = async (path: string): Promise<number> =>
     ((await loadModule(path))['run'] as () => number)();
 
   it('runs patched beside the original, which stays as it is', async () => {
-    const mutated = await withCodeMutant(options(), run);
+    const mutated = await withMutant(guard, run);
     const original = await run(join(root, 'test/binding.ts'));
     expect([mutated, original]).toEqual([7, 1]);
   });
 
   it('starts from fresh modules each time, shared by all their importers', async () => {
-    const other = { ...options(), patch: { ...options().patch, replace: 'false' } };
-    const results = [await withCodeMutant(other, run), await withCodeMutant(other, run)];
+    const other = { ...guard, replace: 'false' };
+    const results = [await withMutant(other, run), await withMutant(other, run)];
     expect(results).toEqual([1, 1]);
   });
 
   it('leaves no folder behind, also where it throws', async () => {
-    const failing = withCodeMutant(options(), () => Promise.reject(new Error('stop')));
+    const failing = withMutant(guard, () => Promise.reject(new Error('stop')));
     await expect(failing).rejects.toThrow('stop');
     expect(readdirSync(temporary)).toEqual([]);
   });
 
   it('is refused where the binding does not import the patched file', async () => {
     writeFileSync(join(root, 'src/other.ts'), 'export const a = 1 === 1;\n');
-    const other = {
-      ...options(),
-      file: join(root, 'src/other.ts'),
-      patch: { id: 'M2', file: 'src/other.ts', find: '1 === 1', replace: 'false' },
-    };
-    await expect(withCodeMutant(other, run)).rejects.toThrow(/not imported by test\/binding.ts/);
+    const other = { id: 'M2', file: 'src/other.ts', find: '1 === 1', replace: 'false' };
+    await expect(withMutant(other, run)).rejects.toThrow(/not imported by test\/binding.ts/);
     expect(existsSync(temporary) ? readdirSync(temporary) : []).toEqual([]);
   });
 });

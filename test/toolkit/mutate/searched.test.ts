@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { Variants } from '../../../conformance/engine/variants.ts';
-import { searched } from '../../../conformance/mutate/searched.ts';
+import { engineViolation } from '../../../conformance/mutate/judge/spec.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
@@ -26,7 +26,7 @@ describe.skipIf(!hasJava)('a mutant of a model with a temporal property', () => 
     const variants = new Variants({ module: file }, [
       { file, before, after: before.replace('% 3', by) },
     ]);
-    return searched(variants, 0, { cfg: parseCfg(`SPECIFICATION Spec\n${cfg}`), limits });
+    return engineViolation({ variants, index: 0 }, parseCfg(`SPECIFICATION Spec\n${cfg}`), limits);
   };
 
   it('is killed by the invariant that it breaks', async () => {

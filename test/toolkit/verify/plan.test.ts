@@ -4,7 +4,7 @@ import type { Model, Mutant, Project } from '../../../conformance/model/project.
 import { modelRow } from '../../../conformance/model/tables.ts';
 import { plan } from '../../../conformance/verify/plan.ts';
 import { schedule } from '../../../conformance/verify/schedule.ts';
-import { isDrawn } from '../../../conformance/verify/specMutantTasks.ts';
+import { isSampled } from '../../../conformance/mutate/seeded.ts';
 
 function modelOf(name: string, row: object): Model {
   const cfg = `${name}.cfg`;
@@ -90,7 +90,7 @@ describe('the tasks of verify', () => {
 describe('the spec mutants that TLC judges too', () => {
   const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
   const drawn = (hash: string): string[] =>
-    ids.filter((id) => isDrawn(mutantOf(id, 'spec', { ...small, hash }), 1));
+    ids.filter((id) => isSampled(mutantOf(id, 'spec', { ...small, hash }), 1));
 
   it('are about a tenth, and the same while the spec is', () => {
     expect(drawn('one')).toEqual(drawn('one'));

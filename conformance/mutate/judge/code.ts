@@ -1,0 +1,85 @@
+/**
+ * Judges mutants of code in worker threads, so that a mutant that never returns can be stopped.
+ *
+ * Invariants:
+ * - A time limit kills a mutant only in its own replay, and only if the original is much faster.
+ * - Nothing counts as a kill unless an unchanged copy of the code passes.
+ */
+import type { StateGraph } from '../../graph/graph.ts';
+import { encodeGraph } from '../../graph/saved/savedGraph.ts';
+import { ThreadEnded, workerOf, WorkerPool } from '../../model/workerPool.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import type { CodeJob, CodeResult, CodeStage, CodeTarget } from './codeWorker.ts';
+import { firstLine, killed } from './verdict.ts';
+
+/** A worker decodes the graph and loads the toolkit before its first mutant. */
+const startMs = 120_000;
+/** A survivor is replayed with its probe, and then beside the original, which doubles every call. */
+const survivorFactor = 5;
+/** A mutant that takes this many times as long as the original counts as not terminating. */
+const nonTerminatingFactor = 3;
+const timerMsMax = 2 ** 31 - 1;
+
+let targets = 0;
+
+export function codeTarget(graph: StateGraph, rest: Omit<CodeTarget, 'id' | 'graph'>): CodeTarget {
+  targets += 1;
+  return { ...rest, id: targets, graph: encodeGraph(graph, { hash: '', effort: 'fast' }) };
+}
+
+export class CodeJudge {
+  readonly #pool: WorkerPool<CodeJob, CodeResult, CodeStage>;
+
+  constructor(options: { readonly threads: number; readonly memoryMb: number }) {
+    this.#pool = new WorkerPool({ ...options, path: workerOf('./codeWorker.js', import.meta.url) });
+  }
+
+  /** `originalMs` is the duration of the original's replay, without which a timeout is an error. */
+  async judge(job: CodeJob, signal: AbortSignal, originalMs?: number): Promise<CodeResult> {
+    const { timeoutMs } = job.target;
+    let stage: CodeStage | undefined;
+    const late = new AbortController();
+    let timer = setTimeout(() => late.abort(), startMs);
+    const onTold = (reached: CodeStage): void => {
+      stage = reached;
+      clearTimeout(timer);
+      const limitMs = timeoutMs * (reached === 'started' ? 1 : survivorFactor);
+      timer = setTimeout(() => late.abort(), Math.min(limitMs, timerMsMax));
+    };
+    try {
+      return await this.#pool.run(job, { onTold, stop: AbortSignal.any([late.signal, signal]) });
+    } catch (cause) {
+      if (!(cause instanceof ThreadEnded) || signal.aborted) throw cause;
+      if (stage === undefined)
+        throw new Error(`the thread for code mutants did not start: ${cause.message}`, { cause });
+      const isLate = late.signal.aborted;
+      if (stage === 'survived') {
+        const why = isLate ? 'the time ran out: raise --timeout' : cause.message;
+        throw new Error(`it survived the replay, and while it was classified ${why}`, { cause });
+      }
+      if (!isLate) return killed('limit', 'it ended its thread');
+      const reason = `it does not end within ${timeoutMs / 1_000} s`;
+      if (originalMs === undefined) throw new Error(reason, { cause });
+      if (timeoutMs >= nonTerminatingFactor * originalMs) return killed('limit', reason);
+      const original = `${(originalMs / 1_000).toFixed(1)} s`;
+      throw new Error(`${reason}, but the real code takes ${original}: raise --timeout`, { cause });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Code that reads files it does not import can fail in a copy. Every mutant would then seem killed. */
+  async assertCopyPasses(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<void> {
+    const { verdict, reason } = await this.judge(job, signal);
+    if (verdict !== 'killed' && verdict !== 'invalid') return;
+    throw new UsageError(
+      'not-conforming',
+      `a copy of the code fails without any mutant: ${firstLine(reason)}`,
+      'Mutants run in a copy of what the binding imports: import the files that the code reads.',
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#pool.close();
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * The worker thread that replays a state graph against copies of the code, one mutant at a time.
+ *
+ * A generated mutant that survives is classified in two more replays: with code that throws in the
+ * mutated place, to see whether the model reaches it, and beside the original, to see whether any
+ * call gives another result. The second cannot show that code with its own state is equivalent, so
+ * every survivor of a running binding that is reached is a hole.
+ */
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
+import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
+import type { StateGraph } from '../../graph/graph.ts';
+import { decodeGraph } from '../../graph/saved/savedGraph.ts';
+import type { ModelFacts } from '../../check/modelGraph.ts';
+import { answering } from '../../model/workerJob.ts';
+import type { FailureReport } from '../../replay/failure.ts';
+import { historiesOf } from '../../replay/histories.ts';
+import { replayOptions } from '../../replay/replayModel.ts';
+import { closing } from '../../replay/running/closing.ts';
+import type { CodeClosure } from '../../sources/codeClosure.ts';
+import { withStagedCode } from '../../sources/stageCode.ts';
+import type { MutatedFile } from '../edit.ts';
+import { firstFailure, type OnCode } from '../firstFailure.ts';
+import { sideBySide, twinOf, twinState } from './twin.ts';
+import { firstLine, killed, survived, type GeneratedVerdict } from './verdict.ts';
+
+/** A model and the code that is bound to it, as plain data. */
+export interface CodeTarget extends Pick<OnCode, 'timeoutMs' | 'subjects' | 'settings'> {
+  /** Lets a worker decode the graph once for all mutants. */
+  readonly id: number;
+  readonly graph: Uint8Array;
+  readonly facts: ModelFacts;
+  readonly root: string;
+  readonly closure: CodeClosure;
+  readonly temporary: string;
+  /** Code that reaches more pairs of model and code states than this has an unbounded state. */
+  readonly pairsMax?: number;
+}
+
+export interface CodeJob {
+  readonly target: CodeTarget;
+  /** Absent for the unchanged copy. A survivor is classified only if it has a probe. */
+  readonly mutant?: Omit<MutatedFile, 'probed'> & { readonly probed?: string };
+  /** Checks the client histories of tours instead of replaying every edge. */
+  readonly histories?: { readonly model: string; readonly seed: number };
+}
+
+export interface CodeResult extends GeneratedVerdict {
+  readonly step?: Pick<FailureReport, 'kind' | 'action' | 'args' | 'state' | 'after'>;
+  /** The kill is an exception outside any step, for example while the code was loaded. */
+  readonly threw?: true;
+}
+
+export type CodeStage = 'started' | 'survived';
+
+type Binding = AnyBinding | AnyRunningBinding;
+
+/** The thread is terminated from outside instead. */
+const { signal } = new AbortController();
+
+let decoded: { readonly id: number; readonly graph: StateGraph } | undefined;
+
+function graphOf({ id, graph }: CodeTarget): StateGraph {
+  if (decoded?.id !== id) decoded = { id, graph: decodeGraph(graph) };
+  return decoded.graph;
+}
+
+export const run = answering<CodeJob, CodeResult, CodeStage>('mutate', async (job, { tell }) => {
+  const { target, mutant } = job;
+  graphOf(target);
+  tell('started');
+  const kill = await killOf(job, mutant?.mutated);
+  if (kill !== undefined) return kill;
+  if (mutant?.probed === undefined) return survived('hole', 'no check fails');
+  tell('survived');
+  if ((await killOf(job, mutant.probed)) === undefined)
+    return survived('outside', 'no step of this model runs it');
+  const original = await load(target, target.closure.entry);
+  if (isRunning(original))
+    return survived('hole', 'the replay runs it, and the subject shows no difference');
+  const differs = await firstDifference(job, mutant, original);
+  return differs === ''
+    ? survived('equivalent', 'every call of the replay gives the same result')
+    : survived('hole', `${differs} gives another result, which no view shows`);
+});
+
+function load({ temporary }: CodeTarget, entry: string): Promise<Binding> {
+  return loadAnyBinding(entry, join(temporary, 'transpiled'));
+}
+
+/** Checks a copy in which the mutant's file has this text. Returns undefined if it passes. */
+function killOf(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
+  const { target, mutant } = job;
+  const replaced = new Map(mutant && [[mutant.file, text]]);
+  return withStagedCode({ ...target, replaced }, async ({ entry }) => {
+    const uncaught: unknown[] = [];
+    const record = (error: unknown): void => void uncaught.push(error);
+    process.on('uncaughtException', record).on('unhandledRejection', record);
+    try {
+      const kill = await check(job, await load(target, entry));
+      // Node reports unhandled rejections after the microtasks have run.
+      await setImmediate();
+      if (kill !== undefined || uncaught.length === 0) return kill;
+      return killed('replay', `the code threw in the background: ${messageOf(uncaught[0])}`);
+    } catch (error) {
+      const [, syntaxError] = /cannot be loaded: (ParseError\b.*)/.exec(messageOf(error)) ?? [];
+      if (syntaxError !== undefined) return survived('invalid', syntaxError);
+      return { ...killed('replay', messageOf(error)), threw: true };
+    } finally {
+      process.off('uncaughtException', record).off('unhandledRejection', record);
+    }
+  });
+}
+
+const messageOf = (error: unknown): string =>
+  firstLine(error instanceof Error ? error.message : String(error));
+
+async function check(job: CodeJob, binding: Binding): Promise<CodeResult | undefined> {
+  const { target, histories } = job;
+  const { facts, pairsMax } = target;
+  const graph = graphOf(target);
+  if (histories !== undefined) {
+    const tools = { signal, detail: () => {}, warn: () => {} };
+    const options = { seed: histories.seed, tools, stopAtFirst: true };
+    const { problems } = await historiesOf(histories.model, { graph, facts, binding }, options);
+    return problems[0] === undefined ? undefined : killed('history', firstLine(problems[0]));
+  }
+  const options = { ...replayOptions({ graph, facts }), ...(pairsMax && { pairsMax }) };
+  const { failure, first, unfinished } = await closing(binding, () =>
+    firstFailure(graph, { ...target, binding, signal, replay: () => options }),
+  );
+  if (failure === undefined)
+    return unfinished === undefined ? undefined : killed('limit', unfinished);
+  const kill = killed('replay', firstLine(failure));
+  if (first === undefined) return kill;
+  // The rest of a failure may hold values of the code, which cannot leave the thread.
+  const { kind, action, args, state, after } = first;
+  return { ...kill, step: { kind, action, args, state, after } as NonNullable<CodeResult['step']> };
+}
+
+/** The first action, or function that the binding calls, whose result differs from the original's. */
+function firstDifference(
+  job: CodeJob,
+  { file, mutated }: NonNullable<CodeJob['mutant']>,
+  original: AnyBinding,
+): Promise<string> {
+  const { target } = job;
+  return withStagedCode({ ...target, replaced: new Map() }, ({ folder: real }) =>
+    withStagedCode({ ...target, ...twinOf({ ...target, file, mutated, real }) }, async (twin) => {
+      const state = twinState();
+      state.differs = '';
+      await check(job, sideBySide(original, (await load(target, twin.entry)) as AnyBinding, state));
+      return state.differs;
+    }),
+  );
+}

@@ -1,0 +1,274 @@
+/**
+ * Judges mutants of a spec. The engine tries first, because it needs no JVM per mutant. It can only
+ * kill: TLC judges every mutant in which the engine finds no violation.
+ *
+ * Invariants:
+ * - The engine is used only if it agrees with TLC on the unchanged model. Otherwise it could kill
+ *   every mutant.
+ * - If both judge a mutant, they must report the same property and trace length.
+ * - A generated mutant that survives is a hole unless it is shown not to be one.
+ */
+import { basename } from 'node:path';
+import { exploreInTurns, type Explored } from '../../engine/explore.ts';
+import { loadProgram, type ModelSource } from '../../engine/loadProgram.ts';
+import type { Program } from '../../engine/program.ts';
+import { isForTlc } from '../../engine/refused.ts';
+import type { Limits } from '../../engine/turns.ts';
+import type { Variants } from '../../engine/variants.ts';
+import type { StateGraph } from '../../graph/graph.ts';
+import { withEvaluatedLasso } from '../../check/counterexample.ts';
+import { partingText, type TlcAsked } from '../../check/divergence.ts';
+import { nextStep } from '../../report/nextStep.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { formatCfg, parseCfg, type Cfg } from '../../spec/cfg.ts';
+import { graphOfModel, type GraphOptions, type PreparedModel } from '../../spec/graphOf.ts';
+import { SpecError } from '../../spec/specError.ts';
+import type { TlcResult } from '../../tlc/result.ts';
+import { runTlc } from '../../tlc/run.ts';
+import type { GeneratedModule } from '../../tlc/stage.ts';
+import type { MutatedFile } from '../edit.ts';
+import { firstFailure, type OnCode } from '../firstFailure.ts';
+import { firstLine, killed, survived } from './verdict.ts';
+import type { GeneratedVerdict, SeededVerdict } from './verdict.ts';
+
+/** One mutant among those that SANY reads together. */
+export interface EngineMutant {
+  readonly variants: Variants;
+  readonly index: number;
+}
+
+export const asModule = (file: string, text: string): GeneratedModule[] => [
+  { name: basename(file, '.tla'), text },
+];
+
+const failsAfter = (trace: readonly unknown[] = []): string => `fails after ${trace.length} states`;
+
+type SearchOptions = Limits & { readonly isWholeLevel?: boolean };
+
+function search(
+  program: Program,
+  { checkDeadlock = true }: Cfg,
+  { timeoutMs, memoryMb, signal, isWholeLevel = false }: SearchOptions,
+): Promise<Explored> {
+  return exploreInTurns(program, { timeoutMs, memoryMb, signal, checkDeadlock, isWholeLevel });
+}
+
+/** Returns the violation that the engine finds, or undefined if TLC must judge the mutant. */
+export async function engineViolation(
+  { variants, index }: EngineMutant,
+  cfg: Cfg,
+  options: SearchOptions,
+): Promise<Explored | undefined> {
+  try {
+    const program = await variants.program(index, formatCfg(cfg));
+    // Like TLC, check invariants first. Temporal properties are left to TLC.
+    if (program.behaviour.temporal.length > 0 && cfg.invariants.length === 0) return undefined;
+    const found = await search(program, cfg, options);
+    return found.verdict === 'ok' ? undefined : found;
+  } catch (error) {
+    if (isForTlc(error) || error instanceof SpecError) return undefined;
+    throw error;
+  }
+}
+
+/** The name of the violated property. TLC gives none for liveness, and a location for a refinement. */
+function propertyName({ property }: TlcResult): string | undefined {
+  return property?.startsWith('line ') === true ? undefined : property;
+}
+
+/** A mutant of mutants.json. */
+export interface SeededSpecMutant {
+  readonly id: string;
+  /** The name of the model that must kill it. */
+  readonly model: string;
+  readonly property: string;
+  /** The mutated model. Its cfg is a text that checks `property` alone, so no other can kill. */
+  readonly mutated: TlcAsked;
+}
+
+interface SeededOptions {
+  /** Undefined if the engine must not judge. */
+  readonly engine?: EngineMutant | undefined;
+  /** Whether the engine agrees with TLC on the unchanged model. */
+  readonly engineAgrees: () => Promise<boolean>;
+  /** Whether TLC must confirm a kill by the engine. */
+  readonly isConfirmed: boolean;
+}
+
+export async function judgeSeededSpec(
+  mutant: SeededSpecMutant,
+  { engine, engineAgrees, isConfirmed }: SeededOptions,
+): Promise<SeededVerdict> {
+  const { property, mutated } = mutant;
+  const found = engine && (await engineViolation(engine, parseCfg(mutated.cfg), mutated));
+  if (found?.verdict !== 'violated' || found.property !== property || !(await engineAgrees()))
+    return seededVerdict(await checkWithTlc(mutated), property);
+  const reason = `${property} ${failsAfter(found.trace)}`;
+  if (!isConfirmed) return { verdict: 'killed', reason, judgedBy: 'engine' };
+  const source = { ...mutated, cfgText: mutated.cfg };
+  return confirmKill(mutant, { reason, source }, await checkWithTlc(mutated));
+}
+
+export async function checkWithTlc(mutated: TlcAsked): Promise<TlcResult> {
+  return withEvaluatedLasso(await runTlc(mutated), { ...mutated, cfg: parseCfg(mutated.cfg) });
+}
+
+export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
+  const { verdict, kind, message = '' } = tlc;
+  const judgedBy = 'tlc';
+  if (verdict === 'ok') {
+    const reason = `TLC found no violation of ${property} in ${tlc.distinct} states`;
+    return { verdict: 'survived', reason, judgedBy };
+  }
+  if (verdict !== 'violation') return { verdict: 'error', reason: `${kind}: ${message}`, judgedBy };
+  // The cfg has only this property, so it is the one that TLC reports without a name.
+  const isUnnamed = kind === 'liveness' || propertyName(tlc) !== tlc.property;
+  if (isUnnamed || tlc.property === property)
+    return { verdict: 'killed', reason: `${property} ${failsAfter(tlc.trace)}`, judgedBy };
+  const reason = `TLC found ${tlc.property ?? kind ?? 'something else'} instead of ${property}`;
+  return { verdict: 'survived', reason, judgedBy };
+}
+
+/** Throws an error that names the expression on which the engine and TLC differ, if they do. */
+export async function confirmKill(
+  { id, model, property, mutated }: SeededSpecMutant,
+  engine: { readonly reason: string; readonly source: ModelSource },
+  tlc: TlcResult,
+): Promise<SeededVerdict> {
+  const byTlc = seededVerdict(tlc, property);
+  if (byTlc.reason === engine.reason) return { ...byTlc, judgedBy: 'engine and tlc' };
+  // TLC reached no verdict, for example because of a limit. That is not a disagreement.
+  if (byTlc.verdict === 'error') return byTlc;
+  // The program that killed it was read together with other mutants, so its lines are in no file.
+  const searchAgain = async () => {
+    const program = await loadProgram({ ...engine.source, isOracle: true });
+    return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
+  };
+  const where = await partingText(searchAgain, tlc, mutated);
+  throw new UsageError(
+    'engines-differ',
+    `of ${id} in ${model} the engine says "${engine.reason}", TLC "${byTlc.reason}". ${where}`,
+    nextStep('disagreement'),
+  );
+}
+
+/** The unchanged model and code, against which generated mutants are judged. */
+export interface SpecBaseline {
+  readonly tlc: GraphOptions & Limits;
+  readonly model: PreparedModel;
+  readonly cfg: Cfg;
+  readonly graph: StateGraph;
+  readonly code: OnCode;
+  readonly engineAgrees: () => Promise<boolean>;
+}
+
+/** Checks the model's properties. If they hold, the code must fail to conform to the new graph. */
+export async function judgeGeneratedSpec(
+  mutant: MutatedFile,
+  engine: EngineMutant,
+  baseline: SpecBaseline,
+): Promise<GeneratedVerdict> {
+  const { cfg, tlc } = baseline;
+  const found = (await baseline.engineAgrees())
+    ? await engineViolation(engine, cfg, { ...tlc, isWholeLevel: true })
+    : undefined;
+  // Of several violations at one depth, only TLC knows which it meets first.
+  if (found !== undefined && found.isOneOfSeveral !== true) {
+    const by = found.verdict === 'deadlock' ? 'deadlock' : (found.property ?? '');
+    if (by === 'deadlock' || cfg.invariants.includes(by))
+      return { ...killed(by, failsAfter(found.trace)), judgedBy: 'engine' };
+  }
+  try {
+    return { ...(await judgeByGraph(mutant, baseline)), judgedBy: 'tlc' };
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error;
+    return { ...killed('TLC', firstLine(error.message)), judgedBy: 'tlc' };
+  }
+}
+
+async function judgeByGraph(
+  { file, mutated, probed }: MutatedFile,
+  { tlc: given, model, graph: original, code }: SpecBaseline,
+): Promise<GeneratedVerdict> {
+  const options = { ...given, modules: asModule(file, mutated) };
+  const { tlc, graph } = await graphOfModel(model, { ...options, mayStandStill: true });
+  if (tlc.verdict !== 'ok' || graph === undefined)
+    return judgeFailedCheck(
+      await withEvaluatedLasso(tlc, { ...options, cfg: model.cfg }),
+      original,
+    );
+  if (sameGraph(original, graph)) {
+    const probe = await runTlc({ ...given, modules: asModule(file, probed), mode: 'check' });
+    return probe.verdict === 'ok'
+      ? survived('outside', 'no state of this model evaluates it')
+      : survived('equivalent', 'the graph is the same, state by state and step by step');
+  }
+  const { failure } = await firstFailure(graph, { ...code, mayStandStill: true });
+  if (failure !== undefined) return killed('replay', firstLine(failure));
+  const change = `${original.nodeCount} states and ${original.edgeCount} edges become ${graph.nodeCount} and ${graph.edgeCount}`;
+  return survived('hole', `${change}; no property and no replay sees it`);
+}
+
+/** A mutant that reaches a limit with this many times the original's states counts as infinite. */
+const infiniteFactor = 10;
+
+function judgeFailedCheck(tlc: TlcResult, original: StateGraph): GeneratedVerdict {
+  const { verdict, kind } = tlc;
+  const message = firstLine(tlc.message ?? '');
+  if (verdict === 'violation')
+    return killed(propertyName(tlc) ?? kind ?? 'a property', failsAfter(tlc.trace));
+  if (kind === 'parse' || kind === 'config') return survived('invalid', message);
+  if (kind === 'timeout' || kind === 'memory') {
+    if (tlc.distinct >= infiniteFactor * original.nodeCount)
+      return killed('limit', `the model no longer ends within its ${kind} limit`);
+    // The model may just be larger, or the machine busy. No check has detected anything.
+    const limit = kind === 'timeout' ? 'time' : 'memory';
+    throw new Error(`TLC did not finish the mutated model within its ${limit} limit`);
+  }
+  if (verdict === 'unknown' || kind === 'disk' || kind === 'crash')
+    throw new Error(`TLC: ${kind} ${message}`);
+  return killed('TLC', message || (kind ?? verdict));
+}
+
+/** Compares states, initial states and labelled edges, regardless of how they are numbered. */
+function sameGraph(a: StateGraph, b: StateGraph): boolean {
+  if (a.nodeCount !== b.nodeCount || a.edgeCount !== b.edgeCount) return false;
+  if (a.initial.length !== b.initial.length) return false;
+  const known = new Map(statesOf(a).map((state, node) => [state, node]));
+  const asInA = statesOf(b).map((state) => known.get(state) ?? -1);
+  if (asInA.includes(-1)) return false;
+  const initial = new Set(a.initial);
+  if (![...b.initial].every((node) => initial.has(asInA[node]!))) return false;
+  const edges = new Set(edgesOf(a, (node) => node));
+  for (const edge of edgesOf(b, (node) => asInA[node]!)) if (!edges.has(edge)) return false;
+  return true;
+}
+
+/** Canonical text of every state, in the order of the variables' names. */
+function statesOf({ variables, values, states, nodeCount }: StateGraph): string[] {
+  const width = variables.length;
+  const order = [...variables.keys()].sort((i, j) => (variables[i]! < variables[j]! ? -1 : 1));
+  const texts = new Map<number, string>();
+  const text = (id: number): string => {
+    const old = texts.get(id);
+    if (old !== undefined) return old;
+    const made = values.format(id);
+    texts.set(id, made);
+    return made;
+  };
+  return Array.from({ length: nodeCount }, (_, node) =>
+    order.map((at) => text(states[node * width + at]!)).join('\n'),
+  );
+}
+
+function* edgesOf(graph: StateGraph, node: (own: number) => number): Generator<string> {
+  const { values, labels, edgeOffset, edgeTarget, edgeLabel, nodeCount } = graph;
+  const names = labels.map(({ action, args }) =>
+    [action, ...args.map((arg) => values.format(values.intern(arg)))].join(' '),
+  );
+  for (let from = 0; from < nodeCount; from += 1) {
+    for (let edge = edgeOffset[from]!; edge < edgeOffset[from + 1]!; edge += 1) {
+      yield `${node(from)} ${node(edgeTarget[edge]!)} ${names[edgeLabel[edge]!]}`;
+    }
+  }
+}

@@ -1,0 +1,229 @@
+/**
+ * Runs mutated code beside the original. Each function that the binding imports is called in both,
+ * and the first whose results differ is recorded. This also finds differences in parts of a result
+ * that the binding drops, such as messages.
+ */
+import { readFileSync } from 'node:fs';
+import { basename, dirname, extname, join, relative, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { AnyBinding } from '../../binding/loadBinding.ts';
+import type { CodeClosure } from '../../sources/codeClosure.ts';
+import { isToolkit } from '../edit.ts';
+
+const key = 'bisim.mutants.differs';
+
+/** The state that the staged wrappers of this thread share. */
+export function twinState(): TwinState {
+  const shared = globalThis as { [name: symbol]: TwinState | undefined };
+  return (shared[Symbol.for(key)] ??= { differs: '', quiet: false, same: sameResult });
+}
+
+export interface TwinState {
+  /** The first function whose results differ, or the empty string. */
+  differs: string;
+  /** Suppresses comparison while the initial states are built. */
+  quiet: boolean;
+  readonly same: typeof sameResult;
+}
+
+interface TwinOptions {
+  /** The mutated file, by its real path, and its mutated text. */
+  readonly file: string;
+  readonly mutated: string;
+  readonly closure: CodeClosure;
+  readonly root: string;
+  /** The folder of a staged copy of the real code. */
+  readonly real: string;
+}
+
+interface Twin {
+  readonly closure: CodeClosure;
+  readonly replaced: ReadonlyMap<string, string>;
+}
+
+export function twinOf({ file, mutated, closure, root, real }: TwinOptions): Twin {
+  const replaced = new Map([[file, mutated]]);
+  const files = [...closure.files];
+  for (const path of importedByEntry(closure)) {
+    const text = replaced.get(path) ?? readFileSync(path, 'utf8');
+    const names = exportedFunctions(text);
+    if (names.length === 0) continue;
+    const extension = extname(path);
+    const moved = join(dirname(path), `${basename(path, extension)}.bisimMutated${extension}`);
+    files.push(moved);
+    replaced.set(moved, text);
+    replaced.set(path, wrapper(basename(moved), join(real, relative(root, path)), names));
+  }
+  return { closure: { ...closure, files: files.sort() }, replaced };
+}
+
+const fromClause = /(?<!['"`])\bfrom\s*['"](\.[^'"\n]+)['"]/g;
+
+/** Files of the closure that the binding itself imports. */
+function importedByEntry({ entry, files }: CodeClosure): string[] {
+  const text = readFileSync(entry, 'utf8');
+  const named = [...text.matchAll(fromClause)].map(([, name = '']) => {
+    const base = resolve(dirname(entry), name);
+    const tried = [base, base.replace(/\.([cm]?)js$/, '.$1ts'), `${base}.ts`, `${base}.js`];
+    return tried.find((path) => files.includes(path));
+  });
+  return [
+    ...new Set(named.filter((path): path is string => path !== undefined && !isToolkit(path))),
+  ];
+}
+
+const exported = /^export\s+(?:async\s+)?(?:function\s*\*?|const)\s+([A-Za-z_$][\w$]*)/gm;
+
+function exportedFunctions(text: string): string[] {
+  return [...new Set([...text.matchAll(exported)].map(([, name = '']) => name))];
+}
+
+/** Classes and other values are re-exported from the mutated code. */
+function wrapper(mutated: string, real: string, names: readonly string[]): string {
+  return [
+    `import * as real from ${JSON.stringify(real)};`,
+    `import * as mutated from ${JSON.stringify(`./${mutated}`)};`,
+    `export * from ${JSON.stringify(`./${mutated}`)};`,
+    `const seen = globalThis[Symbol.for('${key}')];`,
+    'let depth = 0;',
+    'function both(name) {',
+    '  const ours = mutated[name];',
+    "  if (typeof ours !== 'function' || /^class\\b/.test(String(ours))) return ours;",
+    '  return function (...given) {',
+    '    const result = ours.apply(this, given);',
+    "    if (seen.differs !== '' || seen.quiet || depth > 0) return result;",
+    '    depth += 1;',
+    '    try {',
+    '      if (!seen.same(result, real[name].apply(this, given))) seen.differs = name;',
+    '    } catch {',
+    '      seen.differs = name;',
+    '    } finally {',
+    '      depth -= 1;',
+    '    }',
+    '    return result;',
+    '  };',
+    '}',
+    ...names.map((name) => `export const ${name} = both(${JSON.stringify(name)});`),
+    '',
+  ].join('\n');
+}
+
+function sameStates(a: unknown, b: unknown): boolean {
+  const [ours, theirs] = [a, b].map((made): readonly unknown[] =>
+    Array.isArray(made) ? made : [made],
+  ) as [readonly unknown[], readonly unknown[]];
+  const within = (some: readonly unknown[], all: readonly unknown[]): boolean =>
+    some.every((one) => all.some((other) => sameResult(one, other)));
+  return within(ours, theirs) && within(theirs, ours);
+}
+
+/** Wraps the mutated binding so that every call is also made on the original. */
+export function sideBySide(real: AnyBinding, mutated: AnyBinding, seen: TwinState): AnyBinding {
+  const note = (name: string, a: unknown, b: unknown): void => {
+    if (seen.differs === '' && !sameResult(a, b)) seen.differs = name;
+  };
+  const actions = Object.entries(mutated.actions).map(([name, action]) => {
+    const other = real.actions[name];
+    const both: typeof action = (state, args, choice, constants) => {
+      const result = action(state, args, choice, constants);
+      note(name, result, other?.(state, args, choice, constants));
+      return result;
+    };
+    return [name, both] as const;
+  });
+  return {
+    ...mutated,
+    init: (constants) => {
+      // Initial states are a set, so order and repetition do not matter.
+      seen.quiet = true;
+      const made = mutated.init(constants);
+      const others = real.init(constants);
+      seen.quiet = false;
+      if (!sameStates(made, others)) note('init', made, others);
+      return made;
+    },
+    view: (state) => {
+      const view = mutated.view(state);
+      note('view', view, real.view(state));
+      return view;
+    },
+    actions: Object.fromEntries(actions),
+  };
+}
+
+type Pairs = Map<object, object>;
+
+/**
+ * Compares a result of the original with one of a copy. Each has its own classes, so instances are
+ * compared by class name and contents. Opaque values (functions, private fields) are never equal.
+ */
+function sameResult(a: unknown, b: unknown): boolean {
+  return isDeepStrictEqual(a, b) || same(a, b, new Map());
+}
+
+function same(a: unknown, b: unknown, open: Pairs): boolean {
+  if (Object.is(a, b)) return true;
+  if (!isObject(a) || !isObject(b)) return false;
+  // This pair is already being compared, further up a cycle.
+  if (open.get(a) === b) return true;
+  open.set(a, b);
+  if (Array.isArray(a)) return Array.isArray(b) && sameKeys(a, b, open);
+  const members = membersOf(a);
+  const others = membersOf(b);
+  if (members === undefined || others === undefined) {
+    return members === others && sameClass(a, b) && sameKeys(a, b, open);
+  }
+  return a instanceof Map === b instanceof Map && sameMembers(members, others, open);
+}
+
+function membersOf(value: object): readonly unknown[] | undefined {
+  return value instanceof Map || value instanceof Set ? [...value] : undefined;
+}
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+function sameKeys(a: object, b: object, open: Pairs): boolean {
+  const keys = Reflect.ownKeys(a);
+  return (
+    keys.length === Reflect.ownKeys(b).length &&
+    keys.every(
+      (key) => Object.hasOwn(b, key) && same(Reflect.get(a, key), Reflect.get(b, key), open),
+    )
+  );
+}
+
+/** Ignores order, but tries the same position first. */
+function sameMembers(a: readonly unknown[], b: readonly unknown[], open: Pairs): boolean {
+  if (a.length !== b.length) return false;
+  const left = [...b];
+  return a.every((member, at) => {
+    const is = (one: unknown): boolean => same(member, one, new Map(open));
+    const place = is(left[at]) ? at : left.findIndex(is);
+    if (place < 0) return false;
+    left.splice(place, 1, gone);
+    return true;
+  });
+}
+
+const gone = Symbol('gone');
+
+function sameClass(a: object, b: object): boolean {
+  const [ours, theirs] = [classesOf(a), classesOf(b)];
+  return (
+    ours.length === theirs.length &&
+    ours.every((one, at) => one.name === theirs[at]?.name && isOpen(one) && isOpen(theirs[at]))
+  );
+}
+
+/** The classes of an instance, most derived first. A plain object has none. */
+function classesOf(value: object): (() => unknown)[] {
+  const found: (() => unknown)[] = [];
+  let at = Object.getPrototypeOf(value) as { constructor: () => unknown } | null;
+  for (; at !== null && at !== Object.prototype; at = Object.getPrototypeOf(at) as typeof at) {
+    found.push(at.constructor);
+  }
+  return found;
+}
+
+/** Built-in classes (dates, buffers) and private fields hold state that no key exposes. */
+const isOpen = (one: () => unknown): boolean => !/\[native code\]|#\w/.test(String(one));

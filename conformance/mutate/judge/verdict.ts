@@ -1,0 +1,65 @@
+/** The verdicts on mutants, and the rule for caching them. */
+import type { Breach } from '../../report/schemas/verifyReport.ts';
+import type { Cache } from '../../sources/cache.ts';
+
+/** The verdict on a generated mutant, which any check may kill. */
+export interface GeneratedVerdict {
+  /**
+   * `equivalent`: the state graph, or every result of the code in it, is unchanged. `outside`: this
+   * model never evaluates the changed place. `hole`: behaviour changes and no check detects it.
+   * `invalid`: the mutant does not parse, and is not counted.
+   */
+  readonly verdict: 'killed' | 'equivalent' | 'outside' | 'hole' | 'invalid';
+  /** A property, `replay`, `TLC` or `limit`. Empty for survivors. */
+  readonly by: string;
+  readonly reason: string;
+  /** Which model checker judged a spec mutant. */
+  readonly judgedBy?: 'engine' | 'tlc';
+}
+
+/** The verdict on a mutant of mutants.json, which only its named property may kill. */
+export interface SeededVerdict {
+  readonly verdict: 'killed' | 'survived' | 'error';
+  readonly reason: string;
+  /** Which model checkers judged a spec mutant. */
+  readonly judgedBy?: 'engine' | 'tlc' | 'engine and tlc';
+  /** The conjunct that a code mutant breaks, if requested. Null if the engine finds none. */
+  readonly breaks?: Breach | null;
+}
+
+export type Judged<Verdict> = Verdict & { readonly seconds: number; readonly cached: boolean };
+
+export const firstLine = (text: string): string => text.split('\n')[0] ?? '';
+
+export const killed = (by: string, reason: string): GeneratedVerdict => ({
+  verdict: 'killed',
+  by,
+  reason,
+});
+
+export const survived = (
+  verdict: Exclude<GeneratedVerdict['verdict'], 'killed'>,
+  reason: string,
+): GeneratedVerdict => ({ verdict, by: '', reason });
+
+interface CacheEntry<Verdict> {
+  readonly cache: Cache;
+  /** Undefined if the verdict depends on inputs that cannot be hashed. */
+  readonly key: string | undefined;
+  /** Called after judging, so that it can notice sources that were edited meanwhile. */
+  readonly isReusable: (verdict: Verdict) => boolean;
+}
+
+/** Returns the cached verdict, or else runs and times `judge`. */
+export async function judgeOnce<Verdict extends object>(
+  { cache, key, isReusable }: CacheEntry<Verdict>,
+  judge: () => Promise<Verdict>,
+): Promise<Judged<Verdict>> {
+  const known = key === undefined ? undefined : await cache.getJson(key);
+  if (known !== undefined) return { ...(known as Judged<Verdict>), cached: true };
+  const started = performance.now();
+  const verdict = await judge();
+  const judged = { ...verdict, seconds: (performance.now() - started) / 1_000, cached: false };
+  if (key !== undefined && isReusable(verdict)) await cache.putJson(key, judged);
+  return judged;
+}

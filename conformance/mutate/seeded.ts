@@ -1,0 +1,328 @@
+/**
+ * Runs the mutants of mutants.json through the judge, caches their kills and reports them.
+ *
+ * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
+ * that no longer applies is an error.
+ */
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { Variants, type Variant } from '../engine/variants.ts';
+import { isUnchanged } from '../model/bindingFiles.ts';
+import { tlcOptions, type Exploration } from '../check/modelGraph.ts';
+import { namedTrace } from '../check/namedTrace.ts';
+import type { TlcAsked } from '../check/divergence.ts';
+import { modelHash, type Model, type Mutant, type Project } from '../model/project.ts';
+import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
+import { graphReader, hasLockfile } from '../model/surroundings.ts';
+import type { MutantRow } from '../model/tables.ts';
+import { taskError } from '../model/taskError.ts';
+import { runningDefaults } from '../replay/shards/shard.ts';
+import { failedObligations, obligationTitle } from '../report/proofText.ts';
+import type { ProofReport } from '../report/schemas/proveReport.ts';
+import type { MutantReport } from '../report/schemas/verifyReport.ts';
+import { Cache } from '../sources/cache.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
+import { hashParts, isStill } from '../sources/contentHash.ts';
+import { unrepeatable } from '../sources/repeatable.ts';
+import { hashRooms } from '../sources/toolkitRooms.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { formatCfg, parseCfg, type Cfg } from '../spec/cfg.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
+import { readCfgText } from '../tlc/cfgText.ts';
+import { getJar } from '../tlc/jar.ts';
+import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import { breachText, brokenGuard } from './brokenGuard.ts';
+import { applyPatch, type Patch } from './edit.ts';
+import { CodeJudge, codeTarget } from './judge/code.ts';
+import type { CodeResult, CodeTarget } from './judge/codeWorker.ts';
+import { asModule, checkWithTlc, judgeSeededSpec, seededVerdict } from './judge/spec.ts';
+import { judgeOnce, type Judged, type SeededVerdict } from './judge/verdict.ts';
+
+export interface SeededRun {
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  readonly cache: Cache;
+}
+
+/** The part of a run that TLC needs. */
+interface SpecRun {
+  readonly context: Pick<RunContext, 'root' | 'libraries' | 'limits' | 'tlc'>;
+  readonly tools: Pick<TaskTools, 'signal'>;
+  readonly cache: Cache;
+}
+
+export interface SeededResults {
+  readonly mutants: readonly MutantReport[];
+  readonly errors: readonly TaskError[];
+}
+
+/** `model` is the model or proof that must kill it. */
+interface NamedMutant {
+  readonly row: MutantRow;
+  readonly model: { readonly name: string };
+}
+
+function mutantReport(
+  { row: { id, title, file, property }, model }: NamedMutant,
+  judged: Pick<MutantReport, 'verdict' | 'reason'> & Partial<MutantReport>,
+): MutantReport {
+  return { id, title, file, model: model.name, property, cached: false, seconds: 0, ...judged };
+}
+
+/** Judges the mutants in turn. One that cannot be run fails the suite, and the others continue. */
+export async function judgeEach<M extends NamedMutant>(
+  mutants: readonly M[],
+  { signal, detail }: TaskTools,
+  judge: (mutant: M) => Promise<SeededVerdict>,
+): Promise<SeededResults> {
+  const reports: MutantReport[] = [];
+  const errors: TaskError[] = [];
+  for (const mutant of mutants) {
+    if (signal.aborted) break;
+    const { id, file } = mutant.row;
+    detail(id);
+    try {
+      reports.push(mutantReport(mutant, await judge(mutant)));
+    } catch (error) {
+      signal.throwIfAborted();
+      const failed = taskError(`mutant ${id} (${file})`, error);
+      reports.push(mutantReport(mutant, { verdict: 'error', reason: failed.message }));
+      errors.push({ ...failed, exit: failed.exit === 'usage' ? 'violation' : failed.exit });
+    }
+  }
+  return { mutants: reports, errors };
+}
+
+export function patchedFile(row: Patch, root: string): { file: string; mutated: string } {
+  const file = resolve(root, row.file);
+  return { file, mutated: applyPatch(readFileSync(file, 'utf8'), row) };
+}
+
+/** The killing model with the patch applied, checking the named property alone. */
+function mutatedModel({ row, model }: Mutant, { context, tools }: SpecRun): TlcAsked {
+  if (!model.closure.files.includes(resolve(context.root, row.file))) {
+    throw new UsageError(
+      'not-part-of-model',
+      `${row.id}: ${row.file} is no part of ${basename(model.module)}`,
+      'Name a model that extends the mutated module.',
+    );
+  }
+  const { file, mutated } = patchedFile(row, context.root);
+  return {
+    module: model.module,
+    cfg: formatCfg(withOnlyProperty(row, model.cfg)),
+    modules: asModule(file, mutated),
+    libraryPaths: [...context.libraries],
+    ...context.limits,
+    // A mutant is killed within seconds.
+    tiny: true,
+    signal: tools.signal,
+    ...(context.tlc && { jar: { jar: context.tlc.jar } }),
+  };
+}
+
+function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
+  const cfg = parseCfg(readCfgText(path), path);
+  const invariants = cfg.invariants.filter((name) => name === property);
+  const properties = cfg.properties.filter((name) => name === property);
+  if (invariants.length + properties.length === 1) return { ...cfg, invariants, properties };
+  throw new UsageError(
+    'no-property',
+    `${id}: ${basename(path)} does not check ${property}`,
+    'Name a property of the killing model, or add it to the cfg.',
+  );
+}
+
+/** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
+function specEntry({ row, model }: Mutant, { context, cache }: SpecRun, ...kind: string[]) {
+  const { module, closure, cfg, hash } = model;
+  const toolkit = [context.tlc?.sha256 ?? '', graphReader(), hashRooms('engine', 'mutate')];
+  const key = hashParts([...kind, basename(module), hash, ...toolkit, JSON.stringify(row)]);
+  return {
+    cache,
+    key: unrepeatable(closure.files, readCfgText(cfg)) === undefined ? key : undefined,
+    isReusable: (): boolean => isStill(hash, () => modelHash(context.root, closure, cfg)),
+  };
+}
+
+/** TLC confirms one in this many of the engine's kills. */
+const sampleSize = 10;
+
+/**
+ * The sample changes with the mutant's model, because a project's seed rarely does. It does not
+ * change with other models, which would invalidate this one's cached verdicts.
+ */
+export function isSampled({ row, model }: Mutant, seed: number): boolean {
+  const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
+  return Number.parseInt(hash.slice(0, 8), 16) % sampleSize === 0;
+}
+
+/** The models of `mutants` must have the same root module, which SANY reads once for all. */
+export function judgeSpecMutants(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+  options: { readonly confirmAll: boolean; engineAgrees(model: Model): Promise<boolean> },
+): Promise<SeededResults> {
+  const { context, tools } = run;
+  let variants: Variants | undefined;
+  return judgeEach(mutants, tools, (mutant) => {
+    const { row, model } = mutant;
+    const isConfirmed = options.confirmAll || isSampled(mutant, context.seed);
+    const entry = specEntry(mutant, run, 'spec-mutant', `${isConfirmed} ${context.secondOpinion}`);
+    const isReusable = ({ verdict }: SeededVerdict): boolean =>
+      verdict === 'killed' && entry.isReusable();
+    return judgeOnce({ ...entry, isReusable }, () => {
+      const mutated = mutatedModel(mutant, run);
+      variants ??= new Variants(
+        { ...mutated, modules: [] },
+        mutants.map((each) => variantOf(each, run)),
+      );
+      const index = mutants.indexOf(mutant);
+      const engine = context.secondOpinion === false ? undefined : { variants, index };
+      return judgeSeededSpec(
+        { id: row.id, model: model.name, property: row.property, mutated },
+        { engine, isConfirmed, engineAgrees: () => options.engineAgrees(model) },
+      );
+    });
+  });
+}
+
+function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
+  try {
+    const { file, mutated: after } = patchedFile(row, context.root);
+    if (model.closure.files.includes(file))
+      return { file, before: readFileSync(file, 'utf8'), after };
+  } catch {
+    // A patch that does not apply is reported as an error of its own mutant, not of all.
+  }
+  const text = readFileSync(model.module, 'utf8');
+  return { file: model.module, before: text, after: text };
+}
+
+/** A behaviour of a mutated spec that violates the mutant's property. */
+export interface MutantCounterexample extends Pick<TlcResult, 'lasso' | 'back'> {
+  /** The initial state, and then each step with its action, arguments and next state. */
+  readonly trace: readonly TlcTraceStep[];
+  readonly parameterNames: ParameterNames;
+}
+
+/** Returns TLC's counterexample to a spec mutant, from the cache if possible. Throws if there is none. */
+export async function mutantCounterexample(
+  project: Project,
+  mutant: Mutant,
+  signal = new AbortController().signal,
+): Promise<Judged<MutantCounterexample>> {
+  const { row, model } = mutant;
+  const { bound = [] } = model;
+  const { path, sha256, version } = await getJar({});
+  const context = { ...project, tlc: { jar: path, sha256, version } };
+  const run = { context, tools: { signal }, cache: new Cache({ folder: cacheFolder('results') }) };
+  return judgeOnce<MutantCounterexample>(specEntry(mutant, run, 'trace', ...bound), async () => {
+    const mutated = mutatedModel(mutant, run);
+    const found = await checkWithTlc(mutated);
+    const { verdict, reason } = seededVerdict(found, row.property);
+    if (verdict !== 'killed') throw new Error(`${row.id} has no counterexample: ${reason}`);
+    const { module, modules = [], jar = {} } = mutated;
+    const files = { module, libraryPaths: project.libraries, bound };
+    const tools = { modules, jar, signal };
+    const named = await namedTrace(found, parseCfg(mutated.cfg), files, tools);
+    const { trace = [], lasso, back } = named.tlc;
+    const loop = { ...(lasso !== undefined && { lasso }), ...(back && { back }) };
+    return { trace, ...loop, parameterNames: named.parameterNames ?? {} };
+  });
+}
+
+/** Workers are reused from model to model, so that each file is transpiled once. Idle ones let the process exit. */
+const idleJudges = new Map<number, CodeJudge[]>();
+
+/** All `mutants` must name `model`, which has a binding and has passed. */
+export async function judgeCodeMutants(
+  mutants: readonly Mutant[],
+  run: SeededRun & { readonly model: Model; readonly explored: Exploration },
+  /** Naming the conjunct that a mutant breaks costs a compilation of the spec. */
+  namesConjuncts: boolean,
+): Promise<SeededResults> {
+  const { model, context, tools, cache, explored } = run;
+  const { root, seed, limits } = context;
+  const binding = model.binding!;
+  const isOpaque = binding.closure.opaque !== undefined;
+  const inputs = [explored.key, binding.hash, basename(binding.path), context.surroundings];
+  const idle = idleJudges.get(limits.memoryMb) ?? [];
+  idleJudges.set(limits.memoryMb, idle);
+  let judge = idle.pop();
+  let target: CodeTarget | undefined;
+  const passingCopies = new Set<string>();
+  const judgeOne = async (row: MutantRow): Promise<SeededVerdict> => {
+    judge ??= new CodeJudge({ threads: 1, memoryMb: limits.memoryMb });
+    target ??= await targetOf(run);
+    const histories = row.property === 'history' && { histories: { model: model.name, seed } };
+    const job = { target, ...histories };
+    if (isOpaque && !passingCopies.has(row.property))
+      await judge.assertCopyPasses(job, tools.signal);
+    passingCopies.add(row.property);
+    const result = await judge.judge({ ...job, mutant: patchedFile(row, root) }, tools.signal);
+    const verdict = codeVerdict(result, row.property);
+    return namesConjuncts && verdict.verdict === 'killed' ? withConjunct(result, run) : verdict;
+  };
+  const isReusable = ({ verdict }: SeededVerdict): boolean =>
+    verdict === 'killed' && isUnchanged(root, binding);
+  try {
+    return await judgeEach(mutants, tools, ({ row }) => {
+      const options = JSON.stringify([seed, namesConjuncts, model.row.steps, row]);
+      const isCacheable = !isOpaque && hasLockfile(root);
+      const key = isCacheable ? hashParts(['code-mutant', ...inputs, options]) : undefined;
+      return judgeOnce({ cache, key, isReusable }, () => judgeOne(row));
+    });
+  } finally {
+    if (judge !== undefined) idle.push(judge);
+  }
+}
+
+async function targetOf(run: Parameters<typeof judgeCodeMutants>[1]): Promise<CodeTarget> {
+  const { model, context, explored } = run;
+  const { root, temporary, seed, limits } = context;
+  const graph = await explored.graph();
+  if (graph === undefined || explored.facts === undefined)
+    throw new Error(`the graph of ${model.name} is no longer in the cache`);
+  const { constants, parameterNames, boundedLeaves } = explored.facts;
+  // A running binding gets the same walks as in the replay of the unchanged code.
+  const { budgetMs, ...defaults } = runningDefaults;
+  const { steps } = model.row;
+  return codeTarget(graph, {
+    facts: { constants, parameterNames, boundedLeaves },
+    root,
+    temporary,
+    closure: model.binding!.closure,
+    timeoutMs: limits.timeoutMs,
+    settings: { ...defaults, ...(steps === undefined ? { budgetMs } : { steps }), seed },
+  });
+}
+
+function codeVerdict({ verdict, by, reason, threw }: CodeResult, property: string): SeededVerdict {
+  if (verdict === 'hole') return { verdict: 'survived', reason: `${property} found nothing` };
+  if (verdict === 'killed' && by !== 'limit' && !threw) return { verdict, reason };
+  if (by === 'limit') throw new Error(`replay is inconclusive: ${reason}`);
+  throw new UsageError('load-failed', reason, 'Correct the mutant in mutants.json.');
+}
+
+async function withConjunct(
+  { reason, step }: CodeResult,
+  run: SeededRun & { readonly model: Model },
+): Promise<SeededVerdict> {
+  const { module, libraryPaths = [], jar = {} } = tlcOptions(run);
+  const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
+  const breaks = step && (await brokenGuard(step, source));
+  if (breaks === undefined) return { verdict: 'killed', reason, breaks: null };
+  return { verdict: 'killed', reason: `${reason}: ${breachText(breaks)}`, breaks };
+}
+
+/** Judges the proof of a mutated spec. A refused translation, a crash or a limit is no kill. */
+export function proofVerdict(report: ProofReport, property: string): SeededVerdict {
+  const [failed] = failedObligations(report);
+  const [problem] = report.problems;
+  if (failed?.counterexample?.confirmed)
+    return { verdict: 'killed', reason: failed.counterexample.title };
+  if (problem !== undefined) return { verdict: 'error', reason: problem.message };
+  if (failed === undefined) return { verdict: 'survived', reason: `${property} is still proved` };
+  return { verdict: 'error', reason: `neither proved nor refuted: ${obligationTitle(failed)}` };
+}
