@@ -1,25 +1,42 @@
-// Each action of a next-state relation as a search of its own: for its steps with the arguments that are known. What must
-// hold: with none given, the actions together find what Next does.
+// Turns an action of the next-state relation into a search of its own, for the steps whose arguments
+// pass a filter. If every filter accepts everything, the actions together find exactly what Next does.
 
-import type { Leaf, Passed } from '../spec/nextLeaves.ts';
-import type { Span } from '../spec/syntax.ts';
+import type { Leaf } from '../spec/nextLeaves.ts';
+import { RouteFinder, type ArgumentLayer, type Route, type RouteLayer } from '../spec/routes.ts';
+import type { Span, SpecSyntax } from '../spec/syntax.ts';
 import type { Binder, Operator, Parameter, Term, TermReader } from './term.ts';
+import type { Value } from './value/value.ts';
 
-/** A term over sets: each holds the argument where it is known, and is empty where it is not. */
+export interface ActionRoute extends Route {
+  /** Evaluated in place of the route's expression. `filters` has one entry for each parameter. */
+  readonly instead?: (filters: readonly Parameter[]) => Term;
+}
+
+/** An action, with every way in which Next reaches it. */
+export interface Action {
+  readonly name: string;
+  readonly params: readonly string[];
+  readonly routes: readonly ActionRoute[];
+}
+
+/** A term whose parameters are `ArgumentFilter`s. */
 export interface ActionSteps {
   readonly given: readonly Parameter[];
   readonly term: Term;
 }
 
-export interface NamedLeaf {
-  readonly leaf: Leaf;
-  /** Places of the operands that may be given. */
-  readonly given: readonly number[];
-  /** Evaluated in place of the leaf's expression. Its sets follow those of the operands. */
-  readonly instead?: ActionSteps;
+/** What compiled code asks about one argument of an action. */
+export interface ArgumentFilter {
+  /** The elements of a quantifier's set that the argument may be. */
+  narrow(set: Value): Value;
+  /**
+   * Asked before the action, where an operand like `Head(queue)` may have no value because a guard
+   * is false. Computed operands are therefore checked again after it, with `isFinal`.
+   */
+  accepts(operand: () => Value, isFinal: boolean): boolean;
 }
 
-/** Whether a parameter is one of the sets in `given`, which are not part of the spec. */
+/** Whether a parameter is a filter, which is not part of the spec. */
 export const isGivenId = (id: string): boolean => id.startsWith('given ');
 
 export const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
@@ -37,125 +54,106 @@ export const parameter = ({ id, name }: Parameter, span: Span): Term => ({
   span,
 });
 
-/** `body` between its sibling conjuncts, or as the body of the operator around it. `key` must be unique. */
-export function aroundAction(
-  reader: TermReader,
-  passed: Exclude<Passed, { kind: 'exists' }>,
-  body: Term,
-  key: string,
-): Term {
-  const { span } = body;
-  const term = (each: Leaf['expression']): Term => reader.term(each);
-  if (passed.kind === 'beside')
-    return builtin(
-      '$ConjList',
-      [...passed.before.map(term), body, ...passed.after.map(term)],
-      span,
-    );
-  const { operator, expression } = passed;
-  if (operator.params.length === 0) return body;
-  const own: Operator = { ...reader.operator(operator), id: `${operator.id} of ${key}`, body };
-  const args = reader.syntax.operands(expression).map(term);
-  const call: Term = { kind: 'call', operator: own, args, span };
-  return { kind: 'let', operators: [own], body: call, span };
+/** The test that a filter accepts a value. */
+export function accepts(filter: Parameter, value: Term, isFinal = true): Term {
+  const { span } = value;
+  const args = [parameter(filter, span), value, builtin(isFinal ? 'TRUE' : 'FALSE', [], span)];
+  return builtin('$Accepts', args, span);
 }
 
-class Writer {
-  /** By id of what a quantifier binds: the set that may hold its value. */
-  readonly #picked = new Map<string, Parameter>();
+/** The route to a leaf of Next, on which the operands with these names are filtered. */
+export function leafRoute(syntax: SpecSyntax, leaf: Leaf, params: readonly string[]): Route {
+  const finder = new RouteFinder(syntax, new Set());
+  const declared = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
+  const layers = params.map((name, index): ArgumentLayer => {
+    const operand = syntax.operands(leaf.expression)[declared.indexOf(name)]!;
+    return { kind: 'argument', index, operand, bound: finder.originOf(operand, leaf).bound };
+  });
+  return { expression: leaf.expression, path: [...leaf.path, ...layers] };
+}
 
+class RouteWriter {
   constructor(
     private readonly reader: TermReader,
-    private readonly number: number,
+    private readonly given: readonly Parameter[],
+    private readonly route: ActionRoute,
   ) {}
 
-  written({ leaf: { expression, path }, given, instead }: NamedLeaf): ActionSteps {
-    const { reader, number } = this;
-    const action = reader.term(expression);
-    const { span } = action;
-    const operands = action.kind === 'call' ? action.args : [];
-    const checks: Term[] = [];
-    const params = given.map((at): Parameter => {
-      const param = { id: `given ${number} ${at}`, name: 'given', arity: 0 };
-      const bound = this.#boundAs(operands[at], path);
-      if (bound !== undefined && !this.#picked.has(bound)) this.#picked.set(bound, param);
-      else checks.push(this.#check(param, operands[at]!));
-      return param;
-    });
-    const own = instead?.term ?? action;
-    const inner = checks.length === 0 ? own : builtin('$ConjList', [...checks, own], span);
-    const term = path.reduceRight((body, passed, at) => this.#around(passed, body, at), inner);
-    return { given: [...params, ...(instead?.given ?? [])], term };
+  term(key: string): Term {
+    const { path, expression, instead } = this.route;
+    const action = instead?.(this.given) ?? this.reader.term(expression);
+    return path.reduceRight((body, layer, i) => this.#around(layer, body, `${key} ${i}`), action);
   }
 
-  /** The quantifier's name that an operand is, perhaps under other names on the way. */
-  #boundAs(operand: Term | undefined, path: readonly Passed[]): string | undefined {
-    let named = operand;
-    for (const passed of path.toReversed()) {
-      if (named?.kind !== 'parameter') return undefined;
-      const { id } = named;
-      if (passed.kind === 'call') {
-        const at = passed.operator.params.indexOf(id);
-        if (at >= 0) named = this.reader.term(this.reader.syntax.operands(passed.expression)[at]!);
-      } else if (passed.kind === 'exists') {
-        const binder = this.#binders(passed.expression).find(({ params }) =>
-          params.some((each) => each.id === id),
-        );
-        if (binder !== undefined) return binder.isTuple ? undefined : id;
-      }
+  #around(layer: RouteLayer, body: Term, key: string): Term {
+    if (layer.kind === 'argument') return this.#checked(layer, body);
+    const read = (each: Leaf['expression']): Term => this.reader.term(each);
+    if (layer.kind === 'beside') {
+      const conjuncts = [...layer.before.map(read), body, ...layer.after.map(read)];
+      return builtin('$ConjList', conjuncts, body.span);
     }
-    return undefined;
-  }
-
-  #binders(expression: Leaf['expression']): readonly Binder[] {
-    const term = this.reader.term(expression);
-    return term.kind === 'binding' ? term.binders : [];
-  }
-
-  #isOpen(param: Parameter, span: Span): Term {
-    return builtin('=', [parameter(param, span), builtin('$SetEnumerate', [], span)], span);
-  }
-
-  #check(param: Parameter, operand: Term): Term {
-    const { span } = operand;
-    const isIt = builtin('\\in', [operand, parameter(param, span)], span);
-    return builtin('\\lor', [this.#isOpen(param, span), isIt], span);
-  }
-
-  #around(passed: Passed, body: Term, at: number): Term {
-    const { span } = body;
-    if (passed.kind === 'exists') {
-      const binders = this.#binders(passed.expression).flatMap((each) => this.#narrowed(each));
-      return { kind: 'binding', name: '$BoundedExists', binders, args: [body], span };
+    if (layer.kind === 'call') {
+      const { operator, expression } = layer;
+      if (operator.params.length === 0) return body;
+      // A local copy of the operator binds its parameters for `body`.
+      const id = `${operator.id} of ${key}`;
+      const copy: Operator = { ...this.reader.operator(operator), id, body };
+      const args = this.reader.syntax.operands(expression).map(read);
+      const call: Term = { kind: 'call', operator: copy, args, span: body.span };
+      return { kind: 'let', operators: [copy], body: call, span: body.span };
     }
-    return aroundAction(this.reader, passed, body, `${this.number} ${at}`);
+    const term = read(layer.expression);
+    const { span } = term;
+    if (layer.kind === 'condition') {
+      const negated = builtin('\\lnot', [term], { ...span, parts: ['~(', span, ')'] });
+      // As a bare conjunct, a disjunction would branch and lose its short circuit.
+      const test = layer.holds ? builtin('\\lnot', [negated], span) : negated;
+      return builtin('$ConjList', [test, body], span);
+    }
+    if (term.kind === 'let') return { ...term, body };
+    const exists = term as Extract<Term, { kind: 'binding' }>;
+    return exists.binders
+      .flatMap((binder) => this.#narrowed(binder))
+      .reduceRight<Term>(
+        (inner, binder) => ({ ...exists, binders: [binder], args: [inner] }),
+        body,
+      );
   }
 
-  /** Over the value that is given, if it is one of the set: that may be too large to go through. */
+  #checked({ index, operand, bound }: ArgumentLayer, body: Term): Term {
+    const value =
+      operand === undefined
+        ? parameter({ ...bound!, arity: 0 }, body.span)
+        : this.reader.term(operand);
+    const check = (isFinal: boolean): Term => accepts(this.given[index]!, value, isFinal);
+    const conjuncts = bound ? [check(true), body] : [check(false), body, check(true)];
+    return builtin('$ConjList', conjuncts, body.span);
+  }
+
+  /** A filter narrows a set before it is enumerated, since it may be too large for that. */
   #narrowed(binder: Binder): readonly Binder[] {
-    const { params, domain, isTuple } = binder;
+    const { params, isTuple, domain } = binder;
     if (isTuple || domain === undefined) return [binder];
     return params.map((param) => {
-      const by = this.#picked.get(param.id);
-      if (by === undefined) return { ...binder, params: [param] };
-      const { span } = domain;
-      const each = { id: `${by.id} each`, name: param.name, arity: 0 };
-      const over = { params: [each], isTuple: false, domain: parameter(by, span) };
-      const inSet = builtin('\\in', [parameter(each, span), domain], span);
-      const narrow: Term = {
-        kind: 'binding',
-        name: '$SubsetOf',
-        binders: [over],
-        args: [inSet],
-        span,
-      };
-      const set = builtin('$IfThenElse', [this.#isOpen(by, span), domain, narrow], span);
-      return { ...binder, params: [param], domain: set };
+      const layer = this.route.path.find(
+        (each): each is ArgumentLayer => each.kind === 'argument' && each.bound?.id === param.id,
+      );
+      const filter = layer && parameter(this.given[layer.index]!, domain.span);
+      const set = filter ? builtin('$Narrowed', [filter, domain], domain.span) : domain;
+      return { params: [param], isTuple, domain: set };
     });
   }
 }
 
-export const actionSteps = (
+/** `number` must be unique within a program. */
+export function actionSteps(
   reader: TermReader,
-  leaves: readonly NamedLeaf[],
-): readonly ActionSteps[] => leaves.map((each, number) => new Writer(reader, number).written(each));
+  { params, routes }: Action,
+  number: number,
+): ActionSteps {
+  const given = params.map((name, i) => ({ id: `given ${number} ${i}`, name, arity: 0 }));
+  const terms = routes.map((route, i) =>
+    new RouteWriter(reader, given, route).term(`${number} ${i}`),
+  );
+  return { given, term: builtin('$DisjList', terms, terms[0]!.span) };
+}

@@ -9,7 +9,7 @@ import { hashRooms } from '../sources/toolkitRooms.ts';
 import { contentKey, hasContent } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/sany.ts';
-import type { NamedLeaf } from './actionSteps.ts';
+import type { Action } from './actionSteps.ts';
 import { startProgram, type Program, type ProgramHost } from './program.ts';
 import type { ReadProgram } from './readProgram.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
@@ -21,13 +21,13 @@ export interface ModelSource extends SpecSource {
   readonly isOracle?: boolean;
   /** For `readProgram` only: gives the spec access to files and to the search. */
   readonly host?: ProgramHost;
-  /** Whoever names them has read the spec: such a program is not kept. */
-  readonly leaves?: readonly NamedLeaf[];
-  /** With `leaves`: `act` reports each guard that it evaluates. See `Program.watchGuards`. */
+  /** The actions that `Program.act` runs. A program with actions is not cached. */
+  readonly actions?: readonly Action[];
+  /** With `actions`: `act` reports each guard that it evaluates. See `Program.watchGuards`. */
   readonly reportsGuards?: boolean;
-  /** With `leaves`: evaluated as the program's `steps`, in place of the properties of the cfg. */
+  /** With `actions`: evaluated as the program's `steps`, in place of the properties of the cfg. */
   readonly requirements?: readonly Requirement[];
-  /** With `leaves`: replaces the order of strings that follows from the spec and `cfgText`. */
+  /** With `actions`: replaces the order of strings that follows from the spec and `cfgText`. */
   readonly stringOrder?: readonly string[];
 }
 
@@ -45,13 +45,13 @@ export async function loadProgram(o: ModelSource): Promise<Program> {
   const engine = [hashRooms('engine', 'sources'), process.version, process.arch];
   const key = cacheKey([content, 'program', ...engine, o.cfgText, String(o.isOracle === true)]);
   const cache = new Cache({ warn: () => undefined });
-  const kept = o.leaves === undefined ? await cache.get(key, { isCode: true }) : undefined;
+  const kept = o.actions === undefined ? await cache.get(key, { isCode: true }) : undefined;
   if (kept !== undefined) return restored(deserialize(kept) as Kept);
   const { loadSyntax } = await import('../spec/loadSpec.ts');
   const { readProgram } = await import('./readProgram.ts');
   const read = await readProgram(o, await loadSyntax(o, content));
   // What cannot be kept is made again.
-  if (o.leaves === undefined && (await hasContent(o, content)))
+  if (o.actions === undefined && (await hasContent(o, content)))
     keep(cache, key, read).catch(() => undefined);
   return read.program;
 }

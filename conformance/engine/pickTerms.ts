@@ -2,7 +2,7 @@
 // rewrites the action to enumerate them or to take them as given. A quantifier counts only if its
 // body changes the state: one inside a guard picks nothing.
 
-import { builtin, parameter } from './actionSteps.ts';
+import { accepts, builtin, parameter } from './actionSteps.ts';
 import type { Operator, Parameter, Term } from './term.ts';
 
 type Bound = ReadonlyMap<string, Parameter>;
@@ -61,15 +61,13 @@ export class PickTerms {
     return names;
   }
 
-  /** The term's steps in which each wanted name has a value of its set in `given`. */
+  /** The term's steps in which each wanted name passes its filter in `given`. */
   given(term: Term, wanted: readonly string[], given: Bound): Term {
     if (wanted.length === 0) return term;
     const { span } = term;
     if (this.#isPick(term)) {
       const own = paramsOf(term).filter(({ name }) => wanted.includes(name));
-      const checks = own.map((each) =>
-        builtin('\\in', [parameter(each, span), parameter(given.get(each.name)!, span)], span),
-      );
+      const checks = own.map((each) => accepts(given.get(each.name)!, parameter(each, span)));
       const body = this.given(term.args[0]!, without(wanted, own), given);
       return { ...term, args: [builtin('$ConjList', [...checks, body], span)] };
     }

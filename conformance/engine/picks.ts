@@ -8,20 +8,21 @@ import { loadSyntax } from '../spec/loadSpec.ts';
 import type { Leaf } from '../spec/nextLeaves.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import { levelOf } from '../spec/syntax.ts';
-import { builtin, type NamedLeaf, parameter } from './actionSteps.ts';
+import { type Action, builtin, leafRoute, parameter } from './actionSteps.ts';
+import { exactly } from './filters.ts';
 import { PickTerms } from './pickTerms.ts';
 import type { Program } from './program.ts';
 import { NoValue } from './refused.ts';
 import { type Parameter, type Term, TermReader } from './term.ts';
 import { asFunction } from './value/functions.ts';
-import { setOf, type Value } from './value/value.ts';
+import type { Value } from './value/value.ts';
 
 /** One disjunct of Next. */
 interface PickingLeaf {
   readonly action: string;
   readonly leaf: Leaf;
-  /** The positions of its constant operands. */
-  readonly given: readonly number[];
+  /** The names of its constant operands. */
+  readonly params: readonly string[];
   /** Its expression, in which the other operands are bound by `\E` too. */
   readonly term: Term;
 }
@@ -68,7 +69,7 @@ export class Picks {
     { args, now }: { readonly args: readonly Value[]; readonly now: readonly Value[] },
     found: () => void,
   ): void {
-    const given = args.map((arg) => setOf([arg]));
+    const given = args.map(exactly);
     this.actions.forEach((name, leaf) => {
       if (name !== action) return;
       this.program.act(leaf * searches.length + searches.indexOf(search), now, given, found);
@@ -90,7 +91,7 @@ export async function loadPicks(
     if (except.includes(action) || !actions.some(({ name }) => name === action)) return [];
     const declared = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
     const given = params.map((name) => declared.indexOf(name));
-    return [{ action, leaf, given, term: boundOperands(reader, terms, leaf, given) }];
+    return [{ action, leaf, params, term: boundOperands(reader, terms, leaf, given) }];
   });
   const names: Record<string, readonly string[]> = {};
   for (const { name, params } of actions) {
@@ -103,9 +104,13 @@ export async function loadPicks(
   }
   const picking = all.filter(({ action }) => Object.hasOwn(names, action));
   if (picking.length === 0) return undefined;
-  const leaves = picking.flatMap((each) => searchesOf(reader, terms, each, names[each.action]!));
+  const compiled = picking.flatMap((each) => searchesOf(reader, terms, each, names[each.action]!));
   const { loadProgram } = await import('./loadProgram.ts');
-  const program = await loadProgram({ ...o, cfgText: formatCfg(withoutChecks(o.cfg)), leaves });
+  const program = await loadProgram({
+    ...o,
+    cfgText: formatCfg(withoutChecks(o.cfg)),
+    actions: compiled,
+  });
   return new Picks(
     names,
     picking.map(({ action }) => action),
@@ -151,9 +156,9 @@ function boundOperands(
 function searchesOf(
   reader: TermReader,
   terms: PickTerms,
-  { leaf, given, term }: PickingLeaf,
+  { action, leaf, params, term }: PickingLeaf,
   names: readonly string[],
-): NamedLeaf[] {
+): Action[] {
   const { span } = term;
   const variables = reader.syntax.visible
     .filter(({ kind }) => kind === 'variable')
@@ -174,11 +179,14 @@ function searchesOf(
       ? { ...each, before: each.before.filter(isCondition), after: each.after.filter(isCondition) }
       : each,
   );
-  const enumerating = (isGuarded: boolean): NamedLeaf => {
-    const candidates = terms.candidates(term, names, { isGuarded, report }, new Map());
-    return { leaf: { ...leaf, path }, given, instead: { given: [], term: candidates } };
+  const enumerating = (isGuarded: boolean): Action => {
+    const instead = (): Term => terms.candidates(term, names, { isGuarded, report }, new Map());
+    const route = leafRoute(reader.syntax, { ...leaf, path }, params);
+    return { name: action, params, routes: [{ ...route, instead }] };
   };
-  const sets = new Map(names.map((name) => [name, { id: `given ${name}`, name, arity: 0 }]));
-  const instead = { given: [...sets.values()], term: terms.given(term, names, sets) };
-  return [enumerating(false), enumerating(true), { leaf, given, instead }];
+  const instead = (filters: readonly Parameter[]): Term =>
+    terms.given(term, names, new Map(filters.map((filter) => [filter.name, filter])));
+  const routes = [{ ...leafRoute(reader.syntax, leaf, params), instead }];
+  const taking = { name: action, params: [...params, ...names], routes };
+  return [enumerating(false), enumerating(true), taking];
 }

@@ -2,11 +2,18 @@
 
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
+import type { ArgumentFilter } from './actionSteps.ts';
+import type { ProbeListener } from './compile/probes.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import type { TlcOrder, Value } from './value/value.ts';
 import type { Asked, ClaimKind, Leaf, Written } from './written.ts';
+
+/** The values of a model's variables, in their order. */
+export type State = readonly Value[];
+/** Undefined for a variable whose value is not known. */
+export type PartialState = readonly (Value | undefined)[];
 
 interface Test {
   readonly name: string;
@@ -37,12 +44,22 @@ export interface Reason extends Allowed, Leaf {
 export interface Program {
   readonly variables: readonly string[];
   readonly behaviour: Asked;
-  /** Calls `found` for each initial state, which then stands in `next`. */
-  init(found: () => void): void;
-  /** The same for each next state of the one that was set. `found` may ask claims, but judges no step. */
-  step(now: readonly Value[], found: () => void): void;
-  /** The same of one of the actions that were asked for, by number; a set for each argument, empty if it is open. */
-  act(action: number, now: readonly Value[], given: readonly Value[], found: () => void): void;
+  /**
+   * Calls `found` for each initial state, which is then stored in `next`. A program with actions
+   * tests the `known` values instead of enumerating their variables.
+   */
+  init(found: () => void, known?: PartialState): void;
+  /** Calls `found` for each successor of `now`. It may evaluate properties, but not `judge`. */
+  step(now: State, found: () => void): void;
+  /** The same for one of the program's actions, by index, with a filter for each argument. */
+  act(action: number, now: State, filters: readonly ArgumentFilter[], found: () => void): void;
+  /** Runs an action of a program with probes, for the steps that lead to the `known` values. */
+  probe(
+    call: { readonly action: number; readonly filters: readonly ArgumentFilter[] },
+    step: { readonly now: State; readonly known: PartialState },
+    listener: ProbeListener,
+    found: () => void,
+  ): void;
   /** The guards of those actions, by number; empty unless the program was loaded with `reportsGuards`. */
   readonly guards: readonly Span[];
   /**
@@ -156,6 +173,7 @@ export function started(
 export function startProgram(written: Written, o: StartOptions): Program {
   const next: Value[] = [];
   const { made, script } = started(written, { ...o, next });
+  const actions = Object.keys(made).flatMap((name) => (/^action\d/.test(name) ? made[name]! : []));
   let temporal: TemporalFormulas | undefined;
   const tests = (kind: ClaimKind): readonly Test[] =>
     written.claims[kind].map((claim, i) => ({
@@ -166,9 +184,10 @@ export function startProgram(written: Written, o: StartOptions): Program {
     variables: written.variables,
     behaviour: written.behaviour,
     next,
-    init: (found) => {
+    init: (found, known = []) => {
       made['listen']!(found);
       made['set']!([]);
+      made['assign']!(known);
       made['init']!();
     },
     step: (now, found) => {
@@ -176,10 +195,17 @@ export function startProgram(written: Written, o: StartOptions): Program {
       made['set']!(now);
       made['step']!();
     },
-    act: (action, now, given, found) => {
+    act: (action, now, filters, found) => {
       made['listen']!(found);
       made['set']!(now);
-      made[`action${action}`]!(...given);
+      actions[action]!(...filters);
+    },
+    probe: ({ action, filters }, { now, known }, listener, found) => {
+      made['setListener']!(listener);
+      made['listen']!(found);
+      made['set']!(now);
+      made['assign']!(known);
+      actions[action]!(...filters);
     },
     guards: written.guards,
     watchGuards: (evaluated) => void made['watch']!(evaluated),

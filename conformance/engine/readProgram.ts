@@ -13,7 +13,7 @@ import type { Instead } from './term.ts';
 import { parseValue } from './tlaValues.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { Value } from './value/value.ts';
-import { writeConstants, writeProgram, writeProperties } from './write.ts';
+import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
 import type { Written } from './written.ts';
 
 export async function orderRules(o: ModelSource): Promise<OrderRules> {
@@ -70,6 +70,8 @@ export interface ReadProgram {
   /** The one that knows where it failed. */
   readonly noting: () => Written;
   readonly rules: OrderRules;
+  /** Compiles further actions of the same model, without its properties. */
+  readonly withActions: (o: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
 }
 
 /** Throws `Refused` for what the engine does not know. `instead` makes it the spec that `o` names. */
@@ -84,24 +86,30 @@ export async function readProgram(
   const cfg = parseCfg(o.cfgText);
   const { host } = o;
   const order = host?.order ?? new MetOrder(rules);
-  const write = (isNoting: boolean): Written => {
-    const isOracle = o.isOracle === true && !isNoting;
-    const { leaves = [], requirements } = o;
-    const runtime = runtimeNames;
-    return writeProgram(syntax, cfg, {
-      runtime,
-      isOracle,
+  const write = (isNoting: boolean, changes: Partial<WriteOptions>): Written =>
+    writeProgram(syntax, cfg, {
+      runtime: runtimeNames,
+      isOracle: o.isOracle === true && !isNoting,
       hasHost: host !== undefined,
       instead,
       isNoting,
-      leaves,
+      actions: o.actions,
       reportsGuards: o.reportsGuards === true,
-      requirements,
+      requirements: o.requirements,
       assumed,
+      ...changes,
     });
+  const start = (written: Written, changes: Partial<WriteOptions>): Program =>
+    startProgram(written, { order, host, noting: () => start(write(true, changes), changes) });
+  const written = write(false, {});
+  return {
+    program: start(written, {}),
+    written,
+    noting: () => write(true, {}),
+    rules,
+    withActions: (options) => {
+      const changes = { ...options, omitsNext: true, requirements: [], assumed: [] };
+      return start(write(false, changes), changes);
+    },
   };
-  const written = write(false);
-  const noting = (): Written => write(true);
-  const again = (): Program => startProgram(noting(), { order, host, noting: again });
-  return { program: startProgram(written, { order, host, noting: again }), written, noting, rules };
 }

@@ -98,6 +98,12 @@ export class StateTable {
     return this.#size - 1;
   }
 
+  /** The number of the state, which is added if it is new. */
+  numberOf(values: readonly Value[]): number {
+    const number = this.add(values);
+    return number < 0 ? -1 - number : number;
+  }
+
   #isSame(state: number, start: number): boolean {
     const rows = this.#rows;
     const from = state * this.#width;

@@ -1,7 +1,7 @@
 // A spec under a cfg as the text of a JavaScript module.
 
 import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
-import { actionSteps, type ActionSteps, type NamedLeaf } from './actionSteps.ts';
+import { actionSteps, type Action, type ActionSteps } from './actionSteps.ts';
 import {
   readBehaviour,
   typedModelValue,
@@ -10,16 +10,13 @@ import {
   type Part,
 } from './behaviour.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
-import { Guards } from './compile/guards.ts';
 import { Judge } from './compile/judge.ts';
-import type { Instrumentation, Probes } from './compile/probes.ts';
+import { Guards, type Instrumentation } from './compile/probes.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { composed, enabled, Steps } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
 import { parseValue } from './tlaValues.ts';
 import { Refused } from './refused.ts';
-import { routeSteps } from './routeSteps.ts';
-import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { TermReader, type Instead, type Operator, type Term } from './term.ts';
@@ -135,7 +132,7 @@ export class Writer {
     return 'temporal';
   }
 
-  /** One function for each action, of the sets that hold its arguments. */
+  /** One function for each action, which takes a filter for each argument. */
   actions(
     all: readonly ActionSteps[],
     guards?: Guards,
@@ -150,7 +147,9 @@ export class Writer {
         { kind: 'value', js: js[i]!, isNext: false, isRigid: true },
       ]);
       const scope = withNames({ ...outermost, isSearching: true }, names);
-      c.code.functionNamed(`action${number}`, js, () => steps.all(term, scope));
+      // An explanation may prescribe parts of the next state.
+      const search = probes === undefined ? 'all' : 'completions';
+      c.code.functionNamed(`action${number}`, js, () => steps[search](term, scope));
       return `action${number}`;
     });
   }
@@ -191,12 +190,14 @@ export class Writer {
       `function setStep(now, next) { tried = 0; touched = 0; moved = 0; places.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
       'var tried = 0; function lastTried() { return tried; }',
       'function listen(to) { onFound = to; }',
+      `function assign(all) { ${assign((i) => `n${i} = all[${i}];`)} } function assigned() { return [${list('n')}]; }`,
+      'var listener; function setListener(to) { listener = to; }',
       'var onGuard = (number, holds) => holds; function watch(to) { onGuard = to; }',
       'let near = -1; let failed = -1;',
       'function noted(place, find) { try { return find(); } catch (error) { if (failed < 0) failed = place; throw error; } }',
       'function place() { return failed < 0 ? near : failed; }',
       c.code.text,
-      `return { set, setStep, listen, watch, place, lastTried, ${exported.join(', ')} };`,
+      `return { set, setStep, assign, listen, setListener, watch, place, lastTried, ${exported.join(', ')} };`,
     ].join('\n');
   }
 }
@@ -307,36 +308,6 @@ export function writeTerm(
   return { text: writer.text(runtime, ['run']), literals: c.literals, objects: c.objects };
 }
 
-export interface ActionOptions {
-  readonly actions: readonly RecordableAction[];
-  readonly probes?: Probes;
-  readonly isNoting?: boolean;
-}
-
-/** The text of an `ActionProgram`. */
-export function writeActions(
-  syntax: SpecSyntax,
-  cfg: Cfg,
-  runtime: readonly string[],
-  o: ActionOptions,
-): Pick<Written, 'text' | 'literals' | 'objects' | 'places'> {
-  const typed = typedModelValue(cfg);
-  if (typed !== undefined) throw new Refused(`${typed}, which the cfg names`);
-  const reader = new TermReader(syntax);
-  const { names, declared } = declaredIn(reader, syntax, cfg);
-  const c = compilerFor(syntax, declared);
-  if (o.isNoting) c.places = [];
-  const writer = new Writer(c, names.length);
-  writer.search('init', readBehaviour(reader, cfg, declared).initial, true, 'completions');
-  const terms = o.actions.map((action) => routeSteps(reader, action));
-  const actions = writer.actions(terms, undefined, o.probes);
-  const next = `[${names.map((_, i) => `n${i}`).join(', ')}]`;
-  c.code.outside(`function assign(all) { ${next} = all; } function assigned() { return ${next}; }`);
-  c.code.outside('var listener; function setListener(to) { listener = to; }');
-  const text = writer.text(runtime, ['init', 'assign', 'setListener', ...actions]);
-  return { text, literals: c.literals, objects: c.objects, places: c.places ?? [] };
-}
-
 /** Claims of one state are asked of the next one, since that is what a search has just found. */
 const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
 
@@ -347,8 +318,11 @@ export interface WriteOptions {
   readonly hasHost: boolean;
   readonly instead: Instead | undefined;
   readonly isNoting: boolean;
-  /** Actions whose steps will be asked for one by one. */
-  readonly leaves: readonly NamedLeaf[];
+  /** The actions that `Program.act` runs. */
+  readonly actions: readonly Action[] | undefined;
+  /** Leaves out Next as a whole, which an earlier program of the same model has. */
+  readonly omitsNext?: boolean;
+  readonly probes?: Instrumentation | undefined;
   readonly reportsGuards: boolean;
   readonly requirements: readonly Requirement[] | undefined;
   /** The ASSUMEs that TLC would ask. */
@@ -368,22 +342,22 @@ function readsOf({ analysis }: Compiler, { term, instances }: Claim): number {
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { runtime, isOracle, instead, isNoting, leaves, requirements, assumed, ...o }: WriteOptions,
+  { runtime, isOracle, instead, isNoting, requirements, assumed, ...o }: WriteOptions,
 ): Written {
   const reader = new TermReader(syntax, instead);
   const { names, declared } = declaredIn(reader, syntax, cfg);
   const behaviour = readBehaviour(reader, cfg, declared, o.hasHost);
   // An oracle has no TLC to turn to, and takes such a value for what TLA+ says it is.
   const typed = typedModelValue(cfg);
-  if (typed !== undefined && leaves.length > 0) throw new Refused(`${typed}, which the cfg names`);
+  if (typed !== undefined && o.actions?.length) throw new Refused(`${typed}, which the cfg names`);
   const c = compilerFor(syntax, declared);
   c.hasHost = o.hasHost;
   c.isInTlcOrder = o.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
   if (isNoting) c.places = [];
   const writer = new Writer(c, names.length);
   if (o.hasHost && names.length === 0) c.code.functionNamed('init', [], () => undefined);
-  else writer.search('init', behaviour.initial, true);
-  if (behaviour.next !== undefined) writer.search('step', [behaviour.next], false);
+  else writer.search('init', behaviour.initial, true, o.actions ? 'completions' : 'all');
+  if (behaviour.next !== undefined && !o.omitsNext) writer.search('step', [behaviour.next], false);
   else c.code.functionNamed('step', [], () => undefined);
   const judged = isOracle ? behaviour.next : undefined;
   const allowing = writer.judge('allowing', judged, false);
@@ -402,7 +376,8 @@ export function writeProgram(
       instances: [],
     })) ?? behaviour.steps;
   const guards = o.reportsGuards ? new Guards() : undefined;
-  const actions = writer.actions(actionSteps(reader, leaves), guards);
+  const terms = (o.actions ?? []).map((action, i) => actionSteps(reader, action, i));
+  const actions = writer.actions(terms, guards, o.probes);
   writer.value('view', behaviour.view);
   writer.value('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];

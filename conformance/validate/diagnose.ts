@@ -13,7 +13,8 @@ import { ValueError } from '../value/valueError.ts';
 import { runGenerated, type TlcLimits } from './batch.ts';
 import { answersIn, diagnosisOf, type Answer } from './diagnosisModule.ts';
 import { differenceOf, partText } from './differences.ts';
-import { GuardReader, oneLine, type Guard } from './guards.ts';
+import { oneLine } from '../system/explain.ts';
+import { GuardReader, type Guard } from './guards.ts';
 import type { LoadedModel } from './loadModel.ts';
 import { matcherOf } from './matching.ts';
 import {

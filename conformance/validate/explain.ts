@@ -1,28 +1,34 @@
 // Explains a rejection with the engine, from the states in which the search got stuck. The trace is
 // not run again, and a diagnosis that runs out of time returns what it has found so far.
 
-import type { ActionProgram, State } from '../engine/actionProgram.ts';
-import { isEndless, isForTlc, Refused } from '../engine/refused.ts';
-import type { ArgumentFilter } from '../engine/routeSteps.ts';
+import { ifEvaluable } from '../engine/filters.ts';
+import { isEndless, isForTlc } from '../engine/refused.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
-import type { Value } from '../engine/value/value.ts';
-import { patternOf } from '../recording/pattern.ts';
+import { elements } from '../engine/value/sets.ts';
+import { string, type Value } from '../engine/value/value.ts';
+import { patternOf, type Pattern } from '../recording/pattern.ts';
 import type { RecordedStart } from '../recording/recording.ts';
-import type { RecordableAction } from '../spec/recordableActions.ts';
-import { cheapest, differenceOf, distance } from './differences.ts';
-import { distinct, EventSearch, type Position } from './eventSearch.ts';
-import { filterOf, matcherOf, updaterOf, valueIfAny } from './matching.ts';
-import { ifEvaluable, ProbedAction } from './probedAction.ts';
-import type { FailedAssertion, RecordedSteps } from './recordedSteps.ts';
+import type {
+  Call,
+  Explanation,
+  FailedAssertion,
+  State,
+  Transition,
+} from '../system/transitionSystem.ts';
+import { cheapest, differenceOf, distance, nearestOf } from './differences.ts';
+import { matcherOf, updaterOf } from './matching.ts';
+import { distinct, fits, Stepper, type Position, type TraceEvent } from './matchTrace.ts';
 import {
   bareRejection,
   propertyOf,
+  type FalseGuard,
   type NamedCall,
   type Rejection,
   type VariableDiff,
 } from './rejection.ts';
-import type { ResolvedCall, ResolvedEvent } from './tracePlan.ts';
+import { observedIn, recordedStarts, type RunModel } from './runModel.ts';
+import type { ResolvedEvent } from './tracePlan.ts';
 
 export interface Stuck {
   readonly event: ResolvedEvent;
@@ -40,8 +46,6 @@ const comparedMax = 50;
 const enabledPerAction = 12;
 const fitsMax = 5;
 const positionsMax = 5;
-/** Per action, in the search for alternatives. */
-const stepsMax = 10_000;
 
 function collected(known: Rejection, findings: Findings): Rejection {
   let rejection = known;
@@ -56,7 +60,7 @@ function collected(known: Rejection, findings: Findings): Rejection {
   }
 }
 
-function shown({ plan }: RecordedSteps, state: State): Record<string, string> {
+function shown({ plan }: RunModel, state: State): Record<string, string> {
   const { variables } = plan.spec.declarations;
   return Object.fromEntries(variables.map((name, i) => [name, textOf(state[i]!)]));
 }
@@ -73,32 +77,32 @@ function nearest<T>(
   return cheapest(tied, (each) => differencesOf(each).flatMap(({ parts }) => parts).length);
 }
 
-export function explainStart(steps: RecordedSteps, starts: readonly RecordedStart[]): Rejection {
-  return collected(bareRejection(), startFindings(steps, starts));
+export function explainStart(run: RunModel, starts: readonly RecordedStart[]): Rejection {
+  return collected(bareRejection(), startFindings(run, starts));
 }
 
-function* startFindings(steps: RecordedSteps, starts: readonly RecordedStart[]): Findings {
-  const [matching] = steps.initialStates(starts);
+function* startFindings(run: RunModel, starts: readonly RecordedStart[]): Findings {
+  const [matching] = recordedStarts(run.system, starts);
   if (matching !== undefined) {
-    const property = propertyOf(steps.violatedAtStart(matching, starts)!);
-    return yield { property, states: 1, state: shown(steps, matching) };
+    const property = propertyOf(run.violatedAtStart(matching, starts)!);
+    return yield { property, states: 1, state: shown(run, matching) };
   }
-  const { variables } = steps.plan.spec.declarations;
-  const observed = steps.observedIn(starts);
+  const { variables } = run.system;
+  const observed = observedIn(run.system, starts);
   const misfits = (state: State): typeof observed =>
     observed.filter(({ column, pattern }) => !matcherOf(pattern)(state[column]!));
   const differencesOf = (state: State): VariableDiff[] =>
     misfits(state).map(({ column, pattern }) =>
       differenceOf(variables[column]!, pattern, state[column]!),
     );
-  const all = steps.initialStates([]);
+  const all = run.system.initial();
   const best = nearest(all, (state) => misfits(state).length, differencesOf);
   if (best !== undefined)
-    yield { states: all.length, state: shown(steps, best), differences: differencesOf(best) };
+    yield { states: all.length, state: shown(run, best), differences: differencesOf(best) };
 }
 
 /** Without `isDetailed`, finds only the violated property, if there is one. */
-export function explainEvent(steps: RecordedSteps, stuck: Stuck, isDetailed = true): Rejection {
+export function explainEvent(run: RunModel, stuck: Stuck, isDetailed = true): Rejection {
   const { event, lastMatched, states, assertion } = stuck;
   const known = { ...bareRejection(event, lastMatched), states: states.length };
   if (assertion !== undefined) {
@@ -106,68 +110,83 @@ export function explainEvent(steps: RecordedSteps, stuck: Stuck, isDetailed = tr
     return {
       ...known,
       falseGuard: assertion.guard,
-      state: shown(steps, assertion.state),
+      state: shown(run, assertion.state),
       incomplete,
     };
   }
-  return collected(known, new Diagnosis(steps, event).findings(states, isDetailed));
+  return collected(known, new Diagnosis(run, event).findings(states, isDetailed));
 }
 
 class Diagnosis {
-  constructor(
-    private readonly steps: RecordedSteps,
-    private readonly event: ResolvedEvent,
-  ) {}
+  readonly #observed: TraceEvent;
 
-  *findings(states: readonly State[], isDetailed: boolean): Findings {
-    const { steps, event } = this;
-    const hasRequirements = steps.plan.model.required.length > 0;
-    const unsafe = hasRequirements
-      ? ifEvaluable(() => new EventSearch(steps, true).through(event, states)[0])
-      : undefined;
-    if (unsafe?.violated !== undefined)
-      return yield { property: propertyOf(unsafe.violated), state: shown(steps, unsafe.base!) };
-    if (!isDetailed) return;
-    const { part, positions } = new EventSearch(steps).approach(event, states);
-    const call = event.steps[part]!;
-    const action = steps.plan.model.actions.at(call.action);
-    const probed = action && new ProbedAction(steps, action, call);
-    const result = this.#nearestResult(call, positions);
-    let at = result?.at ?? positions[0]!;
-    if (result !== undefined) {
-      const assignments = probed?.assignments(at.state, result.next);
-      yield { differences: this.#differences(at, result.next, assignments) };
-    } else {
-      const found = probed?.falseGuard(positions.map(({ state }) => state));
-      at = positions.find(({ state }) => state === found?.state) ?? at;
-      if (found !== undefined) yield { falseGuard: found.guard };
-    }
-    yield { state: shown(steps, at.state) };
-    yield* this.#alternatives([at, ...positions.filter((each) => each !== at)], call);
+  constructor(
+    private readonly run: RunModel,
+    private readonly event: ResolvedEvent,
+  ) {
+    this.#observed = run.eventOf(event);
   }
 
-  #nearestResult(
-    call: ResolvedCall,
-    positions: readonly Position[],
-  ): { at: Position; next: State } | undefined {
-    const { steps, event } = this;
-    return nearest(
-      positions.flatMap((at) => steps.after(call, at.state).map((next) => ({ at, next }))),
-      ({ at, next }) => steps.misfits(event, at.base ?? at.state, next).length,
+  *findings(states: readonly State[], isDetailed: boolean): Findings {
+    const { run } = this;
+    const { system, rules } = run;
+    const observed = this.#observed;
+    const unchecked = new Stepper(system, { ...rules, keepsUnsafe: true });
+    const unsafe = rules.violatedBy && ifEvaluable(() => unchecked.through(observed, states)[0]);
+    if (unsafe?.violated !== undefined)
+      return yield { property: propertyOf(unsafe.violated), state: shown(run, unsafe.base!) };
+    if (!isDetailed) return;
+    const stepper = new Stepper(system, rules);
+    const positions = stepper.approach(observed, states);
+    const { part } = positions[0]!;
+    const step = observed.steps[part]!;
+    const call = typeof step === 'string' ? undefined : step.call;
+    const patterns = this.#patterns(part);
+    const result = nearest(
+      positions.flatMap((at) => stepper.results(step, at.state).map((next) => ({ at, next }))),
+      ({ at, next }) => this.#misfits(at, next).length,
       ({ at, next }) => this.#differences(at, next),
+    );
+    let at = result?.at ?? positions[0]!;
+    if (result !== undefined) {
+      const assignments = call && system.assignments(at.state, call, result.next);
+      yield { differences: this.#differences(at, result.next, assignments) };
+    } else if (call !== undefined) {
+      const found = system.explain(
+        positions.map(({ state }) => state),
+        call,
+      );
+      at = positions.find(({ state }) => state === found?.state) ?? at;
+      if (found !== undefined) yield { falseGuard: falseGuardOf(call, found, patterns) };
+    }
+    yield { state: shown(run, at.state) };
+    yield* this.#alternatives([at, ...positions.filter((each) => each !== at)], call, patterns);
+  }
+
+  /** The recorded arguments of one of the event's steps, by parameter. */
+  #patterns(part: number): ReadonlyMap<string, Pattern> {
+    const { action, args } = this.event.steps[part]!;
+    const params = this.run.plan.model.actions.at(action)?.params ?? [];
+    return new Map(args.flatMap((each, i) => (each ? [[params[i]!, each] as const] : [])));
+  }
+
+  /** The columns that did not change as recorded. */
+  #misfits({ state, base = state }: Position, next: State): number[] {
+    return this.#observed.changes.flatMap((holds, i) =>
+      holds?.(base[i]!, next[i]!) === false ? i : [],
     );
   }
 
   #differences(
-    { state, base = state }: Position,
+    at: Position,
     next: State,
     assignments: readonly VariableDiff['assignedBy'][] = [],
   ): VariableDiff[] {
-    return this.steps.misfits(this.event, base, next).map((column) => {
-      const variable = this.steps.plan.spec.declarations.variables[column]!;
+    const base = at.base ?? at.state;
+    return this.#misfits(at, next).map((column) => {
       const assignedBy = assignments[column];
       return {
-        ...this.#difference(variable, base[column]!, next[column]!),
+        ...this.#difference(this.run.system.variables[column]!, base[column]!, next[column]!),
         ...(assignedBy && { assignedBy }),
       };
     });
@@ -184,78 +203,59 @@ class Diagnosis {
   }
 
   /** The steps enabled at the first position, and those with the recorded effect that are most like the recorded call. */
-  *#alternatives(positions: readonly Position[], call: ResolvedCall): Findings {
-    const { steps, event } = this;
-    const { plan } = steps;
-    const own = plan.model.actions.at(call.action);
-    const actions = plan.listed().map((each) => (each.name === own?.name ? own : each));
-    const program = steps.compile({ actions });
-    const costOf = distanceFrom(own, call);
-    let fitting: Step[] = [];
+  *#alternatives(
+    positions: readonly Position[],
+    call: Call | undefined,
+    patterns: ReadonlyMap<string, Pattern>,
+  ): Findings {
+    // Counts the recorded arguments and fields that a step lacks. Another action counts as one more.
+    const costOf = ({ action, args }: Transition): number =>
+      [...patterns].reduce(
+        (sum, [param, pattern]) => sum + distance(pattern, args.get(param)),
+        Number(action !== call?.action),
+      );
+    let fitting: Transition[] = [];
     for (const [i, { state, base = state }] of positions.slice(0, positionsMax).entries()) {
-      const found = actions.map((action) => stepsOf(program, action, state));
-      if (i === 0) yield { enabled: found.flatMap((each) => callsOf(each, enabledPerAction)) };
-      const fits = [
-        ...fitting,
-        ...found.flat().filter(({ next }) => steps.fits(event, base, next)),
-      ];
-      const best = cheapest(fits, costOf);
-      fitting = fits.filter((step) => costOf(step) === costOf(best!));
+      const found = this.run.system.transitions(state, call);
+      if (i === 0) {
+        const enabled = [...new Set(found.map(({ action }) => action))].flatMap((name) =>
+          callsOf(
+            found.filter(({ action }) => action === name),
+            enabledPerAction,
+          ),
+        );
+        yield { enabled };
+      }
+      const all = [...fitting, ...found.filter((each) => fits(this.#observed, base, each.state))];
+      const best = cheapest(all, costOf);
+      fitting = all.filter((step) => costOf(step) === costOf(best!));
       yield { fits: callsOf(fitting, fitsMax) };
     }
   }
 }
 
-interface Step {
-  readonly action: RecordableAction;
-  readonly args: readonly (Value | undefined)[];
-  readonly next: State;
+function falseGuardOf(
+  { action }: Call,
+  { conjuncts, argument }: Explanation,
+  patterns: ReadonlyMap<string, Pattern>,
+): FalseGuard {
+  const guard = { action, ...conjuncts[0]! };
+  const { param = '', domain } = argument ?? {};
+  const pattern = patterns.get(param);
+  if (pattern?.kind !== 'entries' || domain === undefined) return guard;
+  const similar = ifEvaluable(() => nearestOf(pattern, elements(domain)));
+  return similar === undefined
+    ? guard
+    : { ...guard, nearest: differenceOf(param, pattern, similar) };
 }
 
-/** Counts the recorded arguments and fields that a step lacks. Another action counts as one more. */
-function distanceFrom(
-  own: RecordableAction | undefined,
-  call: ResolvedCall,
-): (step: Step) => number {
-  return ({ action, args }) =>
-    call.args.reduce(
-      (sum, pattern, i) => {
-        const value = args[action.params.indexOf(own!.params[i]!)];
-        return sum + (pattern === undefined ? 0 : distance(pattern, value));
-      },
-      Number(action !== own),
-    );
-}
-
-function stepsOf(program: ActionProgram, action: RecordableAction, state: State): Step[] {
-  const args: (Value | undefined)[] = [];
-  const filters = action.params.map((_, i): ArgumentFilter => ({
-    ...filterOf(undefined),
-    accepts: (operand) => {
-      args[i] = valueIfAny(operand);
-      return true;
-    },
-  }));
-  const found: Step[] = [];
-  const take = (next: State): void => {
-    if (found.push({ action, args: [...args], next }) === stepsMax) throw new Refused('more steps');
-  };
-  ifEvaluable(() => program.act(action, state, filters, take));
-  return found;
-}
-
-function callsOf(steps: readonly Step[], max: number): NamedCall[] {
-  const calls = distinct(steps, ({ action, args }) => [
-    action.number,
-    ...args.map((each) => each ?? false),
-  ])
+function callsOf(steps: readonly Transition[], max: number): NamedCall[] {
+  const calls = distinct(steps, ({ action, args }) => [string(action), ...args.values()])
     .slice(0, comparedMax)
-    .map(({ action: { name, params }, args }) => {
-      const texts = args.flatMap((value, i) =>
-        value === undefined ? [] : [[params[i]!, textOf(value)] as const],
-      );
-      return { action: name, args: Object.fromEntries(texts) };
-    });
+    .map(({ action, args }) => ({
+      action,
+      args: Object.fromEntries([...args].map(([param, value]) => [param, textOf(value)])),
+    }));
   // The engine enumerates sets in hash order.
   return calls.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)).slice(0, max);
 }

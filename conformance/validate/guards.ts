@@ -11,6 +11,7 @@ import type { SpecSource } from '../spec/sany.ts';
 import { readSources, type TextAt } from '../spec/sourceText.ts';
 import { placeOf, spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { child, type XmlElement } from '../spec/xml.ts';
+import { oneLine } from '../system/explain.ts';
 import type { TlcLocation } from '../tlc/result.ts';
 
 export interface Guard {
@@ -23,16 +24,6 @@ export interface Guard {
 
 /** An action of hundreds of conjuncts would make a module too large to be worth it. */
 const guardsMax = 80;
-const textCharsMax = 200;
-
-/** A piece of a spec for a report: without line comments, on one line, and of limited length. */
-export function oneLine(source: string): string {
-  const text = source
-    .replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1')
-    .replace(/\s+/g, ' ')
-    .trim();
-  return text.length > textCharsMax ? `${text.slice(0, textCharsMax - 1)}…` : text;
-}
 
 export class GuardReader {
   readonly #syntax: SpecSyntax;

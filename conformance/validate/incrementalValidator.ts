@@ -1,19 +1,18 @@
 // Validates one run event by event, in the order given. It keeps only the states that the spec can
 // be in now, so its memory does not grow with the length of the run.
 
-import type { State } from '../engine/actionProgram.ts';
+import { isSame } from '../engine/filters.ts';
 import { LimitReached } from '../engine/refused.ts';
 import type { Limits } from '../engine/turns.ts';
 import { withinLate } from '../engine/value/budget.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
+import { ActionError, FailedAssertion, type State } from '../system/transitionSystem.ts';
 import type { TlcLimits } from './batch.ts';
-import { distinct, EventSearch } from './eventSearch.ts';
 import { explainEvent, explainStart, type Stuck } from './explain.ts';
 import { isUndecided } from './judgedInNode.ts';
-import { loadSteps } from './loadSteps.ts';
-import { isSame } from './matching.ts';
-import { ActionError, FailedAssertion, type RecordedSteps } from './recordedSteps.ts';
+import { distinct, Stepper } from './matchTrace.ts';
+import { RunModel } from './runModel.ts';
 import type { Rejection } from './rejection.ts';
 import { constrainsSpec, CoverageCounter } from './traceCoverage.ts';
 import { TracePlan, type ResolvedEvent } from './tracePlan.ts';
@@ -59,7 +58,7 @@ export class IncrementalValidator {
   readonly #limits: TlcLimits & Limits;
   readonly #coverage: CoverageCounter;
   readonly #knownBad = { rejected: 0, total: 0 };
-  #steps!: RecordedSteps;
+  #run!: RunModel;
   #name = '';
   #notes: readonly string[] = [];
   #candidates: readonly Candidate[] = [];
@@ -97,10 +96,10 @@ export class IncrementalValidator {
     this.plan.plan([{ name, constants, starts, events: [], notes: [] }]);
     for (const { values } of starts) this.#observe(values.keys());
     try {
-      const steps = (this.#steps = await loadSteps(this.plan, constants, this.#limits));
-      const states = withinLate(this.#limits, () => steps.starts(starts));
+      const run = (this.#run = await RunModel.load(this.plan, constants, this.#limits));
+      const states = withinLate(this.#limits, () => run.starts(starts));
       this.#candidates = states.map((state) => ({ state, unrecorded: [] }));
-      if (states.length === 0) this.#rejection = explainStart(steps, starts);
+      if (states.length === 0) this.#rejection = explainStart(run, starts);
     } catch (error) {
       this.#giveUp(error);
     }
@@ -124,16 +123,18 @@ export class IncrementalValidator {
   }
 
   #advance(event: ResolvedEvent): void {
-    const search = new EventSearch(this.#steps);
+    const { system, rules, eventOf } = this.#run;
+    const stepper = new Stepper(system, rules);
     const before = this.#candidates;
     const states = before.map(({ state }) => state);
     if (this.#knownBad.total === 0) {
-      this.#knownBad.rejected = Number(search.through(this.plan.spoil(event), states).length === 0);
+      const corrupted = eventOf(this.plan.spoil(event));
+      this.#knownBad.rejected = Number(stepper.through(corrupted, states).length === 0);
       this.#knownBad.total = 1;
     }
     const after = before.flatMap((from) =>
-      search
-        .through(event, [from.state])
+      stepper
+        .through(eventOf(event), [from.state])
         .map(({ base, state }) => this.#successor(from, event, base!, state)),
     );
     if (after.length === 0) return this.#reject(event, states);
@@ -150,7 +151,7 @@ export class IncrementalValidator {
 
   #reject(event: ResolvedEvent, states: readonly State[], assertion?: FailedAssertion): void {
     const lastMatched = this.#lastMatched;
-    this.#rejection = explainEvent(this.#steps, { event, lastMatched, states, assertion });
+    this.#rejection = explainEvent(this.#run, { event, lastMatched, states, assertion });
   }
 
   #successor(from: Candidate, event: ResolvedEvent, base: State, state: State): Candidate {
@@ -179,7 +180,7 @@ export class IncrementalValidator {
     if (this.#candidates.length > 0) return;
     const latest = faults.reduce((a, b) => (b!.matched > a!.matched ? b : a))!;
     this.#matched = latest.matched;
-    this.#rejection = explainEvent(this.#steps, {
+    this.#rejection = explainEvent(this.#run, {
       ...latest,
       event: this.plan.resolve(latest.event.event),
     });

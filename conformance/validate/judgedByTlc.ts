@@ -1,6 +1,7 @@
 // Validates with TLC the runs that the engine could not decide.
 
 import { LimitReached } from '../engine/refused.ts';
+import { ActionError } from '../system/transitionSystem.ts';
 import { limitAdvice } from '../tlc/limitAdvice.ts';
 import type { TlcLimits } from './batch.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from './batchRuns.ts';
 import { diagnose, ownWords } from './diagnose.ts';
 import type { LoadedModel } from './loadModel.ts';
-import { ActionError } from './recordedSteps.ts';
 import { settleOrders } from './settleOrders.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 import { specErrorText, type Judgement } from './verdict.ts';

@@ -9,9 +9,8 @@ import type { TlcLimits } from './batch.ts';
 import { spoiltCopies } from './batchRuns.ts';
 import { explainEvent, explainStart } from './explain.ts';
 import { recordingsOf } from './findOrder.ts';
-import { loadSteps } from './loadSteps.ts';
-import { OrderSearch, type OrderSearchOptions, type SearchResult } from './orderSearch.ts';
-import type { RecordedSteps } from './recordedSteps.ts';
+import { matchTrace, type Interleaving, type MatchResult } from './matchTrace.ts';
+import { RunModel } from './runModel.ts';
 import { fitting, unfitting } from './settleOrders.ts';
 import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
 import type { Judgement } from './verdict.ts';
@@ -50,16 +49,12 @@ async function orUndecided<T>(work: Promise<T>): Promise<T | Error> {
   }
 }
 
-const inGivenOrder = (events: readonly PlannedEvent[]): OrderSearchOptions['recordings'] => [
-  events.map((planned, at) => ({ planned, at })),
-];
-
 export class InNode {
   readonly #o: InNodeOptions;
   readonly #totalMs: number;
   #until = 0;
   /** By the constants of a run. */
-  readonly #steps = new Map<string, Promise<RecordedSteps>>();
+  readonly #runs = new Map<string, Promise<RunModel>>();
   readonly #settled = new Map<PlannedTrace, Judgement>();
   readonly #errors = new Map<PlannedTrace, Error>();
 
@@ -101,27 +96,29 @@ export class InNode {
   async #judged(given: PlannedTrace): Promise<Judgement> {
     const { length } = given.events;
     const stepsMax = this.#o.stepsMax + length;
-    let found = await this.#search(given, { recordings: inGivenOrder(given.events), stepsMax });
+    let found = await this.#match(given, given.events, stepsMax);
     const isStuck = found.matched >= 0 && found.matched < length;
     const recordings = isStuck ? recordingsOf(given) : undefined;
     if (recordings !== undefined) {
-      const lanes = recordings.map((each) => ({
-        events: each.map(({ planned }) => planned.event),
-      }));
-      const other = await this.#search(given, { recordings, causes: causesOf(lanes) });
+      const lanes = recordings.map((each) => each.map(({ at }) => at));
+      const causes = causesOf(
+        lanes.map((each) => ({ events: each.map((i) => given.events[i]!.event) })),
+      );
+      const other = await this.#match(given, given.events, this.#o.stepsMax, { lanes, causes });
       if (other.matched > found.matched) found = other;
     }
-    const { order, matched, states, assertion } = found;
+    const { matched, states, assertion } = found;
+    const order = found.order.map((i) => given.events[i]!);
     if (matched === length) return { ...fitting(given, order), matched, judgedBy: 'engine' };
-    const steps = await this.#stepsFor(given);
+    const run = await this.#runOf(given);
     const stuck = { event: order[matched]!, lastMatched: order[matched - 1], states, assertion };
     const rejection =
       matched < 0
-        ? explainStart(steps, given.trace.starts)
-        : explainEvent(steps, stuck, this.#o.explain);
+        ? explainStart(run, given.trace.starts)
+        : explainEvent(run, stuck, this.#o.explain);
     const ordered = recordings === undefined ? { trace: given } : unfitting(given, order);
     const { variables } = this.#o.plan.spec.declarations;
-    const prefix = this.#o.keepRuns ? matchedPrefix(found, rejection, variables) : [];
+    const prefix = this.#o.keepRuns ? matchedPrefix(found, order, rejection, variables) : [];
     return { ...ordered, matched, rejection, prefix, judgedBy: 'engine' };
   }
 
@@ -133,13 +130,8 @@ export class InNode {
     this.#until = performance.now() + this.#totalMs;
     for (const { of, trace } of spoiltCopies(batch, plan)) {
       const original = batch[of]!;
-      const isRejected = async (events: readonly PlannedEvent[], max: number): Promise<boolean> => {
-        const found = await this.#search(original, {
-          recordings: inGivenOrder(events),
-          stepsMax: max,
-        });
-        return found.matched < events.length;
-      };
+      const isRejected = async (events: readonly PlannedEvent[], max: number): Promise<boolean> =>
+        (await this.#match(original, events, max)).verdict === 'rejected';
       let rejected = await orUndecided(
         isRejected(trace.events, Math.min(stepsMax, spoiltStepsMax)),
       );
@@ -153,27 +145,37 @@ export class InNode {
     return knownBad;
   }
 
-  #stepsFor({ constants, trace }: PlannedTrace): Promise<RecordedSteps> {
+  #runOf({ constants, trace }: PlannedTrace): Promise<RunModel> {
     const key = JSON.stringify(constants);
-    let steps = this.#steps.get(key);
-    if (steps === undefined) {
+    let run = this.#runs.get(key);
+    if (run === undefined) {
       const limits = { ...this.#o.limits, ...this.#limits, timeoutMs: this.#totalMs };
-      this.#steps.set(key, (steps = loadSteps(this.#o.plan, trace.constants, limits)));
+      this.#runs.set(key, (run = RunModel.load(this.#o.plan, trace.constants, limits)));
     }
-    return steps;
+    return run;
   }
 
-  async #search(
+  /** Throws `LimitReached` if the search gives up. */
+  async #match(
     trace: PlannedTrace,
-    o: Pick<OrderSearchOptions, 'recordings' | 'causes'> & { readonly stepsMax?: number },
-  ): Promise<SearchResult> {
-    const { plan, stepsMax } = this.#o;
-    const { silent, silentMax } = plan.rules;
-    const steps = await this.#stepsFor(trace);
-    const search = new OrderSearch(
-      { steps, silentMax: silent.length > 0 ? silentMax : 0, stepsMax, ...o },
-      plan.spec.declarations.variables.length,
-    );
-    return inTurns(search.run(trace.trace.starts), this.#limits);
+    events: readonly PlannedEvent[],
+    stepsMax: number,
+    interleaving?: Interleaving,
+  ): Promise<MatchResult> {
+    const run = await this.#runOf(trace);
+    const converted = { length: events.length, at: (i: number) => run.eventOf(events[i]!) };
+    function* search(): Generator<void, MatchResult> {
+      const starts = run.starts(trace.trace.starts);
+      return yield* matchTrace(run.system, converted, {
+        ...run.rules,
+        starts,
+        stepsMax,
+        interleaving,
+      });
+    }
+    const result = await inTurns(search(), this.#limits);
+    if (result.verdict === 'unknown')
+      throw new LimitReached(`no order was found in ${stepsMax} steps`);
+    return result;
   }
 }

@@ -1,37 +1,17 @@
-// Compares the engine's values with what a recording observed. A recorded value of the wrong type
-// is a mismatch, never an evaluation error.
+// Compares the engine's values with the patterns and partial updates of a recording.
 
+import type { ArgumentFilter } from '../engine/actionSteps.ts';
+import { exactly, isSame, matching, valueIfAny } from '../engine/filters.ts';
 import { fromTla } from '../engine/fromTla.ts';
-import { NoValue, Refused } from '../engine/refused.ts';
-import type { ArgumentFilter } from '../engine/routeSteps.ts';
 import { asFunction, changed, concat, subSequence } from '../engine/value/functions.ts';
-import { asSet, elements, filtered, isIn, union } from '../engine/value/sets.ts';
-import { Composite, emptySet, equal, FcnLike, setOf, type Value } from '../engine/value/value.ts';
+import { elements, filtered, union } from '../engine/value/sets.ts';
+import { Composite, FcnLike, type Value } from '../engine/value/value.ts';
 import type { PartChange } from '../recording/change.ts';
-import type { Pattern } from '../recording/pattern.ts';
+import { patternOf, type Pattern } from '../recording/pattern.ts';
+import type { RecordedChange } from '../recording/recording.ts';
+import type { Comparison } from './matchTrace.ts';
 
 export type Matcher = (value: Value) => boolean;
-
-/** Undefined if the expression has no value. */
-export function valueIfAny<T>(evaluate: () => T): T | undefined {
-  try {
-    return evaluate();
-  } catch (error) {
-    if (error instanceof NoValue) return undefined;
-    throw error;
-  }
-}
-
-export function isSame(value: Value, recorded: Value): boolean {
-  try {
-    return equal(value, recorded);
-  } catch (error) {
-    // If the spec's own value is at fault, such as an infinite set, hashing it throws again.
-    if (value instanceof Composite) value.hashOf();
-    if (error instanceof NoValue || error instanceof Refused) return false;
-    throw error;
-  }
-}
 
 export function entryOf(value: Value, key: Value): Value | undefined {
   if (!(value instanceof FcnLike)) return undefined;
@@ -72,25 +52,20 @@ export function matcherOf(pattern: Pattern): Matcher {
   }
 }
 
-const anyArgument: ArgumentFilter = { narrow: (set) => set, accepts: () => true };
+export const filterOf = (pattern: Pattern): ArgumentFilter =>
+  pattern.kind === 'is' ? exactly(fromTla(pattern.value)) : matching(matcherOf(pattern));
 
-export function filterOf(pattern: Pattern | undefined): ArgumentFilter {
-  if (pattern === undefined) return anyArgument;
-  const matches = matcherOf(pattern);
-  const exact = pattern.kind === 'is' ? fromTla(pattern.value) : undefined;
-  return {
-    narrow: (domain) => {
-      const set = asSet(domain);
-      if (exact === undefined) return setOf(elements(set).filter(matches));
-      // The set may be too large to enumerate.
-      const isMember =
-        valueIfAny(() => isIn(exact, set)) ?? valueIfAny(() => elements(set).some(matches));
-      return isMember ? setOf([exact]) : emptySet;
-    },
-    accepts: (operand, isFinal) => {
-      const value = isFinal ? operand() : valueIfAny(operand);
-      return value === undefined || matches(value);
-    },
+/** Without a recorded change, the variable must keep its value. */
+export function comparisonOf(change: RecordedChange | undefined): Comparison {
+  if (change === undefined) return (old, next) => isSame(next, old);
+  if (change.kind === 'is') {
+    const matches = matcherOf(patternOf(change.value));
+    return (_, next) => matches(next);
+  }
+  const update = updaterOf(change.parts);
+  return (old, next) => {
+    const recorded = update(old);
+    return recorded !== undefined && isSame(next, recorded);
   };
 }
 

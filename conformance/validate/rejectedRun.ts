@@ -1,18 +1,18 @@
 // What the explorer needs to show a rejection: the run's constants and the steps that led to it.
 
+import { ifEvaluable } from '../engine/filters.ts';
 import { parseValue, textOf } from '../engine/tlaValues.ts';
 import { patternOf } from '../recording/pattern.ts';
 import type { Values } from '../recording/recording.ts';
 import type { ModelStep } from '../report/reportPage.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
-import type { SearchResult } from './orderSearch.ts';
+import type { MatchResult } from './matchTrace.ts';
 import type { EventPlace, Rejection } from './rejection.ts';
 import { rejectionLine } from './rejectionText.ts';
-import { argumentTexts } from './tracePlan.ts';
+import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
 import type { Judgement } from './verdict.ts';
 import { updaterOf } from './matching.ts';
-import { ifEvaluable } from './probedAction.ts';
 
 export interface RejectedRun {
   /** Those that the recording sets, as TLA+ text. */
@@ -63,7 +63,8 @@ const callOf = ({ actions, args }: Pick<EventPlace, 'actions' | 'args'>): ModelS
 });
 
 export function matchedPrefix(
-  { order, pathBack }: SearchResult,
+  { pathBack }: MatchResult,
+  order: readonly ResolvedEvent[],
   { state: end }: Rejection,
   variables: readonly string[],
 ): ModelStep[] {
@@ -72,9 +73,9 @@ export function matchedPrefix(
   const steps: ModelStep[] = [];
   let chars = 0;
   let label = '';
-  for (const { state, matched, endsEvent } of path) {
+  for (const { state, matched, part, silent } of path) {
     const texts = state.map((value) => textOf(value));
-    const event = endsEvent ? order[matched - 1]?.event : undefined;
+    const event = part === 0 && silent === 0 ? order[matched - 1]?.event : undefined;
     steps.push({
       ...(event?.actions.length === 1 && callOf({ ...event, args: argumentTexts(event) })),
       state: Object.fromEntries(variables.map((name, i) => [name, texts[i]!])),

@@ -1,6 +1,7 @@
 /** Why a trace was rejected, as data: values are TLA+ text. */
 import type { Requirement } from '../spec/requirements.ts';
 import { placeOf, spanOf } from '../spec/syntax.ts';
+import type { Conjunct, FalseConjunct } from '../system/transitionSystem.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
 
 type State = Readonly<Record<string, string>>;
@@ -10,20 +11,10 @@ export interface NamedCall {
   readonly args: Readonly<Record<string, string>>;
 }
 
-export interface Conjunct {
-  /** The conjunct, as the spec writes it. */
-  readonly text: string;
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-  /** The values of its subexpressions, by their text. */
-  readonly values?: Readonly<Record<string, string>>;
-}
+export type { Conjunct };
 
-export interface FalseGuard extends Conjunct {
+export interface FalseGuard extends FalseConjunct {
   readonly action: string;
-  /** The innermost false conjunct, if the guard is a call or a universal quantifier. */
-  readonly cause?: Conjunct;
   /** If no element of a set matches a recorded argument: how the most similar one differs. */
   readonly nearest?: VariableDiff;
 }

@@ -8,8 +8,6 @@ import { findOrder, recordingsOf, type FoundOrder } from './findOrder.ts';
 import type { LoadedModel } from './loadModel.ts';
 import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
 
-export const stepsMaxDefault = 1_000_000;
-
 interface SettleOptions {
   readonly plan: TracePlan;
   readonly model: LoadedModel;

@@ -22,7 +22,7 @@ import { InNode } from './judgedInNode.ts';
 import { isLasting, loadModel, type LoadedModel } from './loadModel.ts';
 import { readTraces } from './readTraces.ts';
 import type { Rejection } from './rejection.ts';
-import { stepsMaxDefault } from './settleOrders.ts';
+import { stepsMaxDefault } from './matchTrace.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
 import { argumentTexts, TracePlan, type TraceRules } from './tracePlan.ts';
 import { specUsageError, vacuousText, verdictOf, type Judgement } from './verdict.ts';
@@ -185,7 +185,7 @@ export async function validateTraces(
   const rules = rulesFor(bound, model, read.traces);
   const key = cacheKey([
     form,
-    hashRooms('validate', 'recording', 'engine', 'spec'),
+    hashRooms('validate', 'recording', 'system', 'engine', 'spec'),
     model.key,
     JSON.stringify(rules),
     `${o.explain} ${o.keepRuns}`,

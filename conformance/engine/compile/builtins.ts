@@ -178,7 +178,7 @@ function inEachState(c: Compiler, operand: Term, scope: Scope): string {
 }
 
 export const builtins: Readonly<Record<string, Write>> = {
-  // Not TLA+: these call an `ArgumentFilter` of routeSteps.ts.
+  // Not TLA+: these call an `ArgumentFilter` of actionSteps.ts.
   $Narrowed: (c, [filter, set], scope) =>
     `${c.value(filter!, scope)}.narrow(${c.value(set!, scope)})`,
   $Accepts: (c, [filter, operand, isFinal], scope) =>

@@ -1,5 +1,5 @@
-// Instruments the search for steps so that it reports each conjunct that holds or fails, with the
-// values in it. Only the diagnosis of a rejected event compiles actions this way.
+// Instruments the search for steps. `Probes` report each conjunct that holds or fails, with the values
+// in it, and serve explanations. `Guards` report only truth values, and are cheap enough for every step.
 
 import type { Span } from '../../spec/syntax.ts';
 import { builtin, isGivenId } from '../actionSteps.ts';
@@ -149,5 +149,21 @@ export class Probes {
     const values = shown.map((operand) => c.later(() => c.value(operand, scope)));
     const inside = o.inside ? `, () => {\n${code.apart(o.inside).lines}\n}` : '';
     code.add(`if (!${held}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
+  }
+}
+
+export class Guards {
+  /** Indexed by guard number. */
+  readonly spans: Span[] = [];
+  readonly #numbers = new Map<string, number>();
+
+  /** Wraps `js`, the truth value of `term`. An operator that is inlined twice keeps one number per guard. */
+  reporting(c: Compiler, term: Term, js: string, isBranch: boolean): string {
+    const { free, readsState } = c.analysis.needs(term);
+    const isConstant = free.size === 0 && !readsState;
+    if (isConstant || [...free].some(isGivenId)) return js;
+    const key = JSON.stringify(term.span);
+    if (!this.#numbers.has(key)) this.#numbers.set(key, this.spans.push(term.span) - 1);
+    return `onGuard(${this.#numbers.get(key)}, ${js}, ${isBranch})`;
   }
 }

@@ -8,9 +8,8 @@ import { string } from '../value/value.ts';
 import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
-import type { Guards } from './guards.ts';
 import { levelOf, speaksOfNext } from './level.ts';
-import type { Instrumentation } from './probes.ts';
+import type { Guards, Instrumentation } from './probes.ts';
 import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
 

@@ -2,15 +2,14 @@
 
 import { tlcText } from '../../engine/host/tlcText.ts';
 import { decodeLiterals, type PlainLiterals } from '../../engine/literals.ts';
+import type { PartialState, State } from '../../engine/program.ts';
 import { Refused } from '../../engine/refused.ts';
 import { runtime } from '../../engine/runtime.ts';
 import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
 import { string, type Value } from '../../engine/value/value.ts';
 import type { Span } from '../../spec/syntax.ts';
 
-/** Values in the order of the model's variables. */
-export type State = readonly Value[];
-export type PartialState = readonly (Value | undefined)[];
+export type { PartialState, State };
 
 export interface Entry {
   readonly name: string;
@@ -59,6 +58,11 @@ export interface Compiled<Data extends UnitData = UnitData> {
   readonly data: Data;
   readonly order: OrderRules;
   readonly factory: Factory;
+}
+
+export function setStates(functions: Functions, now: State, next: PartialState): void {
+  functions['set']!(now);
+  functions['assign']!(next);
 }
 
 const sortedNumbers = new WeakMap<readonly Value[], readonly Value[]>();

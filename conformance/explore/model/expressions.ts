@@ -1,7 +1,7 @@
 // The expressions that can be watched or searched for, compiled on first use.
 
 import type { Value } from '../../engine/value/value.ts';
-import { instantiate, type Compiled, type State } from './compiled.ts';
+import { instantiate, setStates, type Compiled, type State } from './compiled.ts';
 import type { Model } from './model.ts';
 
 export interface Expression {
@@ -37,7 +37,7 @@ export class Expressions {
       this.#ready.set(name.trim(), {
         isAction,
         value: (previous, state) => {
-          functions['setStates']!(reordered(previous ?? state), reordered(state));
+          setStates(functions, reordered(previous ?? state), reordered(state));
           return functions[entry]!() as Value;
         },
       });

@@ -5,6 +5,7 @@ import { truth } from '../../engine/value/given.ts';
 import { before, type Value } from '../../engine/value/value.ts';
 import {
   instantiate,
+  setStates,
   type Compiled,
   type Entry,
   type Functions,
@@ -60,7 +61,7 @@ export class Model {
   }
 
   value({ entry }: Entry, previous: State | undefined, state: State): Value {
-    this.#functions['setStates']!(previous ?? state, state);
+    setStates(this.#functions, previous ?? state, state);
     return this.#functions[entry]!() as Value;
   }
 
@@ -88,7 +89,7 @@ export class Model {
       return this.#run('init', [], known, (state) =>
         visit({ action: undefined, args: [], picked: [], state }),
       );
-    this.#functions['setTrail']!(trail);
+    this.#functions['setListener']!(trail);
     return this.data.disjuncts
       .filter(({ name }) => actions?.includes(name) ?? true)
       .every(({ name: action, entry }) =>
@@ -99,7 +100,7 @@ export class Model {
   }
 
   #run(entry: string, from: State, known: PartialState, visit: Visitor<State>): boolean {
-    this.#functions['setStates']!(from, known);
+    setStates(this.#functions, from, known);
     this.#functions['listen']!(() => {
       spend(visitCost);
       if (!visit([...this.#next])) throw stopped;

@@ -38,9 +38,9 @@ export class TrailWriter implements Instrumentation {
 
   around(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
     if (!this.actions.has(term)) return this.#part(c, search, [term, scope], then);
-    c.code.add(`trail.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
+    c.code.add(`listener.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
     this.#part(c, search, [term, scope], then);
-    c.code.add('trail.leave();');
+    c.code.add('listener.leave();');
   }
 
   #part(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
@@ -78,10 +78,10 @@ export class TrailWriter implements Instrumentation {
       c.code.add(held);
       for (const param of params) {
         const value = c.value(parameter(param, span), inner);
-        c.code.add(`trail.pick(${c.literal(string(param.name))}, ${value});`);
+        c.code.add(`listener.pick(${c.literal(string(param.name))}, ${value});`);
       }
       body(inner);
-      c.code.add(`trail.unpick(${params.length});`);
+      c.code.add(`listener.unpick(${params.length});`);
     };
     eachAmong(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
   }
@@ -89,7 +89,7 @@ export class TrailWriter implements Instrumentation {
   /** Reports that a conjunct is reached, and returns the statement that reports its success. */
   #attempt(c: Compiler, span: Span): string {
     const number = this.conjuncts.push(plainSpan(span)) - 1;
-    c.code.add(`trail.reach(${number});`);
-    return `trail.pass(${number});`;
+    c.code.add(`listener.reach(${number});`);
+    return `listener.pass(${number});`;
   }
 }

@@ -78,13 +78,8 @@ class UnitWriter {
 
   finish(expressions: readonly ExpressionEntry[]): Source<UnitData> {
     const { c } = this.writer;
-    const assignments = this.#variables.map((_, i) => `n${i} = after[${i}];`).join(' ');
-    c.code.outside(`function setStates(now, after) { set(now); ${assignments} }`);
-    c.code.outside('var trail; function setTrail(to) { trail = to; }');
     return {
-      code: factoryText(
-        this.writer.text(runtimeNames, ['setStates', 'setTrail', ...this.exported]),
-      ),
+      code: factoryText(this.writer.text(runtimeNames, this.exported)),
       data: { ...encodeLiterals(c), variables: this.#variables, expressions },
     };
   }
@@ -118,10 +113,14 @@ function writeDisjuncts(
   named: ModelParts['disjuncts'],
 ): Pick<ModelData, 'disjuncts' | 'conjuncts' | 'pickedFrom' | 'parameterNames'> {
   const terms = named?.map(({ leaf }) => reader.term(leaf.expression)) ?? [withinInstances(next)];
-  const own = terms.map((term) => ({ given: [], term }));
-  const leaves = named?.map(({ leaf }, i) => ({ leaf, given: [], instead: own[i]! }));
+  const steps = terms.map((term, i) => {
+    if (named === undefined) return { given: [], term };
+    // The trail recognizes an action by the identity of its term.
+    const routes = [{ ...named[i]!.leaf, instead: () => term }];
+    return actionSteps(reader, { name: named[i]!.action, params: [], routes }, i);
+  });
   const trail = new TrailWriter(new Set(terms));
-  const entries = writer.actions(leaves ? actionSteps(reader, leaves) : own, undefined, trail);
+  const entries = writer.actions(steps, undefined, trail);
   exported.push(...entries);
   return {
     disjuncts: terms.map((term, i) => ({

@@ -1,38 +1,33 @@
 /** Compiles a spec so that each action of Next can be run with any subset of its arguments. */
-import { builtin, type NamedLeaf } from '../../engine/actionSteps.ts';
-import { loadProgram } from '../../engine/loadProgram.ts';
-import type { Program } from '../../engine/program.ts';
+import { builtin, leafRoute, type Action, type ActionRoute } from '../../engine/actionSteps.ts';
 import { TermReader, type Term } from '../../engine/term.ts';
-import { formatCfg, parseCfg, type Cfg } from '../../spec/cfg.ts';
+import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
 import { checkConstants, declarationsOf, leavesOf } from '../../spec/declarations.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { nameOf, type Leaf } from '../../spec/nextLeaves.ts';
 import { furtherRestriction } from '../../spec/requirements.ts';
 import type { SpecSource } from '../../spec/sany.ts';
-import { readSources, type TextAt } from '../../spec/sourceText.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
+import { EngineSystem } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
 import { unchangedBy } from './readOnly.ts';
 
-/** One occurrence of an action in Next. */
-export interface Occurrence {
-  /** For `Program.act`. */
-  readonly number: number;
-  /** Runs only the quantifiers around the action. Undefined if their sets depend on the state. */
-  readonly domainProbe: number | undefined;
-  /** By parameter: whether Next computes the argument from the state. */
-  readonly isComputed: readonly boolean[];
-  readonly isReadOnly: boolean;
+export interface CompiledSpec extends Signature {
+  /** Has each action of Next, and one for each `Range`. */
+  readonly system: EngineSystem;
+  readonly readOnly: ReadonlySet<string>;
+  /** By action: one entry for each occurrence in Next, undefined if its sets depend on the state. */
+  readonly ranges: ReadonlyMap<string, readonly (Range | undefined)[]>;
+  readonly cfg: Cfg;
 }
 
-export interface CompiledSpec extends Signature {
-  readonly program: Program;
-  readonly occurrences: ReadonlyMap<string, readonly Occurrence[]>;
-  readonly cfg: Cfg;
-  readonly text: TextAt;
+/** An action that is enabled if the quantifiers around an occurrence offer its arguments. */
+interface Range extends Action {
+  /** The parameters that Next computes from the state, which are therefore not tested. */
+  readonly computed: readonly string[];
 }
 
 /** `wanted` selects the operators to treat as actions, even if they only group other actions. */
@@ -40,7 +35,8 @@ export async function compileSpec(
   source: SpecSource & { readonly cfg: string },
   wanted: (operators: readonly string[]) => readonly string[],
 ): Promise<CompiledSpec> {
-  const cfg = parseCfg(cfgText(source.cfg), source.cfg);
+  const text = cfgText(source.cfg);
+  const cfg = parseCfg(text, source.cfg);
   const syntax = await loadSyntax(source, await contentKey(source));
   const declarations = declarationsOf(syntax);
   checkConstants(declarations, cfg);
@@ -69,51 +65,43 @@ export async function compileSpec(
   const variables = syntax.visible.filter(({ kind }) => kind === 'variable');
   const reader = new TermReader(syntax);
   const overridden = cfg.constants.map(({ name }) => name);
-  const leaves: NamedLeaf[] = [];
-  const occurrences = new Map(found.map((leaf): [string, Occurrence[]] => [nameOf(leaf), []]));
-  const actions = new Map(found.map((leaf) => [nameOf(leaf), syntax.parameters(leaf.operator!)]));
-  for (const leaf of found) {
-    const given = [...syntax.parameters(leaf.operator!).keys()];
-    const probe = domainProbe(syntax, leaf, given);
-    const unchanged = unchangedBy(reader.term(leaf.expression), overridden);
-    occurrences.get(nameOf(leaf))!.push({
-      number: leaves.push({ leaf, given }) - 1,
-      domainProbe: probe && leaves.push(probe) - 1,
-      isComputed: syntax.operands(leaf.expression).map((each) => levelOf(each) > 0),
-      isReadOnly: variables.every(({ id }) => unchanged.includes(id)),
-    });
-  }
-  // The rest of the cfg concerns model checking, not which steps are possible.
-  const {
-    symmetry: _symmetry,
-    view: _view,
-    alias: _alias,
-    postcondition: _postcondition,
-    ...kept
-  } = cfg;
-  const stepsOnly = {
-    ...kept,
-    invariants: [],
-    properties: [],
-    constraints: [],
-    actionConstraints: [],
+  const isReadOnly = ({ expression }: Leaf): boolean => {
+    const unchanged = unchangedBy(reader.term(expression), overridden);
+    return variables.every(({ id }) => unchanged.includes(id));
   };
-  const program = await loadProgram({
-    ...source,
-    cfgText: formatCfg(stepsOnly),
-    leaves,
-    reportsGuards: true,
-  });
-  const text = await readSources({ ...source, names: syntax.modules });
-  return { program, occurrences, actions, variables: program.variables, cfg, text };
+  const actions = new Map(found.map((leaf) => [nameOf(leaf), syntax.parameters(leaf.operator!)]));
+  const readOnly = new Set<string>();
+  const ranges = new Map<string, (Range | undefined)[]>();
+  const expected: Action[] = [];
+  for (const [name, params] of actions) {
+    const own = found.filter((leaf) => nameOf(leaf) === name);
+    if (own.every(isReadOnly)) readOnly.add(name);
+    ranges.set(
+      name,
+      own.map((leaf, i) => rangeOf(syntax, leaf, `${name} range ${i}`, params)),
+    );
+    const routes = own.map((leaf) => leafRoute(syntax, leaf, params));
+    expected.push({ name, params, routes }, ...ranges.get(name)!.flatMap((each) => each ?? []));
+  }
+  const byName = new Map(expected.map((action) => [action.name, action]));
+  const system = await EngineSystem.load(
+    { ...source, cfgText: text },
+    {
+      expected,
+      resolve: ({ action }) => byName.get(action),
+      listed: () => expected.filter(({ name }) => actions.has(name)),
+    },
+  );
+  return { system, readOnly, ranges, actions, variables: system.variables, cfg };
 }
 
 /** The leaf with stuttering in place of its action and of the conjuncts beside it. */
-function domainProbe(
+function rangeOf(
   syntax: SpecSyntax,
   leaf: Leaf,
-  given: readonly number[],
-): NamedLeaf | undefined {
+  name: string,
+  params: readonly string[],
+): Range | undefined {
   const path = leaf.path.filter((each) => each.kind !== 'beside');
   const isConstant = path.every(({ kind, expression }) =>
     kind === 'exists'
@@ -122,9 +110,11 @@ function domainProbe(
   );
   if (!isConstant) return undefined;
   const span = spanOf(leaf.expression);
-  const variables = syntax.visible.flatMap(({ kind, id, name }): Term[] =>
-    kind === 'variable' ? [{ kind, id, name, args: [], span }] : [],
+  const variables = syntax.visible.flatMap(({ kind, id, name: variable }): Term[] =>
+    kind === 'variable' ? [{ kind, id, name: variable, args: [], span }] : [],
   );
-  const term = builtin('UNCHANGED', [builtin('$Tuple', variables, span)], span);
-  return { leaf: { ...leaf, path }, given, instead: { given: [], term } };
+  const instead = (): Term => builtin('UNCHANGED', [builtin('$Tuple', variables, span)], span);
+  const route: ActionRoute = { ...leafRoute(syntax, { ...leaf, path }, params), instead };
+  const computed = params.filter((_, i) => levelOf(syntax.operands(leaf.expression)[i]!) > 0);
+  return { name, params, routes: [route], computed };
 }

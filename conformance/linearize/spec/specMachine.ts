@@ -2,6 +2,8 @@
  * Makes a nondeterministic spec deterministic by the subset construction: the model's state is the
  * set of spec states that the operations so far may have led to, closed under the silent actions.
  */
+import { exactly, ifEvaluable } from '../../engine/filters.ts';
+import { LimitReached } from '../../engine/refused.ts';
 import { textOf } from '../../engine/tlaValues.ts';
 import { spend } from '../../engine/value/budget.ts';
 import { apply } from '../../engine/value/functions.ts';
@@ -9,12 +11,20 @@ import { SetLike, type Value } from '../../engine/value/value.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import { sameValue, showValue } from '../../history/interner.ts';
 import { HistoryError, type Operation } from '../../history/operation.ts';
+import { SpecError } from '../../spec/specError.ts';
+import { placeOf } from '../../spec/syntax.ts';
+import type { Call as SystemCall, State } from '../../system/transitionSystem.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { CompiledSpec } from './compiledSpec.ts';
 import type { Mapping } from './mapping.ts';
 import { argumentText, isField, select, type Call, type Rule } from './rules.ts';
-import { SpecSteps, statesMax, tooManyStates, type Arguments, type State } from './specSteps.ts';
 import type { SpecValues } from './specValues.ts';
+
+/** Undefined leaves an argument to the quantifiers of Next. */
+type Arguments = readonly (Value | undefined)[];
+
+/** The most states that one order of operations may lead to. */
+const statesMax = 100_000;
 
 export class StateSet {
   constructor(
@@ -54,13 +64,21 @@ interface MachineOptions {
 export class SpecMachine {
   readonly initial: StateSet;
   readonly #options: MachineOptions;
-  readonly #steps: SpecSteps;
   readonly #ids = new ValueIds(new ValueTable());
 
   constructor(options: MachineOptions) {
     this.#options = options;
-    this.#steps = new SpecSteps(options.spec);
-    this.initial = this.#closure(this.#steps.initial());
+    const { system } = options.spec;
+    system.statesMax = statesMax;
+    const broken = system.program.assumptions.find(({ holds }) => !holds());
+    if (broken !== undefined) {
+      const next = 'Correct the constants in the cfg.';
+      throw new SpecError('config', 'this assumption is false', next, placeOf(broken.span));
+    }
+    this.initial = this.#closure(system.initial());
+    if (this.initial.states.length > 0) return;
+    const next = 'Correct Init or the constants in the cfg.';
+    throw new SpecError('config', 'the spec has no initial state', next);
   }
 
   step({ states }: StateSet, operation: Operation): StateSet | undefined {
@@ -79,10 +97,10 @@ export class SpecMachine {
   }
 
   isReadOnly(operation: Operation): boolean {
-    const { occurrences } = this.#options.spec;
+    const { readOnly } = this.#options.spec;
     // All rules count: the explanation drops a read-only operation to see whether its result is at fault.
     return (this.#options.rules.get(operation.op) ?? []).every(({ calls }) =>
-      calls.every(({ action }) => occurrences.get(action)!.every(({ isReadOnly }) => isReadOnly)),
+      calls.every(({ action }) => readOnly.has(action)),
     );
   }
 
@@ -93,13 +111,7 @@ export class SpecMachine {
   checkRequest(operation: Operation): void {
     const request: Operation = { ...operation, status: 'info' };
     const excluded = this.#rulesFor(request).map(({ calls }) =>
-      calls.find((call) =>
-        this.#steps.isOutOfRange(
-          this.initial.states[0]!,
-          call.action,
-          this.#arguments(call, request),
-        ),
-      ),
+      calls.find((call) => this.#isOutOfRange(call.action, this.#arguments(call, request))),
     );
     const [call] = excluded;
     if (call === undefined || excluded.includes(undefined)) return;
@@ -107,6 +119,27 @@ export class SpecMachine {
     throw new HistoryError(
       `${text} is outside the sets that Next quantifies over; enlarge the constants in the cfg`,
     );
+  }
+
+  /** True if the quantifiers of Next exclude these arguments in every state. */
+  #isOutOfRange(action: string, args: Arguments): boolean {
+    const { system, ranges } = this.#options.spec;
+    const given = [...this.#callOf(action, args).args];
+    return ranges.get(action)!.every((range) => {
+      if (range === undefined) return false;
+      const tested = new Map(given.filter(([param]) => !range.computed.includes(param)));
+      const call = { action: range.name, args: tested };
+      // An open argument may range over an infinite set.
+      return ifEvaluable(() => system.isEnabled(this.initial.states[0]!, call)) === false;
+    });
+  }
+
+  #callOf(action: string, args: Arguments): SystemCall {
+    const params = this.#options.spec.actions.get(action)!;
+    const filters = args.flatMap((arg, i) =>
+      arg === undefined ? [] : [[params[i]!, exactly(arg)] as const],
+    );
+    return { action, args: new Map(filters) };
   }
 
   /** Explains why `step` returns undefined. */
@@ -123,17 +156,17 @@ export class SpecMachine {
       if (lacksResultPart(call, operation))
         return `the result lacks a part that ${call.action} takes`;
       const before = this.#closure(states).states;
-      const guards = this.#steps.falseGuards(
-        () => void (states = this.#take(before, call, operation)),
-      );
+      states = this.#take(before, call, operation);
       if (states.length > 0) continue;
-      const called = callText(call.action, this.#arguments(call, operation));
-      if (guards.length === 0) return `Next offers no step ${called}`;
-      const texts = guards.slice(0, shownMax).map((span) => {
-        const text = shorten(this.#options.spec.text(span).trim().replace(/\s+/g, ' '));
-        return `${text} (${span.module}.tla:${span.line})`;
+      const args = this.#arguments(call, operation);
+      const why = this.#options.spec.system.explain(before, this.#callOf(call.action, args));
+      const called = callText(call.action, args);
+      if (why === undefined || why.argument !== undefined) return `Next offers no step ${called}`;
+      const texts = why.conjuncts.map((each) => {
+        const { text, file, line } = each.cause ?? each;
+        return `${shorten(text)} (${file}:${line})`;
       });
-      return `${called} requires ${texts.join(' or ')}`;
+      return `${called} requires ${[...new Set(texts)].slice(0, shownMax).join(' or ')}`;
     }
     const results = [
       ...new Set(states.map((state) => shortText(this.#resultIn(state, rule, operation)!))),
@@ -150,10 +183,10 @@ export class SpecMachine {
 
   #take(states: readonly State[], call: Call, operation: Operation): readonly State[] {
     if (lacksResultPart(call, operation)) return [];
-    const args = this.#arguments(call, operation);
+    const called = this.#callOf(call.action, this.#arguments(call, operation));
     const next = new Map<string, State>();
     for (const state of states)
-      this.#addAll(next, this.#steps.successors(state, call.action, args));
+      this.#addAll(next, this.#options.spec.system.successors(state, called));
     return [...next.values()];
   }
 
@@ -189,11 +222,9 @@ export class SpecMachine {
     const { spec, silent } = this.#options;
     const all = new Map<string, State>();
     this.#addAll(all, states);
+    const calls = silent.map((action) => this.#callOf(action, []));
     for (const state of all.values()) {
-      for (const action of silent) {
-        const open = spec.actions.get(action)!.map(() => undefined);
-        this.#addAll(all, this.#steps.successors(state, action, open));
-      }
+      for (const call of calls) this.#addAll(all, spec.system.successors(state, call));
     }
     return new StateSet([...all.keys()].sort().join(' '), [...all.values()], spec.variables);
   }
@@ -202,7 +233,10 @@ export class SpecMachine {
     // Lets the engine check its time and memory budget about once per thousand states.
     spend(100 * states.length);
     for (const state of states) set.set(state.map((value) => this.#ids.of(value)).join(), state);
-    if (set.size > statesMax) throw tooManyStates();
+    if (set.size > statesMax)
+      throw new LimitReached(
+        `more than ${statesMax} states are possible at once; bound its nondeterminism and silent actions`,
+      );
   }
 }
 

@@ -1,6 +1,6 @@
 /** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
 import { basename } from 'node:path';
-import { LimitReached, Refused } from '../../engine/refused.ts';
+import { isEndless, LimitReached, NoValue, Refused } from '../../engine/refused.ts';
 import { budgetOf, within, withinLate } from '../../engine/value/budget.ts';
 import { operationsOf, type Columns } from '../../history/columns.ts';
 import type { DerivedModel } from '../../history/linearizeFiles.ts';
@@ -20,7 +20,6 @@ import { compileSpec, type CompiledSpec } from './compiledSpec.ts';
 import { mapOperations, namesMatching, requireAction, type Mapping } from './mapping.ts';
 import { parseRule, usesField, type Rule } from './rules.ts';
 import { SpecMachine, type StateSet } from './specMachine.ts';
-import { isEvaluationError } from './specSteps.ts';
 import { SpecValues } from './specValues.ts';
 
 interface SpecModelOptions extends SpecFlags {
@@ -117,6 +116,9 @@ async function compile(
 
 const actionsIn = (rules: readonly Rule[]): string[] =>
   rules.flatMap(({ calls }) => calls.map(({ action }) => action));
+
+const isEvaluationError = (error: unknown): error is Error =>
+  error instanceof NoValue || error instanceof Refused || isEndless(error);
 
 /** Runs the spec within limits, and turns its failures into errors that cannot become a violation. */
 function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {

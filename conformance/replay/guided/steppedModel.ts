@@ -2,13 +2,15 @@
  * A model that the built-in engine evaluates one state at a time, without a state graph. The steps
  * of a state are exactly the edges that TLC's graph would have there.
  */
+import { type ArgumentFilter, leafRoute } from '../../engine/actionSteps.ts';
+import { exactly } from '../../engine/filters.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
 import type { Program } from '../../engine/program.ts';
 import { isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
-import { hashOf, order, setOf, type Value } from '../../engine/value/value.ts';
+import { hashOf, order, type Value } from '../../engine/value/value.ts';
 import { withPlace } from '../../engine/whereFailed.ts';
 import { type Cfg, formatCfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
@@ -16,7 +18,6 @@ import { leavesOf } from '../../spec/declarations.ts';
 import type { ActionInstance } from '../../spec/instances.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { Span } from '../../spec/syntax.ts';
-import { GuardTrail } from './guardTrail.ts';
 import type { GuidedModel } from './guidedModel.ts';
 
 export type State = readonly Value[];
@@ -66,7 +67,7 @@ export type StepSource = (from: Visit) => Successors;
 interface Label {
   /** The disjuncts of Next that it appears in. */
   readonly disjuncts: readonly number[];
-  readonly given: readonly Value[];
+  readonly given: readonly ArgumentFilter[];
 }
 
 const initialStatesMax = 1_000_000;
@@ -104,15 +105,65 @@ function walkedCfg({ cfgText, prepared: { cfg } }: GuidedModel): string {
 export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel> {
   const { source, bound, prepared } = model;
   const syntax = await loadSyntax(source, await contentKey(source));
-  const leaves = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
-    const names = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
-    return { leaf, given: prepared.spec.disjuncts[i]!.params.map((name) => names.indexOf(name)) };
+  const actions = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
+    const { action: name, params } = prepared.spec.disjuncts[i]!;
+    return { name, params, routes: [leafRoute(syntax, leaf, params)] };
   });
   const cfgText = walkedCfg(model);
-  const program = await loadProgram({ ...source, cfgText, leaves, reportsGuards: true });
+  const program = await loadProgram({ ...source, cfgText, actions, reportsGuards: true });
   const [beyond] = program.behaviour.beyond;
   if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
   return new SteppedModel(program, model);
+}
+
+/** Follows the guards that the engine evaluates for one action, in order to describe the steps that it finds. */
+class GuardTrail {
+  /** Each outcome so far: twice the guard's number, plus 1 if it held. */
+  readonly outcomes = new Set<number>();
+  /** The outcomes that lead to the current point of the evaluation. */
+  readonly #trail: number[] = [];
+  /** By guard: its last position in the trail. */
+  readonly #positions: number[] = [];
+  /** The position of the false guard that was waived, or -1. */
+  #waived = -1;
+
+  /** With `waives`, one false guard per step counts as true. The steps then include those that are nearly enabled. */
+  constructor(private readonly waives: boolean) {}
+
+  /** Identifies the way through the action to the step just found. */
+  get branch(): number {
+    let hash = 0;
+    for (const outcome of this.#trail) hash = mix(outcome, hash);
+    return hash;
+  }
+
+  /** The guard without which the step just found is not enabled, if any. */
+  get waivedGuard(): number | undefined {
+    return this.#waived < 0 ? undefined : this.#trail[this.#waived]! >> 1;
+  }
+
+  beginAction(): void {
+    this.#trail.length = 0;
+    this.#waived = -1;
+  }
+
+  /** Returns the value that the evaluation continues with. */
+  evaluated(guard: number, holds: boolean, isBranch: boolean): boolean {
+    const trail = this.#trail;
+    const position = this.#positions[guard] ?? Infinity;
+    // The same guard again: the search has backtracked to it, for the next element of a set.
+    if (position < trail.length && trail[position]! >> 1 === guard) {
+      trail.length = position;
+      if (this.#waived >= position) this.#waived = -1;
+    }
+    const outcome = 2 * guard + Number(holds);
+    this.#positions[guard] = trail.push(outcome) - 1;
+    if (this.#waived >= 0) return holds;
+    this.outcomes.add(outcome);
+    if (holds || isBranch || !this.waives) return holds;
+    this.#waived = trail.length - 1;
+    return true;
+  }
 }
 
 export class SteppedModel {
@@ -138,7 +189,7 @@ export class SteppedModel {
     this.#calls = [...this.labels, ...run.instances.filter((each) => !isBound(each))].map(
       ({ action, args }) => ({
         disjuncts: spec.disjuncts.flatMap((each, i) => (each.action === action ? [i] : [])),
-        given: args.map((text) => setOf([parseValue(text)])),
+        given: args.map((text) => exactly(parseValue(text))),
       }),
     );
     this.#checksDeadlock = cfg.checkDeadlock !== false;

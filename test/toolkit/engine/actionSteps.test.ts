@@ -1,14 +1,10 @@
 /** Actions asked one by one find what Next finds, whichever way Next names them; and with arguments, those steps alone. */
 import { expect, it } from 'vitest';
+import { leafRoute, type ArgumentFilter } from '../../../conformance/engine/actionSteps.ts';
+import { anyValue, exactly } from '../../../conformance/engine/filters.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import type { Program } from '../../../conformance/engine/program.ts';
-import {
-  emptySet,
-  setOf,
-  show,
-  string,
-  type Value,
-} from '../../../conformance/engine/value/value.ts';
+import { show, string, type Value } from '../../../conformance/engine/value/value.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { leavesOf } from '../../../conformance/spec/declarations.ts';
 import { contentKey } from '../../../conformance/spec/contentKey.ts';
@@ -45,36 +41,37 @@ function found(program: Program, search: (take: () => void) => void): string[] {
 
 async function takenApart(module: string) {
   const syntax = await loadSyntax({ module }, await contentKey({ module }));
-  const leaves = leavesOf(syntax, { module, cfg: parseCfg(cfgText) }).map((leaf) => ({
-    ...{ leaf, given: leaf.operator?.params.map((_, i) => i) ?? [] },
-  }));
-  return { leaves, program: await loadProgram({ module, cfgText, leaves }) };
+  const actions = leavesOf(syntax, { module, cfg: parseCfg(cfgText) }).map((leaf) => {
+    const params = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
+    return { name: nameOf(leaf), params, routes: [leafRoute(syntax, leaf, params)] };
+  });
+  return { actions, program: await loadProgram({ module, cfgText, actions }) };
 }
 
 it.skipIf(!hasJava)('takes Next apart, and finds its steps by their arguments', async () => {
-  const { leaves, program } = await takenApart(await specIn('Desk', desk));
+  const { actions, program } = await takenApart(await specIn('Desk', desk));
   const states = new Map<string, readonly Value[]>();
   const keep = (): void => void states.set(text(program.next), [...program.next]);
   program.init(keep);
   for (const now of states.values()) program.step(now, keep);
   expect(states.size).toBeGreaterThan(50);
   for (const now of states.values()) {
-    const open = leaves.map(({ given }) => given.map(() => emptySet));
-    const one = (i: number, given: readonly Value[]): string[] =>
+    const open = actions.map(({ params }) => params.map(() => anyValue));
+    const one = (i: number, given: readonly ArgumentFilter[]): string[] =>
       found(program, (take) => program.act(i, now, given, take));
     const whole = found(program, (take) => program.step(now, take));
     expect([...new Set(open.flatMap((given, i) => one(i, given)))].sort()).toEqual(whole);
-    for (const [i, { leaf, given }] of leaves.entries()) {
-      if (given.length === 0) continue;
+    for (const [i, { name, params }] of actions.entries()) {
+      if (params.length === 0) continue;
       const who = ['ann', 'bob', 'eve'].map((each) => [
-        setOf([string(each)]),
+        exactly(string(each)),
         ...open[i]!.slice(1),
       ]);
       const [ann, bob, eve] = who.map((args) => one(i, args));
-      expect([...new Set([...ann!, ...bob!])].sort(), nameOf(leaf)).toEqual(one(i, open[i]!));
+      expect([...new Set([...ann!, ...bob!])].sort(), name).toEqual(one(i, open[i]!));
       expect(eve).toEqual([]);
-      if (nameOf(leaf) !== 'Go') continue;
-      const to = [0, 1, 2, 3, 4].flatMap((n) => one(i, [emptySet, setOf([n])]));
+      if (name !== 'Go') continue;
+      const to = [0, 1, 2, 3, 4].flatMap((n) => one(i, [anyValue, exactly(n)]));
       expect([...new Set(to)].sort()).toEqual(one(i, open[i]!));
     }
   }
@@ -86,7 +83,7 @@ it.skipIf(!hasJava)('goes through no set whose element is given', async () => {
     await specIn('Any', `${body}Next == \\E n \\in Nat : Put(n)`),
   );
   const after = (n: Value): string[] =>
-    found(program, (take) => program.act(0, [0], [setOf([n])], take));
+    found(program, (take) => program.act(0, [0], [exactly(n)], take));
   expect([after(7), after(-1)]).toEqual([['7'], []]);
 });
 

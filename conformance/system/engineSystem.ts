@@ -1,0 +1,224 @@
+// A spec as a transition system, evaluated by the engine. Actions are compiled on demand, because a
+// growing log may name another one at any time. The caller sets the limits of time and memory.
+
+import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
+import { anyValue, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
+import type { ModelSource } from '../engine/loadProgram.ts';
+import type { Program } from '../engine/program.ts';
+import { orderRules, readProgram, type ReadProgram } from '../engine/readProgram.ts';
+import {
+  AssertFailed,
+  isEndless,
+  LimitReached,
+  NotComputable,
+  NoValue,
+  Refused,
+} from '../engine/refused.ts';
+import type { Value } from '../engine/value/value.ts';
+import { formatCfg, parseCfg } from '../spec/cfg.ts';
+import { contentKey } from '../spec/contentKey.ts';
+import { loadSyntax } from '../spec/loadSpec.ts';
+import type { RecordableAction, RecordableActions } from '../spec/recordableActions.ts';
+import { readSources, type TextAt } from '../spec/sourceText.ts';
+import { ActionProbe, conjunctAt } from './explain.ts';
+import {
+  ActionError,
+  FailedAssertion,
+  type Call,
+  type Conjunct,
+  type Explanation,
+  type PartialState,
+  type State,
+  type Transition,
+  type TransitionSystem,
+} from './transitionSystem.ts';
+
+/** How a system takes Next apart. */
+export interface ActionTable {
+  /** Undefined if Next has no such action. */
+  resolve(call: Call): Action | undefined;
+  /** The actions that `transitions` reports. */
+  listed(): readonly Action[];
+  /** The actions that will be called, as far as is known. They are compiled together. */
+  readonly expected: Iterable<Action>;
+}
+
+/** The actions that events may name: groups, nested actions, and the names that they bind. */
+export function recordableTable(
+  actions: RecordableActions,
+  expected: ReadonlySet<RecordableAction> = new Set(),
+): ActionTable {
+  return {
+    expected,
+    listed: () => actions.listed(new Set([...expected].map(({ name }) => name))),
+    resolve: ({ action: name, args }) => {
+      const action = actions.named(name);
+      if (action === undefined) return undefined;
+      const spare = [...args.keys()].filter((param) => !action.params.includes(param));
+      const wider = spare.length === 0 ? action : actions.withBoundNames(action);
+      return spare.some((param) => wider.params.includes(param)) ? wider : action;
+    },
+  };
+}
+
+/** Per action, in `transitions`. */
+const transitionsMax = 10_000;
+const stepFound = new Error('a step was found');
+
+type Search = (program: Program, found: () => void) => void;
+
+export class EngineSystem implements TransitionSystem {
+  readonly variables: readonly string[];
+  /** Evaluates Next as a whole, the assumptions and the source's `requirements`. */
+  readonly program: Program;
+  /** `LimitReached` is thrown if one call has more results. */
+  statesMax = Infinity;
+  #compiled: { readonly program: Program; readonly indexes: ReadonlyMap<Action, number> };
+  readonly #probes = new Map<Action, ActionProbe>();
+
+  private constructor(
+    private readonly read: ReadProgram,
+    private readonly table: ActionTable,
+    private readonly text: TextAt,
+  ) {
+    this.program = read.program;
+    this.variables = read.program.variables;
+    this.#compiled = { program: read.program, indexes: new Map() };
+    this.#compile([...table.expected]);
+  }
+
+  /** Throws `Refused` for what the engine does not support. */
+  static async load(source: ModelSource, table: ActionTable): Promise<EngineSystem> {
+    const syntax = await loadSyntax(source, await contentKey(source));
+    // The rest of the cfg concerns model checking, not which steps are possible.
+    const {
+      symmetry: _s,
+      view: _v,
+      alias: _a,
+      postcondition: _p,
+      ...cfg
+    } = parseCfg(source.cfgText);
+    const unchecked = { invariants: [], properties: [], constraints: [], actionConstraints: [] };
+    const cfgText = formatCfg({ ...cfg, ...unchecked });
+    const stringOrder = (await orderRules(source)).words;
+    const read = await readProgram({ ...source, cfgText, stringOrder, actions: [] }, syntax);
+    return new EngineSystem(read, table, await readSources({ ...source, names: syntax.modules }));
+  }
+
+  initial(known: PartialState = []): readonly State[] {
+    return this.#collect(this.program, 'Init', [], (program, found) => program.init(found, known));
+  }
+
+  successors(state: State, call?: Call): readonly State[] {
+    if (call === undefined)
+      return this.#collect(this.program, 'Next', state, (each, found) => each.step(state, found));
+    const search = this.#search(state, call);
+    return search ? this.#collect(this.#compiled.program, call.action, state, search) : [];
+  }
+
+  /** Stops at the first step, so an open argument may range over a large set. */
+  isEnabled(state: State, call: Call): boolean {
+    const search = this.#search(state, call);
+    try {
+      search?.(this.#compiled.program, () => {
+        throw stepFound;
+      });
+      return false;
+    } catch (error) {
+      if (error === stepFound) return true;
+      throw error;
+    }
+  }
+
+  /**
+   * For display: an action is cut short at an evaluation error or after `transitionsMax` steps.
+   * The action of `like` is reported with the parameters that this call uses.
+   */
+  transitions(state: State, like?: Call): readonly Transition[] {
+    const own = like && this.table.resolve(like);
+    const actions = this.table.listed().map((each) => (each.name === own?.name ? own : each));
+    this.#compile(actions);
+    const { program, indexes } = this.#compiled;
+    return actions.flatMap((action) => {
+      const values: (Value | undefined)[] = [];
+      const filters = action.params.map((_, i): ArgumentFilter => ({
+        ...anyValue,
+        accepts: (operand) => {
+          values[i] = valueIfAny(operand);
+          return true;
+        },
+      }));
+      const found: Transition[] = [];
+      const add = (): void => {
+        const args = new Map<string, Value>();
+        for (const [i, value] of values.entries())
+          if (value !== undefined) args.set(action.params[i]!, value);
+        found.push({ action: action.name, args, state: [...program.next] });
+        if (found.length === transitionsMax) throw new Refused('more steps');
+      };
+      ifEvaluable(() => program.act(indexes.get(action)!, state, filters, add));
+      return found;
+    });
+  }
+
+  /** With `next`, explains why the call does not lead to a state with those values. */
+  explain(states: readonly State[], call: Call, next: PartialState = []): Explanation | undefined {
+    return this.#probe(call)?.explain(states, call, next);
+  }
+
+  /** By variable: the conjunct that assigns it in a step of the call. */
+  assignments(now: State, call: Call, next: State): readonly (Conjunct | undefined)[] {
+    const isNext = (found: State): boolean => found.every((value, i) => isSame(value, next[i]!));
+    return this.#probe(call)?.assignments(now, call, isNext) ?? [];
+  }
+
+  #search(state: State, call: Call): Search | undefined {
+    const action = this.table.resolve(call);
+    if (action === undefined) return undefined;
+    if (!this.#compiled.indexes.has(action)) this.#compile([action]);
+    const index = this.#compiled.indexes.get(action)!;
+    const filters = action.params.map((param) => call.args.get(param) ?? anyValue);
+    return (program, found) => program.act(index, state, filters, found);
+  }
+
+  #probe(call: Call): ActionProbe | undefined {
+    const action = this.table.resolve(call);
+    if (action !== undefined && !this.#probes.has(action))
+      this.#probes.set(action, new ActionProbe(this.read, action, this.text));
+    return action && this.#probes.get(action);
+  }
+
+  #compile(needed: readonly Action[]): void {
+    const { indexes } = this.#compiled;
+    if (needed.every((action) => indexes.has(action))) return;
+    const actions = [...new Set([...indexes.keys(), ...this.table.expected, ...needed])];
+    this.#compiled = {
+      program: this.read.withActions({ actions }),
+      indexes: new Map(actions.map((action, i) => [action, i])),
+    };
+  }
+
+  #collect(program: Program, action: string, now: State, search: Search): State[] {
+    const states: State[] = [];
+    try {
+      search(program, () => {
+        if (states.push([...program.next]) > this.statesMax)
+          throw new LimitReached(`${action} leads to more than ${this.statesMax} states`);
+      });
+      return states;
+    } catch (error) {
+      if (!(error instanceof NoValue) && !isEndless(error)) throw error;
+      // Only the slower variant of a program tracks its position.
+      const tracking = program.noting();
+      ifEvaluable(() => search(tracking, () => undefined));
+      const span = tracking.place();
+      const place = span?.line ? `${span.module}.tla:${span.line}:${span.column}: ` : '';
+      // TLC has a deeper stack, so an overflow does not prove that the spec is wrong.
+      if (!(error instanceof NoValue)) throw new NotComputable(`${place}unbounded recursion`);
+      const message = place + error.message;
+      if (action === 'Init') throw new NoValue(message);
+      if (!(error instanceof AssertFailed) || place === '') throw new ActionError(message);
+      throw new FailedAssertion(message, { action, ...conjunctAt(this.text, span!) }, now);
+    }
+  }
+}

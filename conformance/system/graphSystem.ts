@@ -1,0 +1,120 @@
+// A stored state graph as a transition system. Its states are converted only when they are visited.
+
+import { isSame } from '../engine/filters.ts';
+import { fromTla } from '../engine/fromTla.ts';
+import { StateTable } from '../engine/stateTable.ts';
+import { setOf, type Value } from '../engine/value/value.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
+import type { TlaValue } from '../value/value.ts';
+import type {
+  Call,
+  Explanation,
+  PartialState,
+  State,
+  Transition,
+  TransitionSystem,
+} from './transitionSystem.ts';
+
+export interface GraphTransition extends Transition {
+  readonly edge: number;
+}
+
+/** The parameters whose arguments do not pass the call's filters. */
+const mismatches = ({ args }: Pick<Transition, 'args'>, call: Call): string[] =>
+  [...args].flatMap(([name, value]) =>
+    call.args.get(name)?.accepts(() => value, true) === false ? name : [],
+  );
+
+export class GraphSystem implements TransitionSystem {
+  readonly variables: readonly string[];
+  readonly #labels: readonly Omit<Transition, 'state'>[];
+  readonly #values = new Map<number, Value>();
+  /** The states that have been converted, and the node of each. */
+  readonly #table: StateTable;
+  readonly #nodes: number[] = [];
+  readonly #states = new Map<number, State>();
+
+  constructor(
+    readonly graph: StateGraph,
+    readonly parameterNames: ParameterNames,
+  ) {
+    this.variables = graph.variables;
+    this.#table = new StateTable(graph.variables.length);
+    this.#labels = graph.labels.map(({ action, args }) => ({
+      action,
+      args: new Map(
+        args.map((arg, i) => [parameterNames[action]?.[i] ?? String(i), this.valueOf(arg)]),
+      ),
+    }));
+  }
+
+  /** Throws `ValueError` for what is not a TLA+ value. */
+  valueOf(value: TlaValue): Value {
+    return this.#value(this.graph.values.intern(value));
+  }
+
+  stateOf(node: number): State {
+    let state = this.#states.get(node);
+    if (state === undefined) {
+      const width = this.variables.length;
+      const row = this.graph.states.subarray(node * width, (node + 1) * width);
+      this.#states.set(node, (state = Array.from(row, (id) => this.#value(id))));
+      this.#nodes[this.#table.numberOf(state)] = node;
+    }
+    return state;
+  }
+
+  /** Undefined if the graph does not have the state. */
+  nodeOf(state: State): number | undefined {
+    const number = this.#table.numberOf(state);
+    const { nodeCount } = this.graph;
+    if (this.#nodes[number] === undefined && this.#states.size < nodeCount)
+      for (let node = 0; node < nodeCount; node++) this.stateOf(node);
+    return this.#nodes[number];
+  }
+
+  initial(known: PartialState = []): readonly State[] {
+    return Array.from(this.graph.initial, (node) => this.stateOf(node)).filter((state) =>
+      known.every((value, i) => value === undefined || isSame(state[i]!, value)),
+    );
+  }
+
+  successors(state: State, call?: Call): readonly State[] {
+    return this.transitions(state, call).map((transition) => transition.state);
+  }
+
+  transitions(state: State, call?: Call): readonly GraphTransition[] {
+    const { edgeOffset, edgeLabel, edgeTarget } = this.graph;
+    const node = this.nodeOf(state);
+    if (node === undefined) return [];
+    const found: GraphTransition[] = [];
+    for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge++) {
+      const label = this.#labels[edgeLabel[edge]!]!;
+      if (call && (label.action !== call.action || mismatches(label, call).length > 0)) continue;
+      found.push({ ...label, edge, state: this.stateOf(edgeTarget[edge]!) });
+    }
+    return found;
+  }
+
+  /** A graph has no guards, but it shows if the action is enabled for other values of one argument. */
+  explain(states: readonly State[], call: Call): Explanation | undefined {
+    for (const state of states) {
+      const near = this.transitions(state, { ...call, args: new Map() }).filter(
+        (each) => mismatches(each, call).length === 1,
+      );
+      if (near.length === 0) continue;
+      const param = mismatches(near[0]!, call)[0]!;
+      const others = near.filter((each) => mismatches(each, call)[0] === param);
+      const domain = setOf(others.map(({ args }) => args.get(param)!));
+      return { state, conjuncts: [], argument: { param, domain } };
+    }
+    return undefined;
+  }
+
+  #value(id: number): Value {
+    let value = this.#values.get(id);
+    if (value === undefined) this.#values.set(id, (value = fromTla(this.graph.values.value(id))));
+    return value;
+  }
+}

@@ -1,0 +1,75 @@
+// What every check needs from a model: its initial states, the successors of a state, and the reason
+// why a step is not allowed. `GraphSystem` answers from a stored state graph and needs no Java.
+// `EngineSystem` evaluates the spec, and is not limited by the bounds of a model.
+
+import type { ArgumentFilter } from '../engine/actionSteps.ts';
+import type { PartialState, State } from '../engine/program.ts';
+import { NoValue } from '../engine/refused.ts';
+import type { Value } from '../engine/value/value.ts';
+
+export type { PartialState, State };
+
+/** An action, with what is known about its arguments. */
+export interface Call {
+  readonly action: string;
+  /** By parameter. An omitted parameter takes any value, and an unknown name is ignored. */
+  readonly args: ReadonlyMap<string, ArgumentFilter>;
+}
+
+export interface Transition {
+  readonly action: string;
+  /** In the order of the parameters. An argument that has no value is omitted. */
+  readonly args: ReadonlyMap<string, Value>;
+  readonly state: State;
+}
+
+export interface Conjunct {
+  /** The conjunct, as the spec writes it. */
+  readonly text: string;
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+  /** The values of its subexpressions, by their text. */
+  readonly values?: Readonly<Record<string, string>>;
+}
+
+export interface FalseConjunct extends Conjunct {
+  /** The innermost false conjunct, if this one is a call or a universal quantifier. */
+  readonly cause?: Conjunct;
+}
+
+/** Why a call has no step. */
+export interface Explanation {
+  /** The state in which the action comes closest to being enabled. */
+  readonly state: State;
+  /** Where its evaluation fails after getting furthest: several if they tie, none in a graph. */
+  readonly conjuncts: readonly FalseConjunct[];
+  /** Set if an argument is at fault. `domain` is the set from which the action picks it, if any. */
+  readonly argument?: { readonly param: string; readonly domain: Value | undefined };
+}
+
+export interface TransitionSystem {
+  readonly variables: readonly string[];
+  /** The initial states that have the `known` values. */
+  initial(known?: PartialState): readonly State[];
+  /** The states to which a call leads, or any step of Next. A state may repeat. */
+  successors(state: State, call?: Call): readonly State[];
+  /** The steps of a state, with their actions and arguments. */
+  transitions(state: State): readonly Transition[];
+  /** Why a call has no step from any of these states. Undefined if no reason is found. */
+  explain(states: readonly State[], call: Call): Explanation | undefined;
+}
+
+/** An action cannot be evaluated in a state. This is an error in the spec, never a false guard. */
+export class ActionError extends NoValue {}
+
+/** Unlike other evaluation errors, a failed `Assert` rejects a run. */
+export class FailedAssertion extends ActionError {
+  constructor(
+    message: string,
+    readonly guard: Conjunct & { readonly action: string },
+    readonly state: State,
+  ) {
+    super(message);
+  }
+}

@@ -1,0 +1,413 @@
+// Decides whether partly observed events are a behaviour of a transition system. Every entry point that
+// checks a trace uses the step relation of `Stepper`. `matchTrace` searches it depth-first, for traces
+// that are complete, and `Stepper.through` breadth-first, for traces that arrive event by event.
+// A trace is rejected only after every order of its events and every hidden state has been tried.
+
+import { isSame } from '../engine/filters.ts';
+import { StateTable } from '../engine/stateTable.ts';
+import { spend } from '../engine/value/budget.ts';
+import { mix } from '../engine/value/hash.ts';
+import { hashOf, type Value } from '../engine/value/value.ts';
+import type { Cause } from '../recording/causes.ts';
+import type { Requirement } from '../spec/requirements.ts';
+import { FailedAssertion, type Call, type State } from '../system/transitionSystem.ts';
+import { Int32List } from '../value/int32List.ts';
+
+/** `any` is a step of Next or a stuttering step. An optional call is skipped where it is disabled. */
+export type EventStep<C = Call> =
+  'any' | 'stutter' | { readonly call: C; readonly isOptional?: boolean };
+
+/** Tests one variable, from before an event's first step to after its last. */
+export type Comparison = (old: Value, next: Value) => boolean;
+
+export interface TraceEvent<C = Call> {
+  /** At least one. */
+  readonly steps: readonly EventStep<C>[];
+  /** By variable; undefined where it may take any value. */
+  readonly changes: readonly (Comparison | undefined)[];
+}
+
+/** The part of a `TransitionSystem` that matching needs. */
+interface System<C> {
+  readonly variables: readonly string[];
+  successors(state: State, call?: C): readonly State[];
+}
+
+export interface MatchRules<C = Call> {
+  /** Calls that may happen unobserved, at most `silentMax` times for each event. */
+  readonly silent?: readonly C[];
+  readonly silentMax?: number;
+  /** The first requirement that a step, or the state that it leads to, violates. */
+  readonly violatedBy?: (now: State, next: State) => Requirement | undefined;
+  /** A diagnosis continues past violations, to see whether they cause the rejection. */
+  readonly keepsUnsafe?: boolean;
+}
+
+export interface Position {
+  readonly state: State;
+  /** How many steps of the current event have been taken. */
+  readonly part: number;
+  /** The state before the first of them. */
+  readonly base?: State | undefined;
+  /** The number of silent steps since the previous event. */
+  readonly silent: number;
+  /** With `keepsUnsafe`: the first requirement that was violated on the way here. */
+  readonly violated?: Requirement | undefined;
+}
+
+/** Keeps the first of the items whose rows are equal. */
+export function distinct<T>(items: readonly T[], rowOf: (item: T) => State): readonly T[] {
+  if (items.length < 2) return items;
+  const seen = new Map<number, State[]>();
+  return items.filter((item) => {
+    const row = rowOf(item);
+    const hash = row.reduce<number>((sum, value) => mix(hashOf(value), sum), row.length);
+    const alike = seen.get(hash) ?? [];
+    const equalsRow = (other: State): boolean =>
+      other.length === row.length && other.every((value, i) => isSame(value, row[i]!));
+    if (alike.some(equalsRow)) return false;
+    seen.set(hash, [...alike, row]);
+    return true;
+  });
+}
+
+const rowOf = ({ state, base = [], silent, violated }: Position): State => [
+  ...state,
+  ...base,
+  silent,
+  violated !== undefined,
+];
+
+export const fits = ({ changes }: TraceEvent<unknown>, old: State, next: State): boolean =>
+  changes.every((holds, i) => holds === undefined || holds(old[i]!, next[i]!));
+
+export class Stepper<C = Call> {
+  readonly silentMax: number;
+
+  constructor(
+    private readonly system: System<C>,
+    private readonly rules: MatchRules<C>,
+  ) {
+    this.silentMax = rules.silent?.length ? (rules.silentMax ?? 0) : 0;
+  }
+
+  /** Where a step leads, whatever the event observed. */
+  results(step: EventStep<C>, now: State): readonly State[] {
+    if (step === 'stutter') return [now];
+    if (step === 'any') return [...this.system.successors(now), now];
+    const found = this.system.successors(now, step.call);
+    return found.length === 0 && step.isOptional ? [now] : found;
+  }
+
+  /** Takes the event's next step. Its result is compared only after the last one. */
+  take(event: TraceEvent<C>, at: Position): readonly Position[] {
+    const { state, part, base = state } = at;
+    const results = this.results(event.steps[part]!, state);
+    const isLast = part === event.steps.length - 1;
+    const states = isLast ? results.filter((next) => fits(event, base, next)) : results;
+    return this.#moved(at, states, { part: part + 1, base, silent: at.silent });
+  }
+
+  silently(at: Position): readonly Position[] {
+    if (at.silent >= this.silentMax) return [];
+    const states = this.rules.silent!.flatMap((call) => this.system.successors(at.state, call));
+    return this.#moved(at, states, { part: at.part, base: at.base, silent: at.silent + 1 });
+  }
+
+  /** The positions from which the event's last step starts, or an earlier one that is never enabled. */
+  approach(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
+    let positions = this.#withSilent(from.map((state) => ({ state, part: 0, silent: 0 })));
+    for (let part = 1; part < event.steps.length; part++) {
+      const next = positions.flatMap((at) => this.take(event, at));
+      if (next.length === 0) break;
+      positions = this.#withSilent(distinct(next, rowOf));
+    }
+    return positions;
+  }
+
+  /** The ends of all the ways in which the event matches. */
+  through(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
+    return this.approach(event, from).flatMap((at) =>
+      at.part === event.steps.length - 1 ? this.take(event, at) : [],
+    );
+  }
+
+  #moved(from: Position, states: readonly State[], to: Omit<Position, 'state'>): Position[] {
+    const { violatedBy, keepsUnsafe } = this.rules;
+    const { part, base, silent } = to;
+    const positions: Position[] = [];
+    spend(states.length + 1);
+    for (const state of states) {
+      const violated = from.violated ?? violatedBy?.(from.state, state);
+      if (keepsUnsafe || violated === undefined)
+        positions.push({ state, part, base, silent, violated });
+    }
+    return positions;
+  }
+
+  #withSilent(positions: readonly Position[]): readonly Position[] {
+    if (this.silentMax === 0 || positions.length === 0) return positions;
+    const next = positions.flatMap((at) => this.silently(at));
+    return [...positions, ...this.#withSilent(distinct(next, rowOf))];
+  }
+}
+
+/** The processes of a run, whose events may interleave in any order that respects their causes. */
+export interface Interleaving {
+  /** By process: the indexes of its events, in order. */
+  readonly lanes: readonly (readonly number[])[];
+  /** By process and event. */
+  readonly causes: readonly (readonly (readonly Cause[])[])[];
+}
+
+export interface MatchOptions<C = Call> extends MatchRules<C> {
+  /** The states in which the trace may start. */
+  readonly starts: readonly State[];
+  /** Default: the events happened in the given order. */
+  readonly interleaving?: Interleaving | undefined;
+  /** The search gives up after this many steps. */
+  readonly stepsMax?: number;
+  /** Retains the whole path. Otherwise a long search forgets what it cannot return to. */
+  readonly keepsPath?: boolean;
+}
+
+export interface PathState {
+  readonly state: State;
+  readonly matched: number;
+  /** How many steps of the next event have been taken. */
+  readonly part: number;
+  /** The number of silent steps since the last matched event. */
+  readonly silent: number;
+}
+
+export interface MatchResult {
+  /** `unknown` if the search gave up. */
+  readonly verdict: 'accepted' | 'rejected' | 'unknown';
+  /** -1 if there is no state to start in. */
+  readonly matched: number;
+  /** The indexes of all events: those that matched, then the one to blame, then the rest. */
+  readonly order: readonly number[];
+  /** The states after the matched events; all of them if the trace is rejected. */
+  readonly states: readonly State[];
+  /** Set if this ended the search. */
+  readonly assertion?: FailedAssertion;
+  /** Walks back from a state after the matched events, as far as the search remembers. */
+  readonly pathBack: (isEnd?: (state: State) => boolean) => Iterable<PathState>;
+}
+
+/** An array, or a view that converts events on demand, since a run may have millions. */
+export interface Events<C = Call> {
+  readonly length: number;
+  at(index: number): TraceEvent<C> | undefined;
+}
+
+export const stepsMaxDefault = 1_000_000;
+
+/** Yields now and then, so that the caller can enforce its limits and serve other work. */
+export function matchTrace<C>(
+  system: System<C>,
+  events: Events<C>,
+  options: MatchOptions<C>,
+): Generator<void, MatchResult> {
+  return new Search(system, events, options).run();
+}
+
+interface Node extends Position {
+  /** The lane of an event that is partly taken. */
+  readonly lane: number;
+  /** By lane: how many events have matched. */
+  readonly at: readonly number[];
+}
+
+/** The nodes that a search has reached, as rows: the variables, `counters` numbers, and `at`. */
+interface Visited {
+  readonly table: StateTable;
+  readonly parents: Int32List;
+}
+
+interface Furthest {
+  readonly number: number;
+  readonly node: Node;
+  readonly matched: number;
+  readonly states: State[];
+  /** Holds its path, which the search may have dropped while backtracking. */
+  readonly visited: Visited;
+}
+
+const counters = 4;
+/** Beyond this many nodes, a search that has nothing to backtrack to forgets them. */
+const visitedMax = 20_000;
+const stepsPerTurn = 32;
+
+class Search<C> {
+  readonly #stepper: Stepper<C>;
+  readonly #width: number;
+  readonly #lanes: Interleaving['lanes'];
+  #visited: Visited;
+  readonly #bases: StateTable;
+  /** The stack: nodes, and how many of their alternatives have been tried. */
+  readonly #open: { readonly number: number; tried: number }[] = [];
+  readonly #row: Value[] = [];
+  #furthest: Furthest | undefined;
+  /** By lane: the most events that any order has matched. */
+  readonly #most: number[] = [];
+
+  constructor(
+    system: System<C>,
+    private readonly events: Events<C>,
+    private readonly options: MatchOptions<C>,
+  ) {
+    this.#stepper = new Stepper(system, options);
+    this.#width = system.variables.length;
+    this.#lanes = options.interleaving?.lanes ?? [
+      Array.from({ length: events.length }, (_, i) => i),
+    ];
+    this.#visited = this.#nothingVisited();
+    this.#bases = new StateTable(this.#width);
+  }
+
+  *run(): Generator<void, MatchResult> {
+    const { starts, keepsPath, stepsMax = stepsMaxDefault + this.events.length } = this.options;
+    const isOrdered = this.#lanes.length === 1;
+    const at = this.#lanes.map(() => 0);
+    for (const state of starts) this.#reach({ state, part: 0, silent: 0, lane: 0, at }, -1);
+    for (let turn = 0; this.#open.length > 0 && this.events.length > 0; turn++) {
+      if (turn % stepsPerTurn === 0) yield;
+      if (turn > stepsMax) return { ...this.#result(), verdict: 'unknown' };
+      const last = this.#open.at(-1)!;
+      const node = this.#node(last.number);
+      const ready = this.#ready(node);
+      // Each ready lane is an alternative, and silent steps are the last one.
+      const lane = ready[last.tried++];
+      if (last.tried >= ready.length + Math.min(1, this.#stepper.silentMax)) this.#open.pop();
+      let successors: readonly Node[];
+      try {
+        successors = this.#successors(node, lane);
+      } catch (error) {
+        // With several lanes, the order that led here is only a guess.
+        if (!(error instanceof FailedAssertion) || !isOrdered) throw error;
+        return { ...this.#result(), matched: node.at[0]!, states: [node.state], assertion: error };
+      }
+      const isCommitted = isOrdered && this.#open.length === 0;
+      const forgets = isCommitted && !keepsPath && this.#visited.table.size > visitedMax;
+      if (forgets) this.#visited = this.#nothingVisited();
+      for (const next of successors) {
+        this.#reach(next, forgets ? -1 : last.number);
+        if (this.#furthest!.matched === this.events.length) return this.#result();
+      }
+    }
+    return this.#result();
+  }
+
+  /** The lanes whose next event may happen now, in the given order of the events. */
+  #ready({ part, lane, at }: Node): readonly number[] {
+    const causes = this.options.interleaving?.causes;
+    if (part > 0 || causes === undefined) return [lane];
+    const isMet = (cause: Cause): boolean =>
+      cause.some(({ recording, count }) => at[recording]! >= count);
+    const next = (each: number): number => this.#lanes[each]![at[each]!]!;
+    return [...this.#lanes.keys()]
+      .filter((each) => causes[each]![at[each]!]?.every(isMet))
+      .sort((a, b) => next(a) - next(b));
+  }
+
+  /** By the next step of a lane, or by a silent step. */
+  #successors(node: Node, lane: number | undefined): readonly Node[] {
+    if (lane === undefined)
+      return this.#stepper
+        .silently(node)
+        .map((next) => ({ ...next, lane: node.lane, at: node.at }));
+    const event = this.events.at(this.#lanes[lane]![node.at[lane]!]!)!;
+    const positions = this.#stepper.take(event, node);
+    if (node.part + 1 < event.steps.length)
+      return positions.map((next) => ({ ...next, lane, at: node.at }));
+    const at = node.at.with(lane, node.at[lane]! + 1);
+    return positions.map(({ state }) => ({ state, part: 0, silent: 0, lane: 0, at }));
+  }
+
+  #reach(node: Node, parent: number): void {
+    const { state, part, lane, base, silent, at } = node;
+    const baseNumber = base === undefined ? -1 : this.#bases.numberOf(base);
+    const visited = this.#visited;
+    const number = visited.table.add([...state, part, lane, baseNumber, silent, ...at]);
+    if (number < 0) return;
+    visited.parents.push(parent);
+    this.#open.push({ number, tried: 0 });
+    if (part > 0 || silent > 0) return;
+    let matched = 0;
+    for (let each = 0; each < at.length; each++) {
+      matched += at[each]!;
+      this.#most[each] = Math.max(this.#most[each] ?? 0, at[each]!);
+    }
+    const furthest = this.#furthest;
+    if (furthest === undefined || matched > furthest.matched)
+      this.#furthest = { number, node, matched, states: [state], visited };
+    else if (at.every((count, each) => count === furthest.node.at[each]))
+      furthest.states.push(state);
+  }
+
+  #nothingVisited(): Visited {
+    const table = new StateTable(this.#width + counters + this.#lanes.length);
+    return { table, parents: new Int32List() };
+  }
+
+  #node(number: number, { table } = this.#visited): Node {
+    const row = this.#row;
+    table.read(number, row);
+    const [part, lane, baseNumber, silent, ...at] = row.slice(this.#width) as number[];
+    const base = baseNumber! < 0 ? undefined : [];
+    if (base !== undefined) this.#bases.read(baseNumber!, base);
+    return {
+      state: row.slice(0, this.#width),
+      part: part!,
+      base,
+      silent: silent!,
+      lane: lane!,
+      at,
+    };
+  }
+
+  #result(): MatchResult {
+    const { matched = -1, states = [] } = this.#furthest ?? {};
+    const pathBack: MatchResult['pathBack'] = (isEnd) => this.#pathBack(isEnd);
+    const verdict = matched === this.events.length ? 'accepted' : 'rejected';
+    return { verdict, matched, order: this.#order(), states, pathBack };
+  }
+
+  #order(): readonly number[] {
+    const lanes = this.#lanes;
+    // The order of one lane is known, and its path may have been forgotten.
+    if (this.#furthest === undefined || lanes.length === 1) return lanes.flat();
+    const { node } = this.#furthest;
+    const taken: number[] = [];
+    let { at } = node;
+    for (const { at: before } of this.#pathBack()) {
+      const lane = before.findIndex((count, i) => count < at[i]!);
+      if (lane >= 0) taken.push(lanes[lane]![before[lane]!]!);
+      at = before;
+    }
+    // An event that no order passes says more than one that others pass.
+    const ready = this.#ready(node);
+    const lane = ready.find((each) => this.#most[each] === node.at[each]) ?? ready[0];
+    const blamed = lane === undefined ? undefined : lanes[lane]![node.at[lane]!];
+    const rest = lanes
+      .flatMap((indexes, i) => indexes.slice(node.at[i]))
+      .sort((a, b) => Number(b === blamed) - Number(a === blamed) || a - b);
+    return [...taken.reverse(), ...rest];
+  }
+
+  *#pathBack(isEnd: (state: State) => boolean = () => true): Generator<Node & PathState> {
+    if (this.#furthest === undefined) return;
+    const { node: end, visited } = this.#furthest;
+    const { table, parents } = visited;
+    const isFurthest = ({ at, state }: Node): boolean =>
+      at.every((count, lane) => count === end.at[lane]) && isEnd(state);
+    let { number } = this.#furthest;
+    while (number < table.size && !isFurthest(this.#node(number, visited))) number++;
+    if (number === table.size) return;
+    for (; number >= 0; number = parents.items[number]!) {
+      const node = this.#node(number, visited);
+      yield { ...node, matched: node.at.reduce((sum, count) => sum + count, 0) };
+    }
+  }
+}

@@ -1,0 +1,177 @@
+// A spec under the constants of one run, with the rules and requirements that the run is checked against.
+
+import { falseAssumption } from '../engine/assumed.ts';
+import { valueIfAny } from '../engine/filters.ts';
+import { fromTla } from '../engine/fromTla.ts';
+import { inTurns, type Limits } from '../engine/turns.ts';
+import type { Value } from '../engine/value/value.ts';
+import { variableBit } from '../engine/variableBit.ts';
+import { patternOf, type Pattern } from '../recording/pattern.ts';
+import type { RecordedStart, Values } from '../recording/recording.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { formatCfg } from '../spec/cfg.ts';
+import type { Requirement } from '../spec/requirements.ts';
+import { EngineSystem, recordableTable } from '../system/engineSystem.ts';
+import type { PartialState, State, TransitionSystem } from '../system/transitionSystem.ts';
+import { ValueTable } from '../value/table.ts';
+import { modelValue } from '../value/value.ts';
+import type { TlcLimits } from './batch.ts';
+import { comparisonOf, filterOf, matcherOf } from './matching.ts';
+import type { EventStep, MatchRules, TraceEvent } from './matchTrace.ts';
+import { noneName } from './tools.ts';
+import {
+  anyAction,
+  stutter,
+  type ResolvedCall,
+  type ResolvedEvent,
+  type TracePlan,
+} from './tracePlan.ts';
+
+const impossible = { kind: 'is', value: modelValue(noneName) } as const;
+const recentMax = 256;
+
+/** Caches recent results only: a search revisits nearby events, but a run may have millions. */
+function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
+  let recent = new Map<K, V>();
+  return (key) => {
+    let value = recent.get(key);
+    if (value === undefined) {
+      if (recent.size >= recentMax) recent = new Map();
+      recent.set(key, (value = compute(key)));
+    }
+    return value;
+  };
+}
+
+export const observedIn = (
+  { variables }: TransitionSystem,
+  starts: readonly RecordedStart[],
+): readonly { readonly column: number; readonly pattern: Pattern }[] =>
+  starts.flatMap(({ values }) =>
+    [...values].map(([name, value]) => ({
+      column: variables.indexOf(name),
+      pattern: patternOf(value),
+    })),
+  );
+
+/** The states that match the recorded start, whether or not they satisfy the requirements. */
+export function recordedStarts(
+  system: TransitionSystem,
+  starts: readonly RecordedStart[],
+): readonly State[] {
+  const knownIn = (some: readonly RecordedStart[]): PartialState => {
+    const known: (Value | undefined)[] = system.variables.map(() => undefined);
+    for (const { column, pattern } of observedIn(system, some))
+      if (pattern.kind === 'is') known[column] = fromTla(pattern.value);
+    return known;
+  };
+  const snapshot = knownIn(starts.filter(({ isSnapshot }) => isSnapshot));
+  const known = knownIn(starts.filter(({ isSnapshot }) => !isSnapshot));
+  // Init may have no value if a recorded one has the wrong type. It is enumerated then.
+  const states = snapshot.includes(undefined)
+    ? (valueIfAny(() => system.initial(known)) ?? system.initial())
+    : [snapshot as State];
+  return observedIn(system, starts).reduce(
+    (left, { column, pattern }) => {
+      const matches = matcherOf(pattern);
+      return left.filter((state) => matches(state[column]!));
+    },
+    states.map((state) => state.map((value, i) => snapshot[i] ?? value)),
+  );
+}
+
+export class RunModel {
+  readonly rules: MatchRules;
+
+  readonly #stepOf = memoized(({ action: number, args }: ResolvedCall): EventStep => {
+    if (number === stutter) return 'stutter';
+    if (number === anyAction) return 'any';
+    // No action has an empty name, so such a call has no steps.
+    const { name = '', params = [] } = this.plan.model.actions.at(number) ?? {};
+    const filters = args.flatMap((each, i) =>
+      each ? [[params[i]!, filterOf(each)] as const] : [],
+    );
+    const isOptional = this.plan.rules.optional.includes(name);
+    return { call: { action: name, args: new Map(filters) }, isOptional };
+  });
+
+  readonly eventOf = memoized(({ event, steps, columns, isSpoilt }: ResolvedEvent): TraceEvent => ({
+    steps: steps.map(this.#stepOf),
+    changes: this.system.variables.map((name, i) => {
+      if (columns[i] === 'free') return undefined;
+      return comparisonOf(isSpoilt ? impossible : event.changed!.get(name));
+    }),
+  }));
+
+  private constructor(
+    readonly system: EngineSystem,
+    readonly plan: TracePlan,
+  ) {
+    const { silent, silentMax } = plan.rules;
+    this.rules = {
+      silent: silent.map((action) => ({ action, args: new Map() })),
+      silentMax,
+      ...(plan.model.required.length > 0 && {
+        violatedBy: (now, next) => this.#violatedBy(now, next),
+      }),
+    };
+  }
+
+  /** Throws `Refused` for what the engine does not support. */
+  static async load(plan: TracePlan, constants: Values, o: TlcLimits & Limits): Promise<RunModel> {
+    const { cfg, actions, required: requirements } = plan.model;
+    const table = new ValueTable();
+    const ofRun = [...constants].map(([name, value]) => ({
+      name,
+      kind: '=' as const,
+      value: table.format(table.intern(value)),
+    }));
+    const ofCfg = cfg.constants.filter(({ name }) => !constants.has(name));
+    const cfgText = formatCfg({ ...cfg, constants: [...ofCfg, ...ofRun] });
+    const source = { ...o, cfgText, stringOrder: plan.strings.orderWith(constants), requirements };
+    const system = await EngineSystem.load(source, recordableTable(actions, plan.used));
+    const wrong = await inTurns(falseAssumption(system.program), o);
+    if (wrong === undefined) return new RunModel(system, plan);
+    throw new UsageError(
+      'spec',
+      `Assumption ${wrong.module}.tla:${wrong.line} is false`,
+      'Correct the constants in the cfg or in the header of the recording.',
+    );
+  }
+
+  starts(recorded: readonly RecordedStart[]): readonly State[] {
+    return recordedStarts(this.system, recorded).filter(
+      (state) => !this.violatedAtStart(state, recorded),
+    );
+  }
+
+  violatedAtStart(state: State, recorded: readonly RecordedStart[]): Requirement | undefined {
+    const isInitial = !recorded.some(({ isSnapshot }) => isSnapshot);
+    const initial = isInitial ? this.#violated('initial', state, state) : undefined;
+    return initial ?? this.#violated('state', state, state);
+  }
+
+  #violatedBy(now: State, next: State): Requirement | undefined {
+    // An invariant held before the step, so it is evaluated only if one of its variables changed.
+    const changed = next.reduce<number>(
+      (bits, value, i) => (value === now[i] ? bits : bits | variableBit(i)),
+      0,
+    );
+    return this.#violated('step', now, next) ?? this.#violated('state', next, next, changed);
+  }
+
+  #violated(
+    kind: Requirement['kind'],
+    now: State,
+    next: State,
+    changed?: number,
+  ): Requirement | undefined {
+    const { required } = this.plan.model;
+    if (required.length === 0) return undefined;
+    this.system.program.setStep(now, next);
+    return required.find((each, i) => {
+      const { reads, holds } = this.system.program.steps[i]!;
+      return each.kind === kind && (changed === undefined || (reads & changed) !== 0) && !holds();
+    });
+  }
+}
