@@ -1,28 +1,22 @@
 /**
- * What all verbs share: the flags --json, --reporter and --debug, the signals, the exit codes, and
- * where output goes. What must hold: data on stdout and progress on stderr; with --json there is
- * always one object on stdout, also where nothing could be run; Ctrl-C ends what a verb started
- * before it ends the process.
+ * What all subcommands share: --json, --reporter and --debug, signals, exit codes and output.
+ *
+ * Invariants:
+ * - Results go to stdout and progress to stderr.
+ * - With --json, stdout gets exactly one object, even if nothing could be run.
+ * - Ctrl-C stops whatever a subcommand started before the process exits.
  */
+import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
 import type { Outcome } from '../report/outcome.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
+import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
+import type { FlagsOf } from './options.ts';
 
-export interface CommandFlags {
-  readonly json: boolean;
-  readonly debug: boolean;
-  readonly reporter?: readonly Reporter[];
-}
-
-export interface JarHashFlag {
-  /** Of verbs that run TLC: what the jar that they are given must have. */
-  readonly jarSha256?: string;
-}
-
-/** What the body of a verb gets of the world. */
+/** The process, as the body of a subcommand sees it. */
 export interface CommandContext {
-  /** Aborted by the first of the signals that end a program. */
+  /** Aborted by SIGINT, SIGTERM or SIGHUP. */
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -35,24 +29,50 @@ export interface CommandOutcome extends Outcome {
   readonly keepRunning?: () => Promise<void>;
 }
 
-/** The flags that every verb has. */
-export const commandFlags = {
-  json: {
-    kind: 'boolean',
-    brief: 'Print the result as one JSON object (see bisim schema)',
-    default: false,
-  },
-  reporter: {
-    kind: 'parsed',
-    parse: parseReporter,
-    brief:
+const commandFlags = {
+  json: toggle('Print the result as one JSON object (see bisim schema)', false),
+  reporter: repeatable(
+    parsed(
+      parseReporter,
       'Output format: text (default), json, junit, github or html. FORMAT=FILE writes it to' +
-      ' a file. Repeatable',
-    variadic: true,
-    optional: true,
-  },
-  debug: { kind: 'boolean', brief: 'Print stack traces with errors', default: false },
+        ' a file. Repeatable',
+    ),
+  ),
+  debug: toggle('Print stack traces with errors', false),
 } as const;
+
+/** The flags that every subcommand has. */
+export type CommandFlags = FlagsOf<typeof commandFlags>;
+
+export type Subcommand = Command<Cli>;
+
+interface CommandDefinition<Table> {
+  readonly name: string;
+  readonly brief: string;
+  readonly fullDescription: string;
+  readonly positional?: ReturnType<typeof argument | typeof argumentList>;
+  readonly flags: Table;
+  /** Imports the body only when it runs, which keeps help and completion fast. */
+  readonly load: () => Promise<
+    (
+      flags: FlagsOf<Table> & CommandFlags,
+      context: CommandContext,
+      ...positional: [string, ...string[]]
+    ) => Promise<CommandOutcome>
+  >;
+}
+
+export function defineCommand<Table>(definition: CommandDefinition<Table>): Subcommand {
+  const { name, brief, fullDescription, positional, flags, load } = definition;
+  const loader = async () => {
+    const body = await load();
+    return (given: FlagsOf<Table> & CommandFlags, ...rest: [string, ...string[]]) =>
+      runCommand(name, given, (context) => body(given, context, ...rest));
+  };
+  const parameters = { positional, flags: { ...commandFlags, ...flags } };
+  // Stricli derives a table's type from that of its flags, the reverse of `FlagsOf`.
+  return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);
+}
 
 const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -66,17 +86,17 @@ function untilSignal(): { signal: AbortSignal; release: () => void } {
   return { signal: ending.signal, release };
 }
 
-/** Runs one verb and sets the exit code; never throws. */
-export async function runCommand(
+/** Runs one subcommand and sets the exit code. Never throws. */
+async function runCommand(
   verb: string,
-  { json, debug, reporter = [], jarSha256 }: CommandFlags & JarHashFlag,
+  { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
   const { signal, release } = untilSignal();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
   try {
     checkReporters(reporters);
-    // Once for all runs of TLC, in whichever thread.
+    // The environment reaches every run of TLC, in any thread.
     if (jarSha256 !== undefined) {
       const { jarHashVariable } = await import('../tlc/jarHash.ts');
       process.env[jarHashVariable] = jarSha256;
@@ -130,7 +150,7 @@ async function failed(
   error: unknown,
   o: { debug: boolean; reporters: readonly Reporter[]; signal: AbortSignal },
 ): Promise<number> {
-  // Only what failed needs them: a quick verb costs little more than the start of node.
+  // Loaded late, so that a quick subcommand costs little more than starting Node.
   const { taskError } = await import('../model/taskError.ts');
   const { showError } = await import('../report/showError.ts');
   const shown = taskError(verb, error);
@@ -144,7 +164,7 @@ async function failed(
   const report = { schema: 'bisim.error.1', verb, verdict, exitCode, message, next } as const;
   const cases = [{ group: verb, name: verb, verdict: 'error', message, details: text }] as const;
   const spoken = o.reporters.filter(({ kind }) => kind !== 'text');
-  // Text was said on stderr; the other reporters still owe their readers a document.
+  // The text went to stderr. Every other reporter must still write its document.
   const outcome = { exitCode, report, text: '', cases };
   await printOutcome(outcome, spoken, sinks()).catch(() => {});
   return exitCode;

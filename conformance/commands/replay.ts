@@ -1,12 +1,24 @@
 /** `bisim replay BINDING` on the command line. */
-import { buildCommand, type CommandContext } from '@stricli/core';
-import type { ReplayFlags } from './runReplay.ts';
 import type { Shard } from '../replay/shards/shard.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { jarFlags, memoryFlag, plainText, timeoutFlag, wholeNumber } from './tlcFlags.ts';
-import { commandFlags, type CommandFlags } from './command.ts';
-
-type Flags = CommandFlags & ReplayFlags;
+import { defineCommand, type CommandFlags } from './command.ts';
+import {
+  argument,
+  bindingConfig,
+  cache,
+  choice,
+  integer,
+  jarFlags,
+  memoryFlag,
+  parsed,
+  repeatable,
+  seed,
+  text,
+  timeoutFlag,
+  toggle,
+  withDefault,
+  type FlagsOf,
+} from './options.ts';
 
 /** `2/4`: the second of four. */
 export function parseShard(input: string): Shard {
@@ -17,141 +29,95 @@ export function parseShard(input: string): Shard {
   throw new UsageError('shard', `${JSON.stringify(input)} is not a valid shard`, next);
 }
 
-const number = (brief: string, max: number, min = 1) =>
-  ({ kind: 'parsed', parse: wholeNumber(min, max), brief, optional: true }) as const;
+const flags = {
+  config: bindingConfig,
+  exec: text(
+    'Command that starts an adapter in any language, run without a shell. The argument is ' +
+      'then the spec (.tla). --debug shows what the adapter prints',
+  ),
+  mode: choice(
+    ['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
+    'What to run: edges (each transition; default for a pure binding), tours (covering ' +
+      'paths), simulation (random behaviours from TLC), walk (random walks of the graph), ' +
+      'overlap (enabled actions of a running binding, begun together), trace (the --trace ' +
+      'files) or guided (walks of a model too large to enumerate, steered towards what they ' +
+      'have not seen). By default a running binding gets tours, walks and overlaps',
+  ),
+  coverage: withDefault(
+    'edge',
+    choice(
+      ['edge', 'state', 'path'],
+      'What the tours must cover: every edge, every state, or every path of --in-row edges',
+    ),
+  ),
+  inRow: withDefault(
+    '2',
+    integer(2, 6, 'With --coverage path: number of consecutive edges per path, from 2 to 6'),
+  ),
+  trace: repeatable(
+    text('Replay only this trace file (ITF, NDJSON or TLC simulation output). Repeatable'),
+  ),
+  num: integer(1, 1e9, 'Number of behaviours in simulation mode (default: 1000)'),
+  depth: integer(
+    1,
+    1e6,
+    'Maximum steps per simulated behaviour (default: 100) or walk (default: 200)',
+  ),
+  steps: integer(
+    1,
+    1e9,
+    'Total number of steps across all walks (default: 10000; no limit in guided mode)',
+  ),
+  budget: integer(
+    1,
+    1e6,
+    'With --mode guided: seconds to spend on walks (default: 10, or no limit with --steps)',
+  ),
+  seed: withDefault('1', seed('Random seed for tours, simulations and walks')),
+  shard: parsed(
+    parseShard,
+    'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
+  ),
+  parallel: withDefault(
+    '1',
+    integer(
+      1,
+      256,
+      'Number of worker threads, or with --exec adapter processes, that replay in parallel',
+    ),
+  ),
+  offers: toggle(
+    'With a running binding: also call actions that the model disables, and check that ' +
+      'the code refuses them',
+    true,
+  ),
+  save: text('Write failing traces to this directory, for use with --trace'),
+  timeout: timeoutFlag(),
+  memory: memoryFlag(),
+  ...jarFlags,
+  cache,
+} as const;
 
-export const replayCommand = buildCommand<Flags, [string], CommandContext>({
-  docs: {
-    brief: 'Model-based testing: run the model’s transitions against the implementation',
-    fullDescription:
-      'Checks that the code can take every step the model allows, and no others. A pure ' +
-      'binding (functions from state to state) is tested on every edge of the state graph. ' +
-      'A running binding (stateful or asynchronous code) is driven along tours: paths from ' +
-      'an initial state that together cover the graph. Failing traces are shrunk and can be' +
-      ' saved with --save. With --exec, an adapter in any language replaces the binding; ' +
-      'bisim init --language writes one.\n\n' +
-      'Example: bisim replay test/twoPhase.ts --config specs/TwoPhase-3RM.cfg --save failures',
-  },
-  parameters: {
-    positional: {
-      kind: 'tuple',
-      parameters: [
-        {
-          parse: plainText,
-          brief:
-            'File that exports the binding, which maps the spec’s actions to code; with --exec, the spec',
-          placeholder: 'BINDING',
-        },
-      ],
-    },
-    flags: {
-      ...commandFlags,
-      config: {
-        kind: 'parsed',
-        parse: plainText,
-        brief: 'TLC model configuration (.cfg) file (default: the binding’s model)',
-        optional: true,
-      },
-      exec: {
-        kind: 'parsed',
-        parse: plainText,
-        brief:
-          'Command that starts an adapter in any language, run without a shell. The argument is ' +
-          'then the spec (.tla). --debug shows what the adapter prints',
-        optional: true,
-      },
-      mode: {
-        kind: 'enum',
-        values: ['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
-        brief:
-          'What to run: edges (each transition; default for a pure binding), tours (covering ' +
-          'paths), simulation (random behaviours from TLC), walk (random walks of the graph), ' +
-          'overlap (enabled actions of a running binding, begun together), trace (the --trace ' +
-          'files) or guided (walks of a model too large to enumerate, steered towards what they ' +
-          'have not seen). By default a running binding gets tours, walks and overlaps',
-        optional: true,
-      },
-      coverage: {
-        kind: 'enum',
-        values: ['edge', 'state', 'path'],
-        brief:
-          'What the tours must cover: every edge, every state, or every path of --in-row edges',
-        default: 'edge',
-      },
-      inRow: {
-        kind: 'parsed',
-        parse: wholeNumber(2, 6),
-        brief: 'With --coverage path: number of consecutive edges per path, from 2 to 6',
-        default: '2',
-      },
-      trace: {
-        kind: 'parsed',
-        parse: plainText,
-        brief: 'Replay only this trace file (ITF, NDJSON or TLC simulation output). Repeatable',
-        variadic: true,
-        optional: true,
-      },
-      num: number('Number of behaviours in simulation mode (default: 1000)', 1e9),
-      depth: number(
-        'Maximum steps per simulated behaviour (default: 100) or walk (default: 200)',
-        1e6,
-      ),
-      steps: number(
-        'Total number of steps across all walks (default: 10000; no limit in guided mode)',
-        1e9,
-      ),
-      budget: number(
-        'With --mode guided: seconds to spend on walks (default: 10, or no limit with --steps)',
-        1e6,
-      ),
-      seed: {
-        kind: 'parsed',
-        parse: wholeNumber(0, 2 ** 31 - 1),
-        brief: 'Random seed for tours, simulations and walks',
-        default: '1',
-      },
-      shard: {
-        kind: 'parsed',
-        parse: parseShard,
-        brief:
-          'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: ' +
-          'all)',
-        optional: true,
-      },
-      parallel: {
-        kind: 'parsed',
-        parse: wholeNumber(1, 256),
-        brief:
-          'Number of worker threads, or with --exec adapter processes, that replay in parallel',
-        default: '1',
-      },
-      offers: {
-        kind: 'boolean',
-        brief:
-          'With a running binding: also call actions that the model disables, and check that ' +
-          'the code refuses them',
-        default: true,
-      },
-      save: {
-        kind: 'parsed',
-        parse: plainText,
-        brief: 'Write failing traces to this directory, for use with --trace',
-        optional: true,
-      },
-      timeout: timeoutFlag(600),
-      memory: memoryFlag('2048'),
-      ...jarFlags,
-      cache: {
-        kind: 'boolean',
-        brief: 'Reuse cached results while the spec, code and options are unchanged',
-        default: true,
-      },
-    },
-  },
-  loader: async () => {
-    const { runCommand } = await import('./command.ts');
+export type ReplayFlags = FlagsOf<typeof flags> & Partial<CommandFlags>;
+
+export const replayCommand = defineCommand({
+  name: 'replay',
+  brief: 'Model-based testing: run the model’s transitions against the implementation',
+  fullDescription:
+    'Checks that the code can take every step the model allows, and no others. A pure ' +
+    'binding (functions from state to state) is tested on every edge of the state graph. ' +
+    'A running binding (stateful or asynchronous code) is driven along tours: paths from ' +
+    'an initial state that together cover the graph. Failing traces are shrunk and can be' +
+    ' saved with --save. With --exec, an adapter in any language replaces the binding; ' +
+    'bisim init --language writes one.\n\n' +
+    'Example: bisim replay test/twoPhase.ts --config specs/TwoPhase-3RM.cfg --save failures',
+  positional: argument(
+    'BINDING',
+    'File that exports the binding, which maps the spec’s actions to code; with --exec, the spec',
+  ),
+  flags,
+  load: async () => {
     const { runReplay } = await import('./runReplay.ts');
-    return (flags: Flags, path: string) =>
-      runCommand('replay', flags, (context) => runReplay(path, flags, context));
+    return (given, context, path) => runReplay(path, given, context);
   },
 });

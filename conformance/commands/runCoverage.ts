@@ -6,23 +6,10 @@ import { columns, grouped } from '../report/columns.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
-import type { ReplayFlags, CommandEnvironment } from './runReplay.ts';
+import type { CommandEnvironment } from './runReplay.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { type Covered, coverBinding } from '../coverage/coverBinding.ts';
-
-export type CoverageFlags = Pick<
-  ReplayFlags,
-  | 'config'
-  | 'mode'
-  | 'trace'
-  | 'seed'
-  | 'steps'
-  | 'parallel'
-  | 'timeout'
-  | 'memory'
-  | 'jar'
-  | 'cache'
->;
+import type { CoverageFlags } from './coverage.ts';
 
 const guardsShown = 40;
 const neverShown = 40;

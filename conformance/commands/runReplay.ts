@@ -14,31 +14,8 @@ import { byCause } from '../replay/causes.ts';
 import { replayBinding } from '../replay/replayBinding.ts';
 import { replayText } from '../replay/replayText.ts';
 import { shownFailure } from '../replay/shownFailure.ts';
-import type { ReplayMode, Shard, ReplaySettings } from '../replay/shards/shard.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
-
-export interface ReplayFlags {
-  readonly config?: string;
-  readonly exec?: string;
-  readonly debug?: boolean;
-  readonly mode?: ReplayMode;
-  readonly coverage: ReplaySettings['coverage'];
-  readonly inRow: number;
-  readonly trace?: readonly string[];
-  readonly num?: number;
-  readonly depth?: number;
-  readonly steps?: number;
-  readonly budget?: number;
-  readonly seed: number;
-  readonly shard?: Shard;
-  readonly parallel: number;
-  readonly offers: boolean;
-  readonly save?: string;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-  readonly cache: boolean;
-}
+import type { ReplayFlags } from './replay.ts';
 
 export interface CommandEnvironment {
   readonly signal: AbortSignal;

@@ -25,22 +25,7 @@ import {
 } from '../validate/validateTraces.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
 import { rejectedSteps } from '../validate/rejectedRun.ts';
-
-export interface ValidateFlags {
-  readonly config?: string;
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly silent?: readonly string[];
-  readonly skipProperty?: readonly string[];
-  readonly properties?: boolean;
-  readonly merge: boolean;
-  readonly map?: string;
-  readonly follow?: boolean;
-  readonly cache: boolean;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-}
+import type { ValidateFlags } from './validate.ts';
 
 interface Context {
   readonly signal: AbortSignal;

@@ -2,9 +2,7 @@
  * The subcommands, each loaded when it is named: reading the files of all of them costs a cold start
  * some 20 ms of CPU. Help, completion and words that are no subcommand need all of them, in this order.
  */
-import type { Command, CommandContext } from '@stricli/core';
-
-type Subcommand = Command<CommandContext>;
+import type { Subcommand } from './command.ts';
 
 const subcommands: Readonly<Record<string, () => Promise<Subcommand>>> = {
   check: async () => (await import('./check.ts')).checkCommand,

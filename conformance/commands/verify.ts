@@ -1,82 +1,51 @@
 /** `bisim verify` on the command line. */
-import { buildCommand, type CommandContext } from '@stricli/core';
-import { jarFlags, secondOpinionFlags } from './tlcFlags.ts';
 import { delayOptimization } from './v8Tuning.ts';
-import { runCommand, type CommandFlags, commandFlags } from './command.ts';
+import { defineCommand, type CommandFlags } from './command.ts';
+import {
+  cache,
+  choice,
+  jarFlags,
+  projectConfig,
+  secondOpinionFlags,
+  text,
+  toggle,
+  withDefault,
+  type FlagsOf,
+} from './options.ts';
 
-interface Flags extends CommandFlags {
-  readonly cache: boolean;
-  readonly record: boolean;
-  readonly verbose: boolean;
-  readonly tier: 'fast' | 'long';
-  readonly config?: string;
-  readonly only?: string;
-  readonly secondOpinion?: boolean;
-  readonly engineTimeout?: number;
-  readonly jar?: string;
-}
+const flags = {
+  cache,
+  record: toggle(
+    'Save the state graphs of small models to recorded/, so that verify can run without Java',
+    false,
+  ),
+  tier: withDefault(
+    'fast',
+    choice(['fast', 'long'], 'Which models to check: long adds the large models that fast skips'),
+  ),
+  config: projectConfig,
+  only: text(
+    'Check only models and proofs whose name or spec directory contains this text, and their mutants',
+  ),
+  ...secondOpinionFlags,
+  ...jarFlags,
+  verbose: toggle('List every model instead of one row per spec directory', false),
+} as const;
 
-const text = (input: string): string => input;
+export type VerifyFlags = FlagsOf<typeof flags> & CommandFlags;
 
-export const verifyCommand = buildCommand<Flags, [], CommandContext>({
-  docs: {
-    brief: 'Run all checks configured in bisim.config.ts',
-    fullDescription:
-      'Model-checks each configured model with TLC, replays every edge of its state graph ' +
-      'against the code, checks client histories for linearizability, and runs the mutation' +
-      ' tests.\n\n' +
-      'Example: bisim verify --reporter html=report.html --reporter junit=junit.xml',
-  },
-  parameters: {
-    flags: {
-      ...commandFlags,
-      cache: {
-        kind: 'boolean',
-        brief: 'Reuse cached results while the spec, code and options are unchanged',
-        default: true,
-      },
-      record: {
-        kind: 'boolean',
-        brief:
-          'Save the state graphs of small models to recorded/, so that verify can run without ' +
-          'Java',
-        default: false,
-      },
-      tier: {
-        kind: 'enum',
-        values: ['fast', 'long'],
-        brief: 'Which models to check: long adds the large models that fast skips',
-        default: 'fast',
-      },
-      config: {
-        kind: 'parsed',
-        parse: text,
-        brief: 'Project configuration file (default: bisim.config.ts)',
-        optional: true,
-      },
-      only: {
-        kind: 'parsed',
-        parse: text,
-        brief:
-          'Check only models and proofs whose name or spec directory contains this text, and their mutants',
-        optional: true,
-      },
-      ...secondOpinionFlags,
-      ...jarFlags,
-      verbose: {
-        kind: 'boolean',
-        brief: 'List every model instead of one row per spec directory',
-        default: false,
-      },
-    },
-  },
-  loader: async () => {
-    const command = await import('./verify/runVerify.ts');
+export const verifyCommand = defineCommand({
+  name: 'verify',
+  brief: 'Run all checks configured in bisim.config.ts',
+  fullDescription:
+    'Model-checks each configured model with TLC, replays every edge of its state graph ' +
+    'against the code, checks client histories for linearizability, and runs the mutation' +
+    ' tests.\n\n' +
+    'Example: bisim verify --reporter html=report.html --reporter junit=junit.xml',
+  flags,
+  load: async () => {
+    const { runVerify } = await import('./verify/runVerify.ts');
     delayOptimization();
-    return (flags: Flags) =>
-      runCommand('verify', flags, (context) => {
-        const pictures = flags.reporter?.some(({ kind }) => kind === 'html') ?? false;
-        return command.runVerify(flags, { ...context, pictures });
-      });
+    return runVerify;
   },
 });

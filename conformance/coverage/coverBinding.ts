@@ -19,6 +19,7 @@ import {
   type MatchedStep,
   type ValidateOutcome,
 } from '../validate/validateTraces.ts';
+import { defaultLimits } from '../runtime/limits.ts';
 import { GraphFinder } from './onGraph.ts';
 import { reachedOf } from './reached.ts';
 import { RecordingFollower } from './recordingOnGraph.ts';
@@ -109,8 +110,8 @@ async function byFiles(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
 function settingsOf(o: CoverOptions): GraphSettings {
   return {
     jar: o.jar,
-    timeoutMs: o.timeoutMs ?? 600_000,
-    memoryMb: o.memoryMb ?? 2_048,
+    timeoutMs: o.timeoutMs ?? defaultLimits.timeoutMs,
+    memoryMb: o.memoryMb ?? defaultLimits.memoryMb,
     seed: o.seed ?? 1,
     cache: o.cacheFolder,
     signal: o.signal ?? new AbortController().signal,

@@ -26,6 +26,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { prepareModel } from '../spec/graphOf.ts';
 import { cfgText } from '../tlc/cfgText.ts';
+import { defaultLimits } from '../runtime/limits.ts';
 import { applyEdit, diffOf, type Mutant, type MutatedFile, sampled } from './edit.ts';
 import { firstFailure, type OnCode } from './firstFailure.ts';
 import { CodeJudge, codeTarget } from './judge/code.ts';
@@ -54,7 +55,7 @@ interface MutateOptions {
 
 const cacheFormat = 'mutate-6';
 /** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
-const baselineTimeoutMs = 600_000;
+const baselineTimeoutMs = defaultLimits.timeoutMs;
 /** A mutant's state is unbounded if it reaches more than `factor * pairs + spare` pairs. */
 const pairsFactor = 20;
 const pairsSpare = 2_000;

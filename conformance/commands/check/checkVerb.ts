@@ -23,40 +23,8 @@ import { keepCounterexamples } from './keepCounterexamples.ts';
 import { requireHost } from './workerVerb.ts';
 import { runChecks, worst, type Checked } from './runChecks.ts';
 import { originOf } from '../../report/failureOrigin.ts';
-
-export interface CheckFlags {
-  readonly config?: readonly string[];
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly workers?: number | 'auto';
-  readonly simulate?: { readonly num: number; readonly depth: number; readonly seed: number };
-  readonly dfid?: number;
-  readonly liveness?: 'default' | 'final' | 'off';
-  readonly continue: boolean;
-  readonly deadlock?: boolean;
-  /** True: by expression too; false: none. */
-  readonly coverage?: boolean;
-  readonly checkpoint?: number;
-  readonly recover?: string;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-  /** Worker processes of a distributed search; none: they join from elsewhere. */
-  readonly distributed?: number;
-  readonly host?: string;
-  readonly port?: number;
-  readonly allowOverrides: boolean;
-  readonly allowWrites?: boolean;
-  readonly secondOpinion?: boolean;
-  readonly engineTimeout?: number;
-  readonly cache: boolean;
-  /** Check the PlusCal algorithm as it is now. */
-  readonly translate?: boolean;
-  /** And write its translation into the user's file. */
-  readonly writeTranslation?: boolean;
-  /** A folder for counterexamples. */
-  readonly save?: string;
-}
+import type { CheckFlags } from '../check.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 
 export interface CommandEnvironment {
   readonly signal: AbortSignal;
@@ -68,7 +36,7 @@ export interface CommandEnvironment {
 const megabyte = 2 ** 20;
 const memoryMbMin = 512;
 /** A day: no search runs for ever because nobody watched it. */
-const timeoutSecondsDefault = 86_400;
+const timeoutSecondsDefault = defaultLimits.searchTimeoutMs / 1_000;
 
 export async function checkVerb(
   spec: string,

@@ -27,20 +27,11 @@ import { checksProgress } from './checkProgress.ts';
 import { exitCodeOf } from './checkRun.ts';
 import type { CommandEnvironment } from './checkVerb.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
-
-export interface GraphFlags {
-  readonly config?: string;
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly out?: string;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-  readonly cache: boolean;
-}
+import type { GraphFlags } from '../graph.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 
 const megabyte = 2 ** 20;
-const timeoutSecondsDefault = 3_600;
+const timeoutSecondsDefault = defaultLimits.longTimeoutMs / 1_000;
 /** Changes with the form of what is kept. */
 const form = 'graph-2';
 

@@ -29,22 +29,11 @@ import type { CommandEnvironment } from './checkVerb.ts';
 import { outFolder } from '../../check/outFolder.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
-
-export interface SimulateFlags {
-  readonly config?: string;
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly num: number;
-  readonly depth: number;
-  readonly seed: number;
-  readonly out?: string;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-}
+import type { SimulateFlags } from '../simulate.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 
 const megabyte = 2 ** 20;
-const timeoutSecondsDefault = 3_600;
+const timeoutSecondsDefault = defaultLimits.longTimeoutMs / 1_000;
 export async function simulateVerb(
   spec: string,
   flags: SimulateFlags,

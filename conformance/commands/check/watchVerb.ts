@@ -19,7 +19,8 @@ import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { delayOptimization } from '../v8Tuning.ts';
-import { checkVerb, type CheckFlags, type CommandEnvironment } from './checkVerb.ts';
+import { checkVerb, type CommandEnvironment } from './checkVerb.ts';
+import type { CheckFlags } from '../check.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
 
 delayOptimization();

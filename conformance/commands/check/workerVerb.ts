@@ -7,16 +7,10 @@ import type { WorkerReport } from '../../report/schemas/workerReport.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { joinServer, portDefault } from '../../tlc/distributed.ts';
 import { getJar } from '../../tlc/jar.ts';
+import type { WorkerFlags } from '../worker.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 
-export interface WorkerFlags {
-  readonly workers?: number | 'auto';
-  readonly port?: number;
-  readonly timeout?: number;
-  readonly memory?: number;
-  readonly jar?: string;
-}
-
-const secondsDefault = 86_400;
+const secondsDefault = defaultLimits.searchTimeoutMs / 1_000;
 const megabyte = 2 ** 20;
 /** Said over and over while the server is not there yet. */
 const waiting = /unreachable|not ready yet/;

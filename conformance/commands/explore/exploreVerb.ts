@@ -13,21 +13,7 @@ import { showError } from '../../report/showError.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { CommandContext, CommandOutcome } from '../command.ts';
 import { openBrowser } from './openBrowser.ts';
-
-export interface ExploreFlags {
-  readonly json: boolean;
-  readonly debug: boolean;
-  readonly config?: string;
-  readonly exec?: string;
-  readonly watch?: readonly string[];
-  readonly out?: string;
-  readonly port?: number;
-  readonly open: boolean;
-  readonly seed?: number;
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly jar?: string;
-}
+import type { ExploreFlags } from '../explore.ts';
 
 export async function exploreVerb(
   paths: readonly string[],

@@ -9,20 +9,7 @@ import { makeProgress, type Progress, type ProgressSink } from '../../report/pro
 import type { ReportPage } from '../../report/reportPage.ts';
 import { shellWord } from '../../sources/shellWord.ts';
 import { mutateBinding } from '../../mutate/mutateBinding.ts';
-
-export interface MutateFlags {
-  readonly config?: string;
-  readonly spec: boolean;
-  readonly code: boolean;
-  readonly only?: readonly string[];
-  readonly max?: number;
-  readonly seed: number;
-  readonly parallel?: number;
-  readonly timeout: number;
-  readonly memory: number;
-  readonly cache: boolean;
-  readonly jar?: string;
-}
+import type { MutateFlags } from '../mutate.ts';
 
 interface Around {
   readonly signal: AbortSignal;

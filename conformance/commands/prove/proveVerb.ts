@@ -15,30 +15,12 @@ import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { outFolder } from '../../check/outFolder.ts';
-import type { JarHashFlag, CommandContext } from '../command.ts';
+import type { CommandContext } from '../command.ts';
 import { dumpQueries } from './dumpQueries.ts';
 import { proveProgress } from './proveProgress.ts';
 import { originOf } from '../../report/failureOrigin.ts';
-
-export interface ProveFlags extends JarHashFlag {
-  readonly invariant: readonly string[];
-  readonly property?: readonly string[];
-  readonly config?: string;
-  readonly any?: readonly string[];
-  readonly fixed?: readonly string[];
-  readonly finite: boolean;
-  readonly suggest: boolean;
-  readonly uses?: readonly (readonly [goal: string, lemmas: string[]])[];
-  readonly solver?: string;
-  readonly rlimit?: number;
-  readonly workers?: number | 'auto';
-  readonly dump?: string;
-  readonly cache: boolean;
-  readonly timeout?: number;
-  readonly library?: readonly string[];
-  readonly community?: boolean;
-  readonly jar?: string;
-}
+import type { ProveFlags } from '../prove.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 
 function scopeOf({ any, fixed, finite }: ProveFlags): ProofRequest['scope'] {
   if ([any, fixed, finite].filter(Boolean).length > 1) {
@@ -87,7 +69,8 @@ export async function proveVerb(
   });
   if (flags.dump !== undefined) await outFolder(resolve(cwd, flags.dump));
   const jar = flags.jar !== undefined && { jar: { jar: flags.jar } };
-  return withDeadline(context.signal, (flags.timeout ?? 3_600) * 1_000, async (signal) => {
+  const timeoutMs = flags.timeout ? flags.timeout * 1_000 : defaultLimits.longTimeoutMs;
+  return withDeadline(context.signal, timeoutMs, async (signal) => {
     const solver = new Solver(program, signal);
     const progress = proveProgress(context);
     try {

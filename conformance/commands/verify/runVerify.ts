@@ -5,7 +5,6 @@
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
-import type { Reporter } from '../../report/reporters.ts';
 import { showError } from '../../report/showError.ts';
 import { verifyOutcome } from '../../report/verifyOutcome.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
@@ -13,31 +12,10 @@ import type { TaskError } from '../../model/runContext.ts';
 import { taskError } from '../../model/taskError.ts';
 import type { VerifyResult } from '../../verify/verify.ts';
 import { verify } from '../../verify/verify.ts';
+import type { CommandContext } from '../command.ts';
+import type { VerifyFlags } from '../verify.ts';
 
-export interface VerifyFlags {
-  readonly cache: boolean;
-  readonly record: boolean;
-  readonly tier: 'fast' | 'long';
-  readonly verbose: boolean;
-  readonly reporter?: readonly Reporter[];
-  readonly debug: boolean;
-  readonly config?: string;
-  readonly only?: string;
-  readonly secondOpinion?: boolean;
-  readonly engineTimeout?: number;
-  readonly jar?: string;
-}
-
-export interface VerifyContext {
-  readonly signal: AbortSignal;
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly progress: ProgressSink;
-  /** Some reporter shows graphs: they are kept for it. */
-  readonly pictures: boolean;
-}
-
-export async function runVerify(flags: VerifyFlags, context: VerifyContext): Promise<Outcome> {
+export async function runVerify(flags: VerifyFlags, context: CommandContext): Promise<Outcome> {
   try {
     const { report, stacks, pictures } = await run(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
@@ -49,11 +27,12 @@ export async function runVerify(flags: VerifyFlags, context: VerifyContext): Pro
   }
 }
 
-function run(flags: VerifyFlags, context: VerifyContext): Promise<VerifyResult> {
+function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult> {
   const { cache, record, tier, config, only, jar } = flags;
   const { cwd, ...rest } = context;
   return verify({
     ...rest,
+    pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
     record,
     tier,

@@ -17,6 +17,7 @@ import { isEngineError } from '../counterexample/evaluator.ts';
 import { prove, type Proof } from '../prove.ts';
 import type { ProofRequest } from '../request.ts';
 import type { ProofTools } from '../run.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 import type { Candidate } from './learner.ts';
 import { LemmaSearch, NoSuggestion } from './lemmaSearch.ts';
 import { withDefinitions } from './withDefinitions.ts';
@@ -98,7 +99,11 @@ class Rounds {
     const { signal, onSearch } = this.tools;
     onSearch?.('searching for lemmas');
     const start = performance.now();
-    const result = await inTurns(work, { timeoutMs: this.#timeoutMs, memoryMb: 2_048, signal });
+    const result = await inTurns(work, {
+      timeoutMs: this.#timeoutMs,
+      memoryMb: defaultLimits.memoryMb,
+      signal,
+    });
     this.#timeoutMs -= performance.now() - start;
     return result;
   }

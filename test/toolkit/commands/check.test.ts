@@ -11,12 +11,13 @@ import {
   readNdjsonTraces,
 } from '../../../conformance/graph/traces/ndjsonTrace.ts';
 import { decodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
-import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
+import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import {
   requireGraphFormat,
   writeGraphFile,
 } from '../../../conformance/commands/check/graphFile.ts';
-import { parseSimulate, parseWorkers } from '../../../conformance/commands/tlcFlags.ts';
+import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import {
   checkReportSchema,
   type CheckReport,

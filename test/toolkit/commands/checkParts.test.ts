@@ -14,7 +14,7 @@ import {
 } from '../../../conformance/commands/check/checkProgress.ts';
 import { exitCodeOf } from '../../../conformance/commands/check/checkRun.ts';
 import { requireHost } from '../../../conformance/commands/check/workerVerb.ts';
-import { parseSimulate, parseWorkers } from '../../../conformance/commands/tlcFlags.ts';
+import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';
 import { TlcReader } from '../../../conformance/tlc/reading.ts';
 import type { TlcReading } from '../../../conformance/tlc/result.ts';

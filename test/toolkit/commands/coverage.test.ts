@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { GraphFinder } from '../../../conformance/coverage/onGraph.ts';
 import { reachedOf } from '../../../conformance/coverage/reached.ts';
-import { runCoverage, type CoverageFlags } from '../../../conformance/commands/runCoverage.ts';
+import { runCoverage } from '../../../conformance/commands/runCoverage.ts';
+import type { CoverageFlags } from '../../../conformance/commands/coverage.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { parameterNames, votingGraph } from '../replay/voting.ts';

@@ -2,7 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
+import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { compareWithTlc, secondOpinion } from '../../../conformance/check/crossCheck.ts';
 import { asModule, checkWithTlc, seededVerdict } from '../../../conformance/mutate/judge/spec.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';

@@ -2,7 +2,8 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkVerb, type CheckFlags } from '../../../conformance/commands/check/checkVerb.ts';
+import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { withTlcInputs } from '../../../conformance/check/tlcInputs.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { refusedForSideEffects } from '../../../conformance/tlc/run.ts';

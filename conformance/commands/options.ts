@@ -1,0 +1,179 @@
+/**
+ * The building blocks of every subcommand's options table, and the options that several share. A
+ * table is the only declaration of its flags: `FlagsOf` derives their type from it.
+ */
+import { defaultLimits } from '../runtime/limits.ts';
+import { UsageError } from '../sources/usageError.ts';
+
+type ValueOf<Flag> = Flag extends { readonly parse: (input: string) => infer Value }
+  ? Flag extends { readonly variadic: unknown }
+    ? readonly Value[]
+    : Value
+  : Flag extends { readonly values: readonly (infer Value)[] }
+    ? Value
+    : boolean;
+
+interface Optional {
+  readonly optional: true;
+}
+
+type OptionalNames<Table> = {
+  [Name in keyof Table]: Table[Name] extends Optional ? Name : never;
+}[keyof Table];
+
+/** The parsed values of an options table. */
+export type FlagsOf<Table> = {
+  readonly [Name in Exclude<keyof Table, OptionalNames<Table>>]: ValueOf<Table[Name]>;
+} & { readonly [Name in OptionalNames<Table>]?: ValueOf<Table[Name]> };
+
+export const parsed = <Value>(parse: (input: string) => Value, brief: string) =>
+  ({ kind: 'parsed', parse, brief, optional: true }) as const;
+
+export const text = (brief: string) => parsed((input) => input, brief);
+
+export const integer = (min: number, max: number, brief: string) =>
+  parsed(wholeNumber(min, max), brief);
+
+export const seed = (brief: string) => integer(0, 2 ** 31 - 1, brief);
+
+export const choice = <const Value extends string>(values: readonly Value[], brief: string) =>
+  ({ kind: 'enum', values, brief, optional: true }) as const;
+
+export const toggle = (brief: string, isOn: boolean) =>
+  ({ kind: 'boolean', brief, default: isOn }) as const;
+
+/** A toggle whose absence differs from both `--flag` and `--no-flag`. */
+export const optionalToggle = (brief: string) =>
+  ({ kind: 'boolean', brief, optional: true }) as const;
+
+export const repeatable = <Flag>(flag: Flag) => ({ ...flag, variadic: true as const });
+
+export const required = <Flag extends Optional>({ optional: _, ...flag }: Flag) => flag;
+
+/** `value` is parsed as if the user had typed it. */
+export const withDefault = <Flag extends Optional>(value: string, flag: Flag) => ({
+  ...required(flag),
+  default: value,
+});
+
+export const argument = (placeholder: string, brief: string, optional = false) =>
+  ({ kind: 'tuple', parameters: [{ parse: String, placeholder, brief, optional }] }) as const;
+
+export const argumentList = (placeholder: string, brief: string, minimum: number) =>
+  ({ kind: 'array', parameter: { parse: String, placeholder, brief }, minimum }) as const;
+
+/** Parses an integer within bounds. */
+function wholeNumber(min: number, max: number): (input: string) => number {
+  return (input) => {
+    const value = /^\d{1,15}$/.test(input) ? Number(input) : Number.NaN;
+    if (value >= min && value <= max) return value;
+    const next = `Use an integer from ${min} to ${max}.`;
+    throw new UsageError(
+      'number',
+      `${JSON.stringify(input)} is not an integer in the allowed range`,
+      next,
+    );
+  };
+}
+
+export function parseWorkers(input: string): number | 'auto' {
+  return input === 'auto' ? 'auto' : wholeNumber(1, 1024)(input);
+}
+
+function parseSha256(input: string): string {
+  if (/^[\da-f]{64}$/i.test(input)) return input.toLowerCase();
+  const next = 'Pass the 64 hexadecimal digits that sha256sum FILE prints.';
+  throw new UsageError('sha256', `${JSON.stringify(input)} is not a valid SHA-256`, next);
+}
+
+/** Node's timers overflow after 24 days. */
+export const seconds = wholeNumber(1, 2_000_000);
+export const megabytes = wholeNumber(16, 16_777_216);
+
+export interface SimulateFlag {
+  readonly num: number;
+  readonly depth: number;
+  readonly seed: number;
+}
+
+/** `num=100,depth=50,seed=1`, each with a default. */
+export function parseSimulate(input: string): SimulateFlag {
+  const flag: { num: number; depth: number; seed: number } = { num: 1000, depth: 100, seed: 1 };
+  const limits = { num: [1, 1e9], depth: [1, 1e6], seed: [0, 2 ** 31 - 1] } as const;
+  for (const part of input.split(',').filter((piece) => piece !== '')) {
+    const [name = '', value = ''] = part.split('=');
+    if (name !== 'num' && name !== 'depth' && name !== 'seed') {
+      const next = 'Write --simulate num=1000,depth=100,seed=1.';
+      throw new UsageError('simulate', `--simulate has no option ${name}`, next);
+    }
+    const [min, max] = limits[name];
+    flag[name] = wholeNumber(min, max)(value);
+  }
+  return flag;
+}
+
+export const specArgument = argument('SPEC', 'Root module of the spec (.tla file)');
+
+export const specConfig = text(
+  'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)',
+);
+
+export const bindingConfig = text(
+  'TLC model configuration (.cfg) file (default: the binding’s model)',
+);
+
+export const projectConfig = text('Project configuration file (default: bisim.config.ts)');
+
+export const cache = toggle(
+  'Reuse cached results while the spec, code and options are unchanged',
+  true,
+);
+
+/** Selects the TLC release. */
+export const jarFlags = {
+  jar: text(
+    'Path to TLC’s tla2tools.jar (default: $TLA2TOOLS_JAR, else the pinned release, ' +
+      'downloaded once)',
+  ),
+  jarSha256: parsed(
+    parseSha256,
+    'Expected SHA-256 of a --jar that Bisim does not recognize, such as a TLC 1.8 build',
+  ),
+} as const;
+
+/** The default is only displayed: each subcommand applies its own. */
+export function timeoutFlag(defaultMs: number = defaultLimits.timeoutMs) {
+  const brief = `Time limit in seconds; exceeding it makes the result inconclusive (default: ${defaultMs / 1_000})`;
+  return parsed(seconds, brief);
+}
+
+/** The default is only displayed: each subcommand applies its own. */
+export function memoryFlag(defaultText = String(defaultLimits.memoryMb)) {
+  const brief = `Maximum heap size of the model checker in MB (default: ${defaultText})`;
+  return parsed(megabytes, brief);
+}
+
+export const libraryFlags = {
+  library: repeatable(text('Additional directory to search for TLA+ modules. Repeatable')),
+  community: optionalToggle(
+    'Make the TLA+ CommunityModules available to the spec (downloaded once; default: off)',
+  ),
+} as const;
+
+/** Module search path, resource limits and jar selection. */
+export const tlcFlags = {
+  ...libraryFlags,
+  timeout: timeoutFlag(defaultLimits.longTimeoutMs),
+  memory: memoryFlag('a quarter of system memory'),
+  ...jarFlags,
+} as const;
+
+export const secondOpinionFlags = {
+  secondOpinion: optionalToggle(
+    'When TLC finds no error, repeat the safety check with Bisim’s own engine; a disagreement is never ok (default: on)',
+  ),
+  engineTimeout: parsed(
+    seconds,
+    'Time limit of the second opinion in seconds, per model; when it expires, TLC’s verdict stands (default: a fifth of the time TLC took)',
+  ),
+} as const;
