@@ -44,8 +44,11 @@ export interface ExploreOptions {
   readonly isWholeLevel?: boolean;
   /** Called with all states after a search that found no error. */
   readonly onComplete?: (states: StateTable) => void;
-  /** Called now and then with the number of distinct states found. */
-  readonly onProgress?: (distinct: number) => void;
+  /**
+   * Called at fixed intervals of states with the number of distinct states found, and the depth up to
+   * which all states have been found. An error that it throws ends the search.
+   */
+  readonly onProgress?: (distinct: number, depth: number) => void;
 }
 
 /** So many steps are taken between looks at the clock. */
@@ -131,7 +134,7 @@ class Search {
         level = this.#states.size;
       }
       if (state % statesATurn === 0) {
-        onProgress?.(this.#states.size);
+        onProgress?.(this.#states.size, this.#depth);
         yield;
       }
       this.#states.read(state, now);

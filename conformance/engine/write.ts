@@ -204,7 +204,7 @@ export class Writer {
 
 const nowhere = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
-/** Functions `constant0` and so on, of the values that constants have under the cfg. */
+/** Functions `constant0` and so on, of the values that constants and constant definitions have under the cfg. */
 export function writeConstants(
   syntax: SpecSyntax,
   cfg: Cfg,
@@ -218,8 +218,11 @@ export function writeConstants(
   const c = new Compiler(declared);
   const writer = new Writer(c, names.length);
   const exported = constants.map((name, i) => {
-    const id = syntax.named(name)?.id ?? '';
-    const term: Term = { kind: 'constant', id, name, args: [], span: nowhere };
+    const { id = '', kind } = syntax.named(name) ?? {};
+    const operator = kind === 'operator' ? reader.named(name) : undefined;
+    const term: Term = operator
+      ? { kind: 'call', operator, args: [], span: nowhere }
+      : { kind: 'constant', id, name, args: [], span: nowhere };
     c.code.functionNamed(`constant${i}`, [], () =>
       c.code.add(`return ${c.value(term, outermost)};`),
     );
