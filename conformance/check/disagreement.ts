@@ -12,7 +12,11 @@ import type { EngineResult, Disagreement, SafeResult } from './crossCheck.ts';
 
 const explainingMsMax = 120_000;
 
-async function isConfirmed({ kind, property, trace = [] }: Found, o: AskOptions): Promise<boolean> {
+/** Whether TLC accepts every step of the counterexample, and finds the property false on it. */
+export async function isConfirmed(
+  { kind, property, trace = [] }: Found,
+  o: AskOptions,
+): Promise<boolean> {
   if (property === undefined || kind === 'assume') return false;
   const spec = await specOf(o);
   const behaviour = spec && behavioursAlong([{ trace }], { ...spec, fairness: [] });

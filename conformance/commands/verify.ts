@@ -25,11 +25,14 @@ const flags = {
   ),
   config: projectConfig,
   only: text(
-    'Check only models and proofs whose name or spec directory contains this text, and their mutants',
+    'Check only models, proofs and combinations whose name or spec directory contains this text, and their mutants',
   ),
   ...secondOpinionFlags,
   ...jarFlags,
-  verbose: toggle('List every model instead of one row per spec directory', false),
+  verbose: toggle(
+    'List every model, generated ones too, instead of one row per spec directory',
+    false,
+  ),
 } as const;
 
 export type VerifyFlags = FlagsOf<typeof flags> & CommandFlags;

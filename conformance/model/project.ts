@@ -12,6 +12,7 @@ import { withoutComments } from '../sources/specText.ts';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
+import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
 import { nearBindings } from './nearBindings.ts';
 import type { ModelRow, MutantRow, ProofRow } from './tables.ts';
@@ -69,6 +70,7 @@ export interface Project {
   /** The mutants of models. A proof lists its own. */
   readonly mutants: readonly Mutant[];
   readonly proofs: readonly DeclaredProof[];
+  readonly combinations: readonly DeclaredCombinations[];
 }
 
 /** Reads the whole project, whatever its tiers; a table that names what is not there is refused. */
@@ -77,6 +79,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
   const libraries = await librariesIn(root, config);
   const models: Model[] = [];
   const proofRows: { row: ProofRow; folder: string }[] = [];
+  const combinations: DeclaredCombinations[] = [];
   const tables: { path: string; room: string }[] = [];
   for (const room of config.rooms) {
     const folder = resolve(root, room.specs);
@@ -88,6 +91,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     const table = readModels(path);
     if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), room: path });
     proofRows.push(...table.proofs.map((row) => ({ row, folder })));
+    combinations.push(...table.combinations.map((row) => readCombinations(row, root, folder)));
     for (const row of table.models) {
       const context = { root, folder, libraries, bindings, exec: room.exec };
       await addNearBinding(context, row, cacheFolder);
@@ -97,6 +101,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
   refuseTwins(
     models,
     proofRows.map(({ row }) => row),
+    combinations,
   );
   const seeded = tables.flatMap(({ path }) => readMutants(path).map((row) => ({ path, row })));
   const proofs = proofRows.map(({ row, folder }) =>
@@ -115,6 +120,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     models,
     mutants,
     proofs,
+    combinations,
   };
 }
 
@@ -229,7 +235,11 @@ function rootModule(folder: string, { module, model }: ModelRow): string {
   return module === undefined && !existsSync(own) && existsSync(shared) ? shared : own;
 }
 
-function refuseTwins(models: readonly Model[], proofs: readonly ProofRow[]): void {
+function refuseTwins(
+  models: readonly Model[],
+  proofs: readonly ProofRow[],
+  combinations: readonly DeclaredCombinations[],
+): void {
   const seen = new Set<string>();
   for (const { name } of models) {
     if (seen.has(name)) {
@@ -241,6 +251,13 @@ function refuseTwins(models: readonly Model[], proofs: readonly ProofRow[]): voi
     if (seen.has(name)) {
       const message = `another model or proof is called ${name}`;
       throw new UsageError('twin-model', message, 'Rename the proof.');
+    }
+    seen.add(name);
+  }
+  for (const { name } of combinations) {
+    if (seen.has(name)) {
+      const message = `another entry of models.json is called ${name}`;
+      throw new UsageError('twin-model', message, 'Rename the combinations.');
     }
     seen.add(name);
   }

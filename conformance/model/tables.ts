@@ -76,16 +76,64 @@ const proofRow = z.strictObject({
   about: z.string().default(''),
 });
 
+/** A cfg value, `<- Definition`, or null for no assignment. */
+const setting = z.union([z.int(), z.boolean(), z.string().trim().min(1), z.null()], {
+  error: 'expected an integer, a boolean, null, or a string such as "{1, 2}" or "<- Definition"',
+});
+const tooFew = 'list at least two alternatives, the narrowest first';
+
+const combinationsRow = z.strictObject({
+  name: z.string().min(1),
+  module: z.string().min(1),
+  /** Supplies the properties, and the constants that do not vary. */
+  cfg: z.string().endsWith('.cfg'),
+  /** The settings of one constant, or named settings of constants that change together. */
+  vary: z
+    .record(
+      z.string(),
+      z.union(
+        [
+          z.array(setting).min(2, tooFew),
+          z
+            .record(z.string(), z.record(z.string(), setting))
+            .refine((group) => Object.keys(group).length >= 2, tooFew)
+            // JavaScript would reorder names that are integers.
+            .refine((group) => Object.keys(group).every((name) => !/^\d+$/.test(name)), {
+              error: 'the name of an alternative must not be a number',
+            }),
+        ],
+        {
+          error:
+            'expected a list such as [1, true, null, "{1, 2}", "<- Definition"], or a group such as { "off": {}, "on": { "N": 1 } }',
+        },
+      ),
+    )
+    .refine((vary) => Object.keys(vary).length > 0, 'list at least one constant'),
+  exclude: z.array(z.record(z.string(), z.union([setting, z.array(setting).min(1)]))).default([]),
+  /** How many states the searches of all generated models may find together, by tier. */
+  states: z
+    .strictObject({
+      fast: z.int().nonnegative().default(20_000),
+      long: z.int().nonnegative().default(5_000_000),
+    })
+    .prefault({}),
+  about: z.string().default(''),
+});
+
 const modelsSchema = z
   .strictObject({
     models: z.array(modelRow).default([]),
     proofs: z.array(proofRow).default([]),
+    combinations: z.array(combinationsRow).default([]),
     mutants: z.string().optional(),
   })
-  .refine(({ models, proofs }) => models.length + proofs.length > 0, {
-    path: ['models'],
-    error: 'list at least one model or proof',
-  });
+  .refine(
+    ({ models, proofs, combinations }) => models.length + proofs.length + combinations.length > 0,
+    {
+      path: ['models'],
+      error: 'list at least one model or proof',
+    },
+  );
 
 const mutantsSchema = z.array(
   z.strictObject({
@@ -104,6 +152,7 @@ const mutantsSchema = z.array(
 
 export type ModelRow = z.output<typeof modelRow>;
 export type ProofRow = z.output<typeof proofRow>;
+export type CombinationsRow = z.output<typeof combinationsRow>;
 export type MutantRow = z.output<typeof mutantsSchema>[number];
 
 export function readModels(path: string): z.output<typeof modelsSchema> {

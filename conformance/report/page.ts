@@ -3,6 +3,11 @@
  * what was skipped and why, and every failure in full.
  */
 import { columns, grouped, seconds } from './columns.ts';
+import {
+  combinationsDetails,
+  combinationsSummary,
+  combinationsWarnings,
+} from './combinationsText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { proofSummary, proofWarnings } from './proofText.ts';
 import { protocolTable } from './protocolTable.ts';
@@ -30,6 +35,7 @@ export function verifyPage(
     heading(report),
     isSummary ? protocolTable(report) : modelTable(report),
     proofTable(report),
+    ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
     totals(report).join('\n'),
     skippedList(report, verbose ? Infinity : isSummary ? shownInSummaryMax : shownMax),
     warningList(report),
@@ -107,6 +113,9 @@ function totals(report: VerifyReport): string[] {
         ? [['Guided walks', `${name}: ${grouped(guided.steps)} steps, ${guidedSummary(guided)}`]]
         : [],
     ),
+    ...(report.combinations?.length
+      ? [['Combinations', combinationsSummary(report.combinations)]]
+      : []),
     ['Behaviours', `${grouped(report.behaviours)} run on the code`],
     ['Histories', `${grouped(report.histories)} checked for linearizability`],
     [
@@ -189,11 +198,12 @@ function skippedList({ skipped }: VerifyReport, limit: number): string {
   return ['Skipped', ...lines].join('\n');
 }
 
-function warningList({ models, proofs = [] }: VerifyReport): string {
+function warningList({ models, proofs = [], combinations = [] }: VerifyReport): string {
   const passed = proofs
     .filter(({ verdict }) => verdict === 'ok')
     .map((proof) => ({ name: proof.name, warnings: proofWarnings(proof) }));
-  const lines = [...models, ...passed].flatMap(({ name, warnings = [] }) =>
+  const searched = combinations.map((each) => ({ ...each, warnings: combinationsWarnings(each) }));
+  const lines = [...models, ...passed, ...searched].flatMap(({ name, warnings = [] }) =>
     warnings.map((text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`),
   );
   return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');

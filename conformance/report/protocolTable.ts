@@ -1,5 +1,6 @@
 /** The summary table of `bisim verify`: one row for each spec directory. */
 import { columns, grouped } from './columns.ts';
+import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -7,11 +8,20 @@ import type {
   VerifyReport,
 } from './schemas/verifyReport.ts';
 
-export function protocolTable({ models, mutants, proofs = [], titles = {} }: VerifyReport): string {
+export function protocolTable({
+  models,
+  mutants,
+  proofs = [],
+  combinations = [],
+  titles = {},
+}: VerifyReport): string {
   const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
-  for (const directory of new Set([...models, ...proofs].map(({ room }) => room))) {
+  for (const directory of new Set(
+    [...models, ...proofs, ...combinations].map(({ room }) => room),
+  )) {
     const ownModels = models.filter(({ room }) => room === directory);
     const ownProofs = proofs.filter(({ room }) => room === directory);
+    const ownCombinations = combinations.filter(({ room }) => room === directory);
     const names = new Set([...ownModels, ...ownProofs].map(({ name }) => name));
     const ownMutants = mutants.list.filter(({ model }) => names.has(model));
     const killed = ownMutants.filter(({ verdict }) => verdict === 'killed');
@@ -23,7 +33,7 @@ export function protocolTable({ models, mutants, proofs = [], titles = {} }: Ver
       grouped(total('distinct')),
       share(total('replayed'), total('edges')),
       share(killed.length, ownMutants.length),
-      verdictOf(ownModels, [...ownProofs, ...ownMutants]),
+      verdictOf(ownModels, [...ownProofs, ...ownCombinations, ...ownMutants]),
     ]);
   }
   return columns(rows, { indent: '', right: [1, 2, 3, 4] }).join('\n');
@@ -37,7 +47,7 @@ function share(part: number, whole: number): string {
 /** The worst verdict wins, so that a summary never hides a failed or skipped check. */
 function verdictOf(
   models: readonly ModelReport[],
-  others: readonly (MutantReport | VerifiedProof)[],
+  others: readonly (CombinationsReport | MutantReport | VerifiedProof)[],
 ): string {
   const verdicts = [...models, ...others].map(({ verdict }) => verdict);
   if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';

@@ -3,6 +3,7 @@
  * text; the page escapes everything.
  */
 import type { ReportVerdict } from './outcome.ts';
+import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import type { ProofReport } from './schemas/proveReport.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
 
@@ -13,6 +14,7 @@ export interface ReportPage {
   readonly facts: readonly (readonly [label: string, value: string])[];
   readonly models?: readonly ModelRow[];
   readonly proofs?: readonly ShownProof[];
+  readonly combinations?: readonly CombinationsReport[];
   readonly graphs?: readonly DrawnGraph[];
   readonly coverage?: readonly CoverageRow[];
   readonly counterexamples?: readonly ShownBehaviour[];

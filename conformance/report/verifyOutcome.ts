@@ -3,6 +3,8 @@
  * and the sections of the HTML page.
  */
 import { grouped, seconds } from './columns.ts';
+import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
+import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import { guidedSummary } from './guidedText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { verifyPage, type PageOptions } from './page.ts';
@@ -38,15 +40,16 @@ export function verifyOutcome(
 }
 
 function casesOf(report: VerifyReport): ReportCase[] {
-  const { models, proofs = [], mutants, knownBad, problems, skipped } = report;
+  const { models, proofs = [], combinations = [], mutants, knownBad, problems, skipped } = report;
   const cases = [
     ...models.map(modelCase),
     ...proofs.map((proof) => proofCase(proof, problems)),
+    ...combinations.map(combinationsCase),
     ...mutants.list.map(mutantCase),
   ];
   const others = problems.filter(
     (text) =>
-      !saidBy(text, models, mutants.list) &&
+      !saidBy(text, [...models, ...combinations], mutants.list) &&
       !proofs.some(({ name }) => text.startsWith(`${name}: `)),
   );
   return [
@@ -68,7 +71,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
 // The problems of a model or a mutant stand with it.
 function saidBy(
   text: string,
-  models: readonly ModelReport[],
+  models: readonly Pick<ModelReport, 'name' | 'problems'>[],
   mutants: readonly MutantReport[],
 ): boolean {
   const ofModel = models.some(
@@ -118,6 +121,15 @@ function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCas
     message: problem.split('\n')[0] ?? '',
     details: `${problem}\nrepeat: ${verifyOnly(name)}`,
   };
+}
+
+function combinationsCase(report: CombinationsReport): ReportCase {
+  const { name, room, verdict, problems, seconds: time } = report;
+  const warnings = combinationsWarnings(report);
+  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time, warnings };
+  if (verdict === 'ok') return { ...base, message: combinationsSummary([report]) };
+  const details = [...problems, `repeat: ${verifyOnly(name)} --tier ${report.tier}`].join('\n');
+  return { ...base, message: details.split('\n')[0] ?? '', details };
 }
 
 const mutantVerdicts = {
@@ -195,6 +207,7 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
       reason,
     })),
     proofs,
+    combinations: report.combinations ?? [],
     ...pictures,
   };
 }

@@ -5,6 +5,7 @@
 import { basename } from 'node:path';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
+import { planCombinations } from './planCombinations.ts';
 import { longTier, planProofs } from './planProofs.ts';
 import type { Scheduled } from './schedule.ts';
 import { directoryOf, type Task } from './task.ts';
@@ -29,7 +30,9 @@ export function plan(project: Project, options: PlanOptions): Plan {
   for (const { control } of mutants) names.add(control.name);
   const models = project.models.filter(({ name }) => names.has(name));
   const proofs = planProofs(project.proofs, options);
+  const combinations = planCombinations(project, options);
   const tasks = [
+    ...combinations.tasks,
     ...proofs.tasks,
     ...models.map((model) => modelTask(model, mutants)),
     ...codeMutantTasks(mutants, options.tier === 'long'),
@@ -37,8 +40,12 @@ export function plan(project: Project, options: PlanOptions): Plan {
     ...(options.java ? [knownBadTask()] : []),
   ];
   return {
-    tasks: inConfigOrder(tasks, [...models, ...project.proofs]),
-    skipped: [...leftOut(project, { names, mutants, options }), ...proofs.skipped],
+    tasks: inConfigOrder(tasks, [...models, ...project.proofs, ...project.combinations]),
+    skipped: [
+      ...leftOut(project, { names, mutants, options }),
+      ...proofs.skipped,
+      ...combinations.skipped,
+    ],
   };
 }
 

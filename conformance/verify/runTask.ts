@@ -32,6 +32,8 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return runSpecMutants(task, context, tools);
     case 'code-mutants':
       return runCodeMutants(task, context, tools);
+    case 'combinations':
+      return (await import('./combinationsTask.ts')).runCombinations(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
     case 'known-bad':

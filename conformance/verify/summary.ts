@@ -4,6 +4,7 @@
  */
 import { exitCodes } from '../report/exitCodes.ts';
 import { failureParagraphs, proofWarnings } from '../report/proofText.ts';
+import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -41,15 +42,21 @@ export function summarize(input: SummaryInput): VerifyReport {
     answers.flatMap((one) => one.proofs ?? []),
     project.proofs.map(({ name }) => name),
   );
+  const combinations = inOrder(
+    answers.flatMap((one) => one.combinations ?? []),
+    project.combinations.map(({ name }) => name),
+  );
   const judged = answers.flatMap((one) => one.mutants);
   const proofMutants = proofs.flatMap(({ name }) => judged.filter(({ model }) => model === name));
   const modelMutants = judged.filter((mutant) => !proofMutants.includes(mutant));
   const mutants = [...withControls(modelMutants, project, models), ...proofMutants];
-  const checks = [...models, ...proofs];
+  const checks = [...models, ...proofs, ...combinations];
   const errors = answers.flatMap((one) => one.errors);
   const knownBad = answers.flatMap((one) => one.knownBad);
   const problems = [
-    ...models.flatMap(({ name, problems: list }) => list.map((text) => `${name}: ${text}`)),
+    ...[...models, ...combinations].flatMap(({ name, problems: list }) =>
+      list.map((text) => `${name}: ${text}`),
+    ),
     ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
     ...mutants.filter(isProblem).filter(notSaidBy(errors)).map(mutantProblem),
     ...knownBad
@@ -68,6 +75,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     exitCode: exitCodes[exit],
     models,
     ...(project.proofs.length > 0 && { proofs }),
+    ...(project.combinations.length > 0 && { combinations }),
     ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
     edges: sum(models, (one) => one.replayed),
     edgesTotal: sum(models, (one) => one.edges),
@@ -97,7 +105,7 @@ const isChecked = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
 type Exit = keyof typeof exitCodes;
 
-type Check = ModelReport | VerifiedProof;
+type Check = ModelReport | VerifiedProof | CombinationsReport;
 
 interface Found {
   readonly checks: readonly Check[];
@@ -111,6 +119,7 @@ interface Found {
 function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Found): Exit {
   if (input.interrupted) return 'interrupted';
   const kinds = new Set<Exit>(errors.map(({ exit }) => exit));
+  if (checks.some((check) => 'narrowest' in check && check.verdict === 'error')) kinds.add('usage');
   const violated =
     checks.some(({ verdict }) => verdict === 'violation') ||
     mutants.some(({ verdict }) => verdict === 'survived');

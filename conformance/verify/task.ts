@@ -2,6 +2,8 @@
  * What a worker of the main job is asked and what it answers. Plain data: both cross from
  * one thread to another.
  */
+import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
+import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
 import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
 import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import type { DeclaredProof } from '../model/declaredProof.ts';
@@ -37,6 +39,11 @@ export interface CodeMutantsTask {
   readonly isLong: boolean;
 }
 
+export interface CombinationsTask extends CombinationsRequest {
+  readonly kind: 'combinations';
+  readonly name: string;
+}
+
 export interface ProofTask {
   readonly kind: 'proof';
   readonly name: string;
@@ -51,17 +58,20 @@ interface KnownBadTask {
   readonly name: string;
 }
 
-export type Task = ModelTask | SpecMutantsTask | CodeMutantsTask | ProofTask | KnownBadTask;
+export type Task =
+  ModelTask | SpecMutantsTask | CodeMutantsTask | CombinationsTask | ProofTask | KnownBadTask;
 
 /** The spec directory that a task checks. The known-bad cases belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad') return undefined;
+  if (task.kind === 'combinations') return task.entry.room;
   if (task.kind === 'proof') return task.proof.room;
   return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
 }
 
 export interface TaskResult {
   readonly models: readonly ModelReport[];
+  readonly combinations?: readonly CombinationsReport[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
   readonly knownBad: readonly NegativeControl[];

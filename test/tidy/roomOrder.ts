@@ -18,7 +18,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['check'],
     ['types', 'validate'],
     ['linearize', 'prove', 'replay'],
-    ['coverage', 'mutate', 'vitest'],
+    ['combinations', 'coverage', 'mutate', 'vitest'],
     ['verify'],
     ['explore'],
     ['commands'],

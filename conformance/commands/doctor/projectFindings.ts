@@ -59,7 +59,11 @@ function configPath({ cwd, config }: ProjectOptions): string | Finding {
 }
 
 async function specFindings(project: Project, o: ProjectOptions): Promise<Finding[]> {
-  const modules = [...new Set([...project.models, ...project.proofs].map(({ module }) => module))];
+  const modules = [
+    ...new Set(
+      [...project.models, ...project.proofs, ...project.combinations].map(({ module }) => module),
+    ),
+  ];
   if (!o.tlc) {
     const found = `${modules.length} not parsed: that needs Java and TLC`;
     return [{ name: 'specs', state: 'absent', found }];

@@ -9,6 +9,7 @@ import { browserScript } from '../../viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../viewer/pageShell.tsx';
 import type { Outcome } from '../outcome.ts';
 import type { ReportPage } from '../reportPage.ts';
+import { combinationsSection } from './combinationsSection.ts';
 import { graphSection } from './graphSection.ts';
 import { historySection } from './historySection.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
@@ -40,6 +41,7 @@ const takenOrder = [
   'coverage',
   'checks',
   'mutants',
+  'combinations',
   'histories',
   'graph',
 ];
@@ -48,6 +50,7 @@ const shownOrder = [
   'warnings',
   'models',
   'proofs',
+  'combinations',
   'counterexamples',
   'graph',
   'coverage',
@@ -93,6 +96,7 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
     ...some(warned(cases), warningSection),
     ...some(models, modelSection),
     ...some(page.proofs, proofSection),
+    ...some(page.combinations, combinationsSection),
     ...some(counterexamples, traceSection),
     ...(graphs === undefined || graphs.length === 0 ? [] : [await graphSection(graphs)]),
     ...some(coverage, coverageSection),

@@ -24,7 +24,7 @@ function tone(verdict: string): string {
   return ['unknown', 'interrupted', 'inconclusive', 'undecided'].includes(word) ? 'warn' : 'dull';
 }
 
-function table(head: readonly string[], rows: readonly Markup[], name = ''): Markup {
+export function table(head: readonly string[], rows: readonly Markup[], name = ''): Markup {
   const cells = head.map((text) => markup`<th scope="col">${text}</th>`);
   return markup`<div class="scroll"><table class="${name}"><thead><tr>${cells}</tr></thead><tbody>
 ${rows}</tbody></table></div>`;

@@ -3,6 +3,7 @@
  * came to. What must hold: additions keep `schema`, a change of meaning raises it.
  */
 import { z } from 'zod';
+import { combinationsSchema } from './combinationsReport.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { proofSchema } from './proveReport.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
@@ -88,6 +89,8 @@ export const verifyReportSchema = z.object({
   models: z.array(modelReport),
   /** Present if the project declares proofs. */
   proofs: z.array(verifiedProof).optional(),
+  /** Present if the project declares combinations. */
+  combinations: z.array(combinationsSchema).optional(),
   /** The titles that the config gives to spec directories, keyed by a model's `room`. */
   titles: z.record(z.string(), z.string()).optional(),
   /** Unique edges (source, action with arguments, target) that ran on the code, of `edgesTotal`. */

@@ -9,7 +9,7 @@ import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
 >[0];
-const project = { models: [{ name: 'M' }], mutants: [], proofs: [], seed: 1 };
+const project = { models: [{ name: 'M' }], mutants: [], proofs: [], combinations: [], seed: 1 };
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
 function summary(knownBad: TaskResult['knownBad']) {

@@ -31,6 +31,7 @@ describe('the tasks of verify', () => {
     models: [small, live, large],
     mutants,
     proofs: [],
+    combinations: [],
   } as Partial<Project> as Project;
 
   it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {

@@ -1,0 +1,241 @@
+/**
+ * The alternatives of a `combinations` entry as changes to its cfg. TLC silently ignores an assignment
+ * to a name that the spec lacks, so every name is checked here: a misspelt one would vary nothing.
+ */
+import { join } from 'node:path';
+import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
+import type { CombinationsRow } from '../model/tables.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { parseCfg, type Cfg, type CfgConstant } from '../spec/cfg.ts';
+import { SpecError } from '../spec/specError.ts';
+import type { SpecSyntax } from '../spec/syntax.ts';
+import type { Assignment, Exclusion, Space } from './covering.ts';
+
+type Setting = string | number | boolean | null;
+
+/** Keys that add names to a list of the cfg, instead of assigning a constant. */
+const listKeys = {
+  CONSTRAINT: 'constraints',
+  ACTION_CONSTRAINT: 'actionConstraints',
+  INVARIANT: 'invariants',
+  PROPERTY: 'properties',
+} as const;
+
+type Lists = Pick<Cfg, (typeof listKeys)[keyof typeof listKeys]>;
+
+const isListKey = (key: string): boolean => Object.hasOwn(listKeys, key);
+
+function listsOf(namesOf: (key: string, list: keyof Lists) => readonly string[]): Lists {
+  const entries = Object.entries(listKeys).map(([key, list]) => [list, namesOf(key, list)]);
+  return Object.fromEntries(entries) as Lists;
+}
+
+/** Its lists are added to those of the cfg. */
+export interface Alternative extends Lists {
+  /** Such as `Lease = 1`, `Cut <- Bridge` or `crashes: one`. */
+  readonly label: string;
+  /** Has every constant of its dimension. Undefined: the cfg does not assign it. */
+  readonly constants: ReadonlyMap<string, CfgConstant | undefined>;
+}
+
+export interface Dimension {
+  readonly name: string;
+  readonly alternatives: readonly Alternative[];
+}
+
+export interface Variation extends Space {
+  readonly base: Cfg;
+  readonly dimensions: readonly Dimension[];
+}
+
+export function badEntry({ name, room }: DeclaredCombinations, problem: string): UsageError {
+  const next = `Correct the combinations ${name} (docs/bisim/reference/config.md).`;
+  return new UsageError('bad-table', `${join(room, 'models.json')}: ${problem}`, next);
+}
+
+export const assignmentIn = ({ constants }: Cfg, name: string): CfgConstant | undefined =>
+  constants.findLast((each) => each.name === name && each.module === undefined);
+
+class Reader {
+  readonly #entry: DeclaredCombinations;
+  readonly #base: Cfg;
+
+  constructor(entry: DeclaredCombinations, base: Cfg) {
+    this.#entry = entry;
+    this.#base = base;
+  }
+
+  dimension(name: string, given: CombinationsRow['vary'][string]): Dimension {
+    const named = Array.isArray(given)
+      ? given.map((setting) => [this.#label(name, setting), { [name]: setting }] as const)
+      : Object.entries(given).map(([key, settings]) => [`${name}: ${key}`, settings] as const);
+    const keys = [...new Set(named.flatMap(([, settings]) => Object.keys(settings)))];
+    const alternatives = named.map(([label, settings]) => this.#alternative(label, settings, keys));
+    const seen = new Map<string, string>();
+    for (const { label, constants, ...lists } of alternatives) {
+      const content = JSON.stringify([[...constants.values()], lists]);
+      if (seen.has(content)) throw this.#bad(`"${label}" is the same as "${seen.get(content)}"`);
+      seen.set(content, label);
+    }
+    return { name, alternatives };
+  }
+
+  exclusion(given: CombinationsRow['exclude'][number], all: readonly Dimension[]): Exclusion {
+    const entries = Object.entries(given).map(([name, settings]): [number, number[]] => {
+      const index = all.findIndex((dimension) => dimension.name === name);
+      if (index < 0) throw this.#bad(`exclude names ${name}, which is not a key of vary`);
+      const labels = all[index]!.alternatives.map(({ label }) => label);
+      const isList = Array.isArray(this.#entry.row.vary[name]);
+      const indexOf = (setting: Setting): number => {
+        const label = isList ? this.#label(name, setting) : `${name}: ${String(setting)}`;
+        if (labels.includes(label)) return labels.indexOf(label);
+        throw this.#bad(`exclude names "${label}", which is not among ${labels.join('; ')}`);
+      };
+      return [index, [settings].flat().map(indexOf)];
+    });
+    if (entries.length === 0) throw this.#bad('an empty entry of exclude would exclude everything');
+    return new Map(entries);
+  }
+
+  #alternative(
+    label: string,
+    settings: Readonly<Record<string, Setting>>,
+    keys: readonly string[],
+  ): Alternative {
+    const constants = keys
+      .filter((key) => !isListKey(key))
+      .map((key) => {
+        const setting = settings[key];
+        const constant =
+          setting === undefined ? assignmentIn(this.#base, key) : this.#constant(key, setting);
+        return [key, constant] as const;
+      });
+    const names = (key: string): string[] => {
+      const setting = settings[key] ?? null;
+      if (setting === null) return [];
+      if (typeof setting === 'string') return setting.split(/[\s,]+/);
+      throw this.#bad(`${key} takes the name of a definition or null, not ${setting}`);
+    };
+    return { label, constants: new Map(constants), ...listsOf(names) };
+  }
+
+  #constant(name: string, setting: Setting): CfgConstant | undefined {
+    if (setting === null) return undefined;
+    const text = typeof setting === 'boolean' ? String(setting).toUpperCase() : String(setting);
+    const line = `${name} ${text.startsWith('<-') ? '' : '= '}${text}`;
+    try {
+      const { constants, ...rest } = parseCfg(`CONSTANT ${line}`);
+      const [constant] = constants;
+      const isAlone = constants.length === 1 && Object.values(rest).flat().length === 0;
+      if (isAlone && constant?.name === name && constant.module === undefined) return constant;
+    } catch (error) {
+      if (!(error instanceof SpecError || error instanceof UsageError)) throw error;
+    }
+    throw this.#bad(
+      `"${line}" is not an assignment of a cfg: give a value such as 2 or {a, b}, or "<- Definition"`,
+    );
+  }
+
+  #label(name: string, setting: Setting): string {
+    if (isListKey(name)) return setting === null ? `no ${name}` : `${name} ${setting}`;
+    const constant = this.#constant(name, setting);
+    if (constant === undefined) return `${name} as defined`;
+    const value = constant.value.replace(/(?<=\{) | (?=[,}])/g, '');
+    return `${name} ${constant.kind} ${value}`;
+  }
+
+  #bad(problem: string): UsageError {
+    return badEntry(this.#entry, problem);
+  }
+}
+
+const constantsOf = ({ alternatives }: Dimension): string[] => [
+  ...alternatives[0]!.constants.keys(),
+];
+
+/** Throws a `UsageError` for every mistake that can be found without the spec. */
+export function readVariation(entry: DeclaredCombinations, base: Cfg): Variation {
+  const { vary, exclude, cfg } = entry.row;
+  if (base.invariants.length + base.properties.length === 0 && base.checkDeadlock === false)
+    throw badEntry(entry, `${cfg} has no invariant or property, so a search would check nothing`);
+  const reader = new Reader(entry, base);
+  const dimensions = Object.entries(vary).map(([name, given]) => reader.dimension(name, given));
+  const names = dimensions.flatMap(constantsOf);
+  const repeated = names.find((name, at) => names.indexOf(name) !== at);
+  if (repeated !== undefined) throw badEntry(entry, `two keys of vary set ${repeated}`);
+  return {
+    base,
+    dimensions,
+    sizes: dimensions.map(({ alternatives }) => alternatives.length),
+    exclusions: exclude.map((given) => reader.exclusion(given, dimensions)),
+  };
+}
+
+/** Undefined for a model value, which can be compared with anything, and for a definition. */
+function typeOf({ kind, value }: CfgConstant): string | undefined {
+  if (kind === '<-') return undefined;
+  if (/^-?\d+$/.test(value)) return 'an integer';
+  if (value === 'TRUE' || value === 'FALSE') return 'a boolean';
+  if (value.startsWith('"')) return 'a string';
+  return value.startsWith('{') ? 'a set' : undefined;
+}
+
+function constantProblem(
+  name: string,
+  settings: readonly (CfgConstant | undefined)[],
+  syntax: SpecSyntax,
+): string | undefined {
+  const declared = syntax.named(name);
+  if (declared?.kind !== 'constant' && declared?.kind !== 'operator')
+    return `the spec has no constant or definition ${name}`;
+  if (declared.kind === 'constant' && settings.includes(undefined))
+    return `the constant ${name} needs a value in every alternative, or in the cfg`;
+  const given = settings.filter((each) => each !== undefined);
+  for (const { value } of given.filter(({ kind }) => kind === '<-')) {
+    const substitute = syntax.named(value);
+    if (substitute?.kind !== 'operator')
+      return `${name} <- ${value}: the spec does not define ${value}`;
+    if (substitute.arity !== declared.arity)
+      return `${name} <- ${value}: they take different numbers of arguments`;
+  }
+  const [first, ...typed] = given.filter((each) => typeOf(each) !== undefined);
+  const other = typed.find((each) => typeOf(each) !== typeOf(first!));
+  return (
+    other &&
+    `${name} has alternatives of different types: ${first!.value} is ${typeOf(first!)}, and ${other.value} is ${typeOf(other)}`
+  );
+}
+
+/** Throws a `UsageError` for a name or type that does not fit the spec. */
+export function checkAgainstSpec(
+  entry: DeclaredCombinations,
+  { dimensions }: Variation,
+  syntax: SpecSyntax,
+): void {
+  for (const dimension of dimensions) {
+    const { alternatives } = dimension;
+    for (const name of constantsOf(dimension)) {
+      const settings = alternatives.map(({ constants }) => constants.get(name));
+      const problem = constantProblem(name, settings, syntax);
+      if (problem !== undefined) throw badEntry(entry, problem);
+    }
+    const unknown = alternatives
+      .flatMap((alternative) => Object.values(listKeys).flatMap((list) => alternative[list]))
+      .find((name) => syntax.named(name)?.kind !== 'operator');
+    if (unknown !== undefined) throw badEntry(entry, `the spec does not define ${unknown}`);
+  }
+}
+
+export function cfgOf({ base, dimensions }: Variation, assignment: Assignment): Cfg {
+  const chosen = dimensions.map(({ alternatives }, at) => alternatives[assignment[at]!]!);
+  const assigned = new Map(chosen.flatMap(({ constants }) => [...constants]));
+  const fixed = base.constants.filter(
+    ({ name, module }) => module !== undefined || !assigned.has(name),
+  );
+
+  return {
+    ...base,
+    constants: [...fixed, ...[...assigned.values()].filter((each) => each !== undefined)],
+    ...listsOf((_, list) => [...new Set([base, ...chosen].flatMap((each) => each[list]))]),
+  };
+}

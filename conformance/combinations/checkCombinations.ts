@@ -1,0 +1,276 @@
+/**
+ * Checks one `combinations` entry: finds the pairs and triples that no listed model combines, and
+ * searches their narrowest models until the budget ends or one fails.
+ */
+import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
+import type { Model } from '../model/project.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
+import { behaviourText } from '../report/behaviourText.ts';
+import { grouped } from '../report/columns.ts';
+import type { ShownBehaviour } from '../report/reportPage.ts';
+import type {
+  CombinationsReport,
+  GeneratedModel,
+  TupleCoverage,
+} from '../report/schemas/combinationsReport.ts';
+import { Cache, cacheKey } from '../sources/cache.ts';
+import { unrepeatable } from '../sources/repeatable.ts';
+import { specClosure } from '../sources/specClosure.ts';
+import { hashRooms } from '../sources/toolkitRooms.ts';
+import { formatCfg, parseCfg } from '../spec/cfg.ts';
+import { contentKey, hasContent } from '../spec/contentKey.ts';
+import { loadSyntax } from '../spec/loadSpec.ts';
+import { readCfgText } from '../tlc/cfgText.ts';
+import {
+  badEntry,
+  cfgOf,
+  checkAgainstSpec,
+  readVariation,
+  type Variation,
+} from './alternatives.ts';
+import {
+  coverageOf,
+  coveringModels,
+  hasTuple,
+  tupleCount,
+  tuplesOf,
+  type Assignment,
+  type Coverage,
+  type Matches,
+  type Tuple,
+} from './covering.ts';
+import { comparableModels, matchesOf, type ListedModel } from './listedModels.ts';
+import { searchInRounds } from './rounds.ts';
+import { searchModel, type SearchContext, type SearchResult } from './searchModel.ts';
+
+export interface CombinationsRequest {
+  readonly entry: DeclaredCombinations;
+  /** The listed models of the entry's spec directory, in all tiers. */
+  readonly models: readonly Model[];
+  readonly tier: 'fast' | 'long';
+}
+
+export interface CombinationsResult {
+  readonly report: CombinationsReport;
+  readonly counterexample?: ShownBehaviour;
+}
+
+const triplesMax = 100_000;
+
+/** The spec of an entry, with a cache for what is computed from it. */
+class CachedSpec {
+  isAllCached = true;
+  readonly #source: SearchContext['source'];
+  readonly #context: RunContext;
+  readonly #tools: TaskTools;
+  readonly #cache: Cache | undefined;
+  #content: string | undefined;
+
+  constructor({ module }: DeclaredCombinations, context: RunContext, tools: TaskTools) {
+    const { libraries: libraryPaths, tlc } = context;
+    this.#source = {
+      module,
+      libraryPaths,
+      signal: tools.signal,
+      ...(tlc && { jar: { jar: tlc.jar } }),
+    };
+    this.#context = context;
+    this.#tools = tools;
+    const isRepeatable = unrepeatable(specClosure(module, libraryPaths).files) === undefined;
+    this.#cache = isRepeatable ? new Cache({ folder: context.cache, warn: tools.warn }) : undefined;
+  }
+
+  /** `inputs` are all that the result depends on, apart from the spec and the toolkit. */
+  async compute<T>(
+    inputs: unknown,
+    work: (o: SearchContext) => Promise<T>,
+    isFinal: (result: T) => boolean = () => true,
+  ): Promise<T> {
+    const source = this.#source;
+    const { signal } = this.#tools;
+    signal.throwIfAborted();
+    const content = (this.#content ??= await contentKey(source));
+    const toolkit = hashRooms('combinations', 'check', 'engine', 'report');
+    const key = cacheKey([content, toolkit, JSON.stringify(inputs)]);
+    const known = (await this.#cache?.getJson(key)) as T | undefined;
+    if (known !== undefined) return known;
+    this.isAllCached = false;
+    const { limits, temporary } = this.#context;
+    const syntax = await loadSyntax(source, content);
+    const result = await work({ ...limits, source, syntax, temporary, signal });
+    if (isFinal(result) && (await hasContent(source, content)))
+      await this.#cache?.putJson(key, result);
+    return result;
+  }
+}
+
+/** A limit of time or memory may not recur, and the next run should try again. */
+const isRepeatable = ({ status, isAtLimit }: SearchResult): boolean =>
+  isAtLimit || status === 'complete' || status === 'invalid' || status === 'violation';
+
+export async function checkCombinations(
+  { entry, models, tier }: CombinationsRequest,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<CombinationsResult> {
+  const started = performance.now();
+  const budget = entry.row.states[tier];
+  const variation = readVariation(entry, parseCfg(readCfgText(entry.cfg), entry.cfg));
+  const spec = new CachedSpec(entry, context, tools);
+  const listed = comparableModels(models, entry.module, variation.base);
+  const { pairs, triples, assignments } = await plan(entry, variation, listed, spec);
+  const results = await searchInRounds(assignments.length, budget, (index, limit) => {
+    tools.detail(`model ${index + 1} of ${assignments.length}, up to ${grouped(limit)} states`);
+    const cfg = cfgOf(variation, assignments[index]!);
+    return spec.compute([cfg, limit], (o) => searchModel(cfg, limit, o), isRepeatable);
+  });
+  const searched = assignments.map((assignment, index) => ({ assignment, result: results[index] }));
+  const generated = searched.map((each) => generatedModel(variation, each));
+  const failed = results.findIndex((result) => result?.isFailure);
+  const failure = results[failed];
+  const useless = neverValid(variation, searched);
+  const pairKeys = new Set(pairs.uncovered.map(String));
+  const isImplied = (triple: Tuple): boolean =>
+    triple.some((_, omit) => pairKeys.has(String(triple.filter((__, at) => at !== omit))));
+  const report: CombinationsReport = {
+    name: entry.name,
+    room: entry.room,
+    verdict: verdictOf(failure, useless),
+    listed: listed.map(({ name }) => name),
+    narrowest: variation.dimensions.map(({ alternatives }) => alternatives[0]!.label),
+    pairs: tupleCoverage(variation, pairs, searched, () => false),
+    triples: tupleCoverage(variation, triples, searched, isImplied),
+    tier,
+    budget,
+    generated,
+    unchecked: [...new Set(results.flatMap((result) => result?.unchecked ?? []))],
+    problems: [
+      ...(failure ? [failureText(entry, generated[failed]!, failure)] : []),
+      ...useless.map((problem) => badEntry(entry, problem).message),
+    ],
+    cached: spec.isAllCached,
+    seconds: (performance.now() - started) / 1_000,
+  };
+  return { report, ...(failure?.counterexample && { counterexample: failure.counterexample }) };
+}
+
+interface Plan {
+  readonly pairs: Coverage;
+  readonly triples: Coverage;
+  readonly assignments: readonly Assignment[];
+}
+
+async function plan(
+  entry: DeclaredCombinations,
+  variation: Variation,
+  listed: readonly ListedModel[],
+  spec: CachedSpec,
+): Promise<Plan> {
+  const { sizes } = variation;
+  if (tupleCount(sizes, 3) > triplesMax) {
+    const problem = `vary has more than ${grouped(triplesMax)} triples: group constants that change together, or split the entry`;
+    throw badEntry(entry, problem);
+  }
+  const matches = await spec.compute([entry.row.vary, variation.base, listed], async (o) => {
+    checkAgainstSpec(entry, variation, o.syntax);
+    const all: Matches[] = [];
+    for (const { cfg } of listed) all.push(await matchesOf(cfg, variation, o));
+    return all;
+  });
+  const [singles, pairs, triples] = [1, 2, 3].map((length) =>
+    coverageOf(variation, matches, length),
+  ) as [Coverage, Coverage, Coverage];
+  if (singles.total === 0) throw badEntry(entry, 'exclude leaves no model');
+  // An uncovered pair is part of some uncovered triple, unless there are too few dimensions.
+  const { uncovered } = [singles, pairs][sizes.length - 1] ?? triples;
+  return { pairs, triples, assignments: coveringModels(variation, uncovered) };
+}
+
+interface Searched {
+  readonly assignment: Assignment;
+  readonly result: SearchResult | undefined;
+}
+
+const labelsOf = ({ dimensions }: Variation, tuple: Tuple): string[] =>
+  tuple.map(([dimension, alternative]) => dimensions[dimension]!.alternatives[alternative]!.label);
+
+function generatedModel(variation: Variation, { assignment, result }: Searched): GeneratedModel {
+  const widened = [...assignment.entries()].filter(([, alternative]) => alternative > 0);
+  return {
+    alternatives: labelsOf(variation, widened),
+    status: result?.status ?? 'not-searched',
+    distinct: result?.distinct ?? 0,
+    depth: result?.depth ?? 0,
+    ...(result?.reason !== undefined && { reason: result.reason }),
+    ...(result?.isFailure && { cfg: formatCfg(cfgOf(variation, assignment)) }),
+  };
+}
+
+function tupleCoverage(
+  variation: Variation,
+  { total, uncovered }: Coverage,
+  searched: readonly Searched[],
+  isOmitted: (tuple: Tuple) => boolean,
+): TupleCoverage {
+  const inModels = (...statuses: readonly (string | undefined)[]): number => {
+    const models = searched.filter(({ result }) => statuses.includes(result?.status));
+    return uncovered.filter((tuple) => models.some(({ assignment }) => hasTuple(assignment, tuple)))
+      .length;
+  };
+  const complete = inModels('complete');
+  return {
+    total,
+    uncovered: uncovered.length,
+    complete,
+    partial: inModels('complete', 'partial') - complete,
+    list: uncovered.filter((tuple) => !isOmitted(tuple)).map((tuple) => labelsOf(variation, tuple)),
+  };
+}
+
+/** An alternative that no model can have is a mistake, and it would otherwise pass as "ok". */
+function neverValid(variation: Variation, searched: readonly Searched[]): string[] {
+  const failing = [...tuplesOf(variation.sizes, 1)].flatMap((tuple) => {
+    const models = searched.filter(({ assignment }) => hasTuple(assignment, tuple));
+    if (models.length === 0 || models.some(({ result }) => result?.status !== 'invalid')) return [];
+    return [{ tuple, count: models.length, reason: models[0]!.result?.reason }];
+  });
+  // A bad alternative spoils its models for the other alternatives in them, which are not to blame.
+  const most = Math.max(...failing.map(({ count }) => count));
+  return failing
+    .filter(({ count }) => count === most)
+    .map(
+      ({ tuple, reason }) =>
+        `every generated model with "${labelsOf(variation, tuple)[0]}" ${reason}: correct the alternative, or exclude its models`,
+    );
+}
+
+function verdictOf(
+  failure: SearchResult | undefined,
+  useless: readonly string[],
+): CombinationsReport['verdict'] {
+  if (failure?.status === 'violation') return 'violation';
+  if (failure?.status === 'error' || useless.length > 0) return 'error';
+  return failure === undefined ? 'ok' : 'unknown';
+}
+
+function failureText(
+  { row }: DeclaredCombinations,
+  { alternatives, cfg = '' }: GeneratedModel,
+  { counterexample, reason }: SearchResult,
+): string {
+  const model =
+    alternatives.length === 0 ? 'the narrowest model' : `the model with ${alternatives.join('; ')}`;
+  const name = `${row.module}-Found`;
+  const listing = JSON.stringify({
+    model: name,
+    module: row.module,
+    cfg: `${name}.cfg`,
+    mode: 'check',
+  });
+  return [
+    `in ${model}: ${counterexample ? behaviourText(counterexample) : reason}`,
+    'generated cfg:',
+    cfg.trimEnd().replace(/^/gm, '    '),
+    `next: save it as ${name}.cfg, and add ${listing} to the models of models.json.`,
+  ].join('\n');
+}

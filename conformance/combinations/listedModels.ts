@@ -1,0 +1,109 @@
+/**
+ * Which alternatives the listed models of a project already have. Where in doubt the answer is "not
+ * this one": that costs a search, whereas the opposite mistake would leave a combination unchecked.
+ */
+import { readConstants } from '../engine/readProgram.ts';
+import { isEndless, isForTlc } from '../engine/refused.ts';
+import { parseValue, textOf } from '../engine/tlaValues.ts';
+import { budgetOf, within } from '../engine/value/budget.ts';
+import type { Model } from '../model/project.ts';
+import { includesModule } from '../sources/specClosure.ts';
+import { formatCfg, parseCfg, type Cfg, type CfgConstant } from '../spec/cfg.ts';
+import type { SpecSource } from '../spec/sany.ts';
+import type { SpecSyntax } from '../spec/syntax.ts';
+import { readCfgText } from '../tlc/cfgText.ts';
+import { ValueError } from '../value/valueError.ts';
+import { assignmentIn, type Alternative, type Variation } from './alternatives.ts';
+import type { Matches } from './covering.ts';
+
+export interface ListedModel {
+  readonly name: string;
+  readonly cfg: Cfg;
+}
+
+const evaluationLimits = { timeoutMs: 10_000, memoryMb: 256 };
+
+type Checks = Pick<Cfg, 'invariants' | 'properties'>;
+
+const checksAll = (cfg: Checks, wanted: Checks): boolean =>
+  [...wanted.invariants, ...wanted.properties].every(
+    (name) => cfg.invariants.includes(name) || cfg.properties.includes(name),
+  );
+
+/** The models that search all states of the module, and check all that `base` checks. */
+export function comparableModels(
+  models: readonly Model[],
+  module: string,
+  base: Cfg,
+): ListedModel[] {
+  return models
+    .filter(({ row }) => row.mode === 'check' || row.mode === 'liveness')
+    .filter(({ row, closure }) => row.expect.verdict === 'ok' && includesModule(closure, module))
+    .map(({ name, cfg }) => ({ name, cfg: parseCfg(readCfgText(cfg), cfg) }))
+    .filter(({ cfg }) =>
+      (['specification', 'init', 'next'] as const).every((key) => cfg[key] === base[key]),
+    )
+    .filter(({ cfg }) => cfg.checkDeadlock !== false || base.checkDeadlock === false)
+    .filter(({ cfg }) => checksAll(cfg, base));
+}
+
+const isUnevaluable = (error: unknown): boolean =>
+  isForTlc(error) || isEndless(error) || error instanceof ValueError;
+
+/** The values of constant definitions under a cfg, as text. Empty if one cannot be evaluated. */
+async function valuesUnder(
+  cfg: Cfg,
+  names: readonly string[],
+  { source, syntax }: { readonly source: SpecSource; readonly syntax: SpecSyntax },
+): Promise<ReadonlyMap<string, string>> {
+  const constant = names.filter((name) => {
+    const definition = syntax.named(name);
+    return definition?.arity === 0 && definition.level === 0;
+  });
+  try {
+    const read = await readConstants({ ...source, cfgText: formatCfg(cfg) }, syntax, constant);
+    return within(
+      budgetOf(evaluationLimits),
+      () => new Map([...read()].map(([name, value]) => [name, textOf(value)])),
+    );
+  } catch (error) {
+    if (isUnevaluable(error)) return new Map();
+    throw error;
+  }
+}
+
+/** Settings are compared by value, so that `Crashable <- Nobody` matches `Crashable = {}`. */
+export async function matchesOf(
+  cfg: Cfg,
+  { dimensions }: Variation,
+  spec: { readonly source: SpecSource; readonly syntax: SpecSyntax },
+): Promise<Matches> {
+  const substitutes = dimensions
+    .flatMap(({ alternatives }) => alternatives.flatMap(({ constants }) => [...constants]))
+    .flatMap(([name, constant]) => [constant, assignmentIn(cfg, name)])
+    .flatMap((constant) => (constant?.kind === '<-' ? [constant.value] : []));
+  const values = await valuesUnder(cfg, [...new Set(substitutes)], spec);
+  const valueOf = (constant: CfgConstant | undefined): string | undefined => {
+    if (constant === undefined) return undefined;
+    const { kind, value } = constant;
+    try {
+      return kind === '<-' ? (values.get(value) ?? `<- ${value}`) : textOf(parseValue(value));
+    } catch (error) {
+      if (isUnevaluable(error)) return value;
+      throw error;
+    }
+  };
+  const hasConstants = ({ constants }: Alternative): boolean =>
+    [...constants].every(([name, each]) => valueOf(each) === valueOf(assignmentIn(cfg, name)));
+  return dimensions.map(({ alternatives }) => {
+    const hasConstraints = (alternative: Alternative): boolean =>
+      (['constraints', 'actionConstraints'] as const).every((list) =>
+        alternatives
+          .flatMap((each) => each[list])
+          .every((name) => cfg[list].includes(name) === alternative[list].includes(name)),
+      );
+    return alternatives.flatMap((each, at) =>
+      hasConstants(each) && hasConstraints(each) && checksAll(cfg, each) ? [at] : [],
+    );
+  });
+}

@@ -1,0 +1,44 @@
+/**
+ * Divides one budget of states among many models, whose sizes are unknown beforehand. Each round
+ * searches the unfinished models again with four times the limit, so repeated work adds at most a
+ * third, and no large model delays a small one. Within a round, the model that got deepest comes
+ * first: it is the narrowest by measurement. Budgets count states, so a run is repeatable.
+ */
+
+export interface Attempt {
+  readonly distinct: number;
+  readonly depth: number;
+  /** A search with a higher limit would get further. */
+  readonly isAtLimit: boolean;
+  /** No further model should be searched. */
+  readonly isFailure: boolean;
+}
+
+const firstLimit = 4_000;
+const growth = 4;
+/** Compiling a model takes about as long as finding this many states. */
+const compileCost = 1_000;
+
+/** Returns the last attempt at each model, which is undefined where the budget did not reach. */
+export async function searchInRounds<T extends Attempt>(
+  count: number,
+  budget: number,
+  search: (model: number, limit: number) => Promise<T>,
+): Promise<(T | undefined)[]> {
+  const attempts = Array<T | undefined>(count).fill(undefined);
+  let pending = [...attempts.keys()];
+  let left = budget;
+  for (let limit = firstLimit; pending.length > 0; limit *= growth) {
+    for (const model of pending) {
+      if (left <= (attempts[model]?.distinct ?? 0)) return attempts;
+      const attempt = await search(model, Math.min(limit, left));
+      attempts[model] = attempt;
+      if (attempt.isFailure) return attempts;
+      left -= Math.max(attempt.distinct, compileCost);
+    }
+    pending = pending
+      .filter((model) => attempts[model]!.isAtLimit)
+      .sort((a, b) => attempts[b]!.depth - attempts[a]!.depth);
+  }
+  return attempts;
+}

@@ -1,0 +1,27 @@
+/** The `combinations` entries of models.json, with their files resolved. */
+import { join, relative } from 'node:path';
+import { moduleFile } from '../sources/specClosure.ts';
+import { requireFile } from './specFiles.ts';
+import type { CombinationsRow } from './tables.ts';
+
+export interface DeclaredCombinations {
+  /** Unique among models, proofs and combinations. */
+  readonly name: string;
+  readonly row: CombinationsRow;
+  /** The spec directory, relative to the root. */
+  readonly room: string;
+  readonly module: string;
+  readonly cfg: string;
+}
+
+export function readCombinations(
+  row: CombinationsRow,
+  root: string,
+  folder: string,
+): DeclaredCombinations {
+  const { name } = row;
+  const next = `Correct the combinations ${name} in ${join(folder, 'models.json')}.`;
+  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', next);
+  const cfg = requireFile(join(folder, row.cfg), 'cfg', next);
+  return { name, row, room: relative(root, folder), module, cfg };
+}

@@ -1,0 +1,66 @@
+/** The result for one `combinations` entry of models.json, within the report of `bisim verify`. */
+import { z } from 'zod';
+
+const count = z.number().int().nonnegative();
+
+const generatedModel = z.object({
+  /** The alternatives in which it differs from the narrowest model. */
+  alternatives: z.array(z.string()),
+  /**
+   * `complete`: all states were searched. `partial`: all states up to `depth` were.
+   * `invalid`: the constants violate an ASSUME. `not-searched`: the budget or the run ended first.
+   */
+  status: z.enum([
+    'complete',
+    'partial',
+    'invalid',
+    'not-searched',
+    'violation',
+    'error',
+    'unknown',
+  ]),
+  distinct: count,
+  /** Counted as TLC does: initial states have depth 1. */
+  depth: count,
+  reason: z.string().optional(),
+  /** The text of the generated cfg, if the model failed. */
+  cfg: z.string().optional(),
+});
+
+const tupleCoverage = z.object({
+  /** How many there are, apart from excluded ones. */
+  total: count,
+  /** How many no listed model combines. */
+  uncovered: count,
+  /** How many of those are in a generated model that was searched completely, or only partially. */
+  complete: count,
+  partial: count,
+  /** The uncovered ones. Triples that contain an uncovered pair are omitted. */
+  list: z.array(z.array(z.string())),
+});
+
+export const combinationsSchema = z.object({
+  name: z.string(),
+  room: z.string(),
+  /** `ok` only says that the searches in `generated` found nothing. */
+  verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
+  /** The listed models that count: exhaustive ones that check all that the entry's cfg checks. */
+  listed: z.array(z.string()),
+  /** The first alternative of each constant or group. */
+  narrowest: z.array(z.string()),
+  pairs: tupleCoverage,
+  triples: tupleCoverage,
+  tier: z.enum(['fast', 'long']),
+  /** The budget of states in this tier. */
+  budget: count,
+  generated: z.array(generatedModel),
+  /** Liveness properties of the cfg, which these searches do not check. */
+  unchecked: z.array(z.string()),
+  problems: z.array(z.string()),
+  cached: z.boolean(),
+  seconds: z.number(),
+});
+
+export type CombinationsReport = z.output<typeof combinationsSchema>;
+export type GeneratedModel = z.output<typeof generatedModel>;
+export type TupleCoverage = z.output<typeof tupleCoverage>;

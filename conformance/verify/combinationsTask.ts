@@ -1,0 +1,23 @@
+/** A `combinations` entry of models.json as a task. */
+import { checkCombinations } from '../combinations/checkCombinations.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
+import { combinationsSummary } from '../report/combinationsText.ts';
+import type { CombinationsTask, TaskResult } from './task.ts';
+import { noPictures, nothing } from './task.ts';
+
+export async function runCombinations(
+  task: CombinationsTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const { report, counterexample } = await checkCombinations(task, context, tools);
+  const counterexamples = counterexample
+    ? [{ ...counterexample, title: `${task.name}: ${counterexample.title}` }]
+    : [];
+  return {
+    ...nothing,
+    combinations: [report],
+    pictures: { ...noPictures, counterexamples },
+    line: `${report.verdict}: ${combinationsSummary([report])}`,
+  };
+}

@@ -1,0 +1,123 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  coverageOf,
+  coveringModels,
+  hasTuple,
+  narrowestWith,
+  tupleCount,
+  tuplesOf,
+  type Assignment,
+  type Space,
+} from '../../../conformance/combinations/covering.ts';
+import { searchInRounds } from '../../../conformance/combinations/rounds.ts';
+
+const spaces = fc
+  .array(fc.integer({ min: 2, max: 3 }), { minLength: 3, maxLength: 5 })
+  .chain((sizes) => {
+    const choice = fc
+      .nat(sizes.length - 1)
+      .chain((at) =>
+        fc.tuple(fc.constant(at), fc.uniqueArray(fc.nat(sizes[at]! - 1), { minLength: 1 })),
+      );
+    const exclusion = fc.array(choice, { minLength: 1, maxLength: 3 }).map((all) => new Map(all));
+    return fc.record({
+      sizes: fc.constant(sizes),
+      exclusions: fc.array(exclusion, { maxLength: 4 }),
+    });
+  });
+
+function allowedByBruteForce({ sizes, exclusions }: Space): Assignment[] {
+  return [...tuplesOf(sizes, sizes.length)]
+    .map((tuple) => tuple.map(([, alternative]) => alternative))
+    .filter(
+      (model) =>
+        !exclusions.some((each) => [...each].every(([at, list]) => list.includes(model[at]!))),
+    );
+}
+
+describe('covering models', () => {
+  it('are allowed, and with the listed model contain every triple that some allowed model has', () => {
+    fc.assert(
+      fc.property(spaces, (space) => {
+        const allowed = allowedByBruteForce(space);
+        const triples = [...tuplesOf(space.sizes, 3)];
+        const possible = triples.filter((triple) => allowed.some((each) => hasTuple(each, triple)));
+        const listed = allowed.slice(-1);
+        const matches = listed.map((model) => model.map((alternative) => [alternative]));
+        const { total, uncovered } = coverageOf(space, matches, 3);
+        const models = coveringModels(space, uncovered);
+        const all = [...listed, ...models];
+        expect(tupleCount(space.sizes, 3)).toBe(triples.length);
+        expect(total).toBe(possible.length);
+        expect(allowed).toEqual(expect.arrayContaining(models));
+        expect(possible.filter((triple) => !all.some((each) => hasTuple(each, triple)))).toEqual(
+          [],
+        );
+      }),
+      { seed: 1, numRuns: 100 },
+    );
+  });
+
+  it('widen another dimension only as far as an exclusion demands', () => {
+    const needsSecond = new Map([
+      [0, [1]],
+      [1, [0]],
+    ]);
+    const space = { sizes: [2, 3, 2], exclusions: [needsSecond] };
+    expect(narrowestWith(space, [[2, 1]])).toEqual([0, 0, 1]);
+    expect(narrowestWith(space, [[0, 1]])).toEqual([1, 1, 0]);
+  });
+
+  it('come narrowest first', () => {
+    const space = { sizes: [2, 2, 2, 2], exclusions: [] };
+    const widened = coveringModels(space, [...tuplesOf(space.sizes, 3)]).map((model) =>
+      model.reduce((a, b) => a + b),
+    );
+    expect(widened.join('')).toBe('011112222223333');
+  });
+});
+
+describe('rounds of searches', () => {
+  const models = [
+    { size: Infinity, depth: 5 },
+    { size: 10, depth: 3 },
+    { size: 10_000, depth: 9 },
+  ];
+
+  async function searches(budget: number, failing?: number): Promise<string[]> {
+    const made: string[] = [];
+    await searchInRounds(models.length, budget, (model, limit) => {
+      const { size, depth } = models[model]!;
+      made.push(`${model}:${limit}`);
+      const isFailure = model === failing;
+      return Promise.resolve({
+        distinct: Math.min(size, limit),
+        depth,
+        isAtLimit: size > limit,
+        isFailure,
+      });
+    });
+    return made;
+  }
+
+  it('repeat the unfinished models with growing limits, the deepest first, within the budget', async () => {
+    expect(await searches(55_000)).toEqual([
+      '0:4000',
+      '1:4000',
+      '2:4000',
+      '2:16000',
+      '0:16000',
+      '0:20000',
+    ]);
+  });
+
+  it('skip a search that the rest of the budget cannot take further than the last one', async () => {
+    expect(await searches(12_000)).toEqual(['0:4000', '1:4000', '2:4000']);
+    expect(await searches(0)).toEqual([]);
+  });
+
+  it('stop at the first failure', async () => {
+    expect(await searches(1e6, 1)).toEqual(['0:4000', '1:4000']);
+  });
+});
