@@ -18,6 +18,7 @@ import {
   recordedStatesMax,
   recordingPath,
 } from '../conformance/check/recordedGraph.ts';
+import { boundCodeRunsInProduction } from './tidy/boundCode.ts';
 import type { Rule, Violation } from './tidy/fileSet.ts';
 import { readRepository } from './tidy/fileSet.ts';
 import { hardRulesNameTests } from './tidy/hardRules.ts';
@@ -59,6 +60,7 @@ const rules: Record<string, Rule> = {
   'has cfgs that state what they check': specs.cfgsAreExplicit,
   'has every model in its table': specs.modelsAreComplete,
   'has mutants that apply': specs.mutantsApply,
+  'binds only protocol code that production uses': boundCodeRunsInProduction,
   'has a test for each hard rule of its docs': hardRulesNameTests,
 };
 

@@ -20,8 +20,10 @@ export interface Step {
   readonly outputs: readonly { readonly kind: 'giveUp'; readonly replica: string }[];
 }
 
-export function init(members: readonly string[]): State {
-  return { members, holding: members, accused: [] };
+/** A healthy group, or one with what was observed of its copies. */
+export function init(members: readonly string[], observed?: Omit<State, 'members'>): State {
+  const { holding = members, accused = [] } = observed ?? {};
+  return { members, holding, accused };
 }
 
 /** Of the members: nobody has found these copies damaged, and others are built from them. */

@@ -18,8 +18,9 @@ export interface State<W> {
   readonly vote: Vote<W>;
 }
 
-export function init<W>(write: W): State<W> {
-  return { promised: 0, vote: { version: 0, write, ballot: learned } };
+/** A region that holds a chosen version, and has neither promised nor accepted anything. */
+export function init<W>(write: W, version = 0): State<W> {
+  return { promised: 0, vote: { version, write, ballot: learned } };
 }
 
 function isAbove<W>(a: Vote<W>, b: Vote<W>): boolean {

@@ -5,9 +5,10 @@
  *
  * A record's `through` says how far the log was durable when it was written. On recovery a bad
  * record is corrupt if a later valid one says that it was durable, else torn; in both cases the
- * replica neither votes nor serves before `repair`. The spec's `file`, `archive` and `synced` are
- * the disk's and the archive's, its `acked` is what callers know to be chosen. Segments are ranges of
- * positions here: how many records one has is the storage's choice.
+ * replica neither votes nor serves before its peers have repaired it (logRepair.ts, doubt.ts) and
+ * `recover` accepts the result. The spec's `file`, `archive` and `synced` are the disk's and the
+ * archive's, its `acked` is what callers know to be chosen. Segments are ranges of positions here:
+ * how many records one has is the storage's choice.
  */
 
 /** An entry and the checksum that its maker gave it; both are the storage's to make. */
@@ -49,8 +50,8 @@ export type Output =
   | { readonly kind: 'persist'; readonly record: LogRecord }
   | { readonly kind: 'reply'; readonly upTo: number }
   | { readonly kind: 'stop'; readonly position: number }
-  /** The file keeps its records up to `last`, then these, and is synced. */
-  | { readonly kind: 'rewrite'; readonly last: number; readonly records: readonly LogRecord[] }
+  /** The file keeps its records up to `last`, and is synced. */
+  | { readonly kind: 'rewrite'; readonly last: number }
   | { readonly kind: 'upload'; readonly range: Range; readonly records: readonly LogRecord[] }
   | { readonly kind: 'list'; readonly range: Range }
   | { readonly kind: 'snapshot'; readonly upTo: number }
@@ -152,48 +153,7 @@ export function recover(
   const known = state.first + records.length - 1 - bad.length;
   return {
     state: { ...state, mode: 'up', known, durable: known },
-    outputs: [{ kind: 'rewrite', last: known, records: [] }],
-  };
-}
-
-/** Where the repaired log ends: see `repair`. */
-function repairedEnd(
-  { reason, first }: State,
-  records: readonly ReadRecord[],
-  acked: number,
-): number {
-  const bad = records.filter(isBad).map(({ position }) => position);
-  if (reason === 'torn') return Math.max(acked, (bad[0] ?? first) - 1);
-  const after = bad.find((position) => position > acked);
-  return after === undefined ? Math.max(acked, first + records.length - 1) : after - 1;
-}
-
-/**
- * The peers supply what was acknowledged: `entry` gives theirs. A corrupt record is replaced where
- * it stands, and what follows is kept as far as it is valid; from a torn one on, theirs stand alone.
- */
-export function repair(
-  state: State,
-  o: {
-    readonly records: readonly ReadRecord[];
-    readonly acked: number;
-    readonly entry: (position: number) => Entry;
-  },
-): Step | undefined {
-  if (state.mode !== 'quarantined') return undefined;
-  const { first } = state;
-  const end = repairedEnd(state, o.records, o.acked);
-  const records: LogRecord[] = [];
-  for (let position = first; position <= end; position += 1) {
-    const own = o.records[position - first];
-    if (own !== undefined && !isBad(own)) {
-      const { body, sum, through } = own;
-      records.push({ position, body, sum, through });
-    } else records.push({ position, ...o.entry(position), through: 0 });
-  }
-  return {
-    state: { ...state, mode: 'up', reason: 'none', known: end, durable: end },
-    outputs: [{ kind: 'rewrite', last: first - 1, records }],
+    outputs: [{ kind: 'rewrite', last: known }],
   };
 }
 

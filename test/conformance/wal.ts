@@ -10,7 +10,6 @@ import {
   list,
   recover,
   refuse,
-  repair,
   submit,
   sync,
   takeSnapshot,
@@ -21,7 +20,7 @@ import {
 import type { State, Step } from '../../src/protocol/wal.ts';
 import { lastOf, perform, rangeOf, readBack } from './wal/disk.ts';
 import type { Bounds, DiskRecord, Flag, World } from './wal/disk.ts';
-import { crash, flipArchive, flipDisk, flipMemory } from './wal/environment.ts';
+import { crash, flipArchive, flipDisk, flipMemory, repair } from './wal/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
 
@@ -134,8 +133,8 @@ export const wal = defineBinding<World>({
     Crash: crash,
     Recover: (world) => took(world, recover(world.log, { records: readBack(world) })),
     Repair: (world) => {
-      const given = { records: readBack(world), acked: world.acked, entry: () => good };
-      return took(world, repair(world.log, given));
+      const repaired = repair(world);
+      return repaired && took(repaired, recover(repaired.log, { records: readBack(repaired) }));
     },
     TakeSnapshot: (world) => took(world, takeSnapshot(world.log, { acked: world.acked })),
     Upload: (world, { s }: { s: number }) => {

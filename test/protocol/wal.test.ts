@@ -11,7 +11,6 @@ import {
   list,
   recover,
   refuse,
-  repair,
   submit,
   sync,
   takeSnapshot,
@@ -109,7 +108,7 @@ describe('Recover', () => {
   it('counts and syncs what it read', () => {
     const step = recover(init(kept), { records: [read(1), read(2, { through: 1 })] });
     expect(step?.state).toMatchObject({ mode: 'up', known: 2, durable: 2 });
-    expect(step?.outputs).toEqual([{ kind: 'rewrite', last: 2, records: [] }]);
+    expect(step?.outputs).toEqual([{ kind: 'rewrite', last: 2 }]);
   });
   it('drops a record that the end of the file cuts short', () => {
     expect(mode([read(1), read(2, { whole: false, valid: false })])).toMatchObject({
@@ -129,24 +128,26 @@ describe('Recover', () => {
 });
 
 describe('Repair', () => {
-  const repaired = (records: readonly ReadRecord[], acked: number) => {
-    const state = stateOf(recover(init(kept), { records }));
-    return repair(state, { records, acked, entry: () => ({ body: 'p', sum: 'p' }) });
+  const constants = { PositionMax: 3, SegmentSize: 3, PendingMax: 1, CrashMax: 1, FlipMax: 1 };
+  const take = (action: string, world: World) =>
+    wal.actions[action]?.(world, {}, undefined, constants) as World | undefined;
+  /** A log whose second record is bad; the third says that the log was durable up to `through`. */
+  const repaired = (through: number, acked: number): World | undefined => {
+    const record = { body: 'right', sum: 'right', through: 0, whole: true };
+    const file = [record, { ...record, body: 'wrong' }, { ...record, through }];
+    const down = { ...(wal.init(constants) as World), log: init(kept), file, acked };
+    return take('Repair', take('Recover', down)!);
   };
-  it('replaces a corrupt record where it stands, and keeps what follows', () => {
-    const step = repaired([read(1), read(2, { valid: false }), read(3, { through: 2 })], 2);
-    expect(step?.state).toMatchObject({ mode: 'up', reason: 'none', known: 3, durable: 3 });
-    expect(step?.outputs).toMatchObject([
-      { kind: 'rewrite', last: 0, records: [{ body: 'a' }, { body: 'p' }, { body: 'a' }] },
-    ]);
+  it('replaces a corrupt record in place, and keeps what follows', () => {
+    const world = repaired(2, 2);
+    expect(world?.log).toMatchObject({ mode: 'up', reason: 'none', known: 3, durable: 3 });
+    expect(world?.file.map(({ body }) => body)).toEqual(['right', 'right', 'right']);
   });
-  it('ends at what was acknowledged where the tail is torn', () => {
-    const records = [read(1), read(2, { valid: false }), read(3)];
-    expect(repaired(records, 2)?.state.known).toBe(2);
-    expect(repaired(records, 0)?.state.known).toBe(1);
+  it('ends at what was acknowledged if the tail is torn', () => {
+    expect([repaired(1, 2)?.log.known, repaired(1, 0)?.log.known]).toEqual([2, 1]);
   });
-  it('is for a replica in quarantine alone', () => {
-    expect(repair(init(), { records: [], acked: 0, entry: () => entry })).toBeUndefined();
+  it('is only enabled in quarantine', () => {
+    expect(take('Repair', wal.init(constants) as World)).toBeUndefined();
   });
 });
 

@@ -3,6 +3,7 @@
  * violation planted in it.
  */
 import { describe, expect, it } from 'vitest';
+import { boundCodeRunsInProduction } from './boundCode.ts';
 import type { FileSet, Rule } from './fileSet.ts';
 import { hardRulesNameTests } from './hardRules.ts';
 import { linksLeadSomewhere } from './links.ts';
@@ -58,6 +59,11 @@ const without = (path: string): FileSet => {
   return files;
 };
 
+const withLocker = (body: string): FileSet =>
+  repository({
+    'src/services/locker.ts': `import { acquire } from '../protocol/lock.ts';\n${body}\n`,
+  });
+
 const withMutant = (change: Partial<typeof mutant>): FileSet =>
   repository({ 'specs/lock/mutants.json': JSON.stringify([{ ...mutant, ...change }]) });
 
@@ -73,6 +79,33 @@ const hop =
 
 /** A rule, and what is planted for it to catch. */
 const planted: [string, Rule, Record<string, FileSet>][] = [
+  [
+    'boundCodeRunsInProduction',
+    boundCodeRunsInProduction,
+    {
+      'no caller': without('src/services/locker.ts'),
+      'an import for its type alone': withLocker('export type Acquire = typeof acquire;'),
+      'a property of the same name': withLocker('export const use = { acquire: 1 }.acquire;'),
+      'a parameter of the same name': withLocker('export const use = (acquire) => acquire();'),
+      'another member of a namespace': repository({
+        'src/services/locker.ts':
+          "import * as lock from '../protocol/lock.ts';\nexport const use = lock.init;\n",
+      }),
+      'a caller that is unused itself': repository({
+        'src/services/locker.ts': '',
+        'src/protocol/retry.ts':
+          "import { acquire } from './lock.ts';\nexport const retry = () => acquire(1);\n",
+      }),
+      'a caller that only checks recordings': repository({
+        'src/services/locker.ts': '',
+        'src/recorded/lock.ts': clean['src/services/locker.ts']!,
+      }),
+      'a helper of a binding, through a namespace': repository({
+        'test/conformance/lock/environment.ts':
+          "import * as lock from '../../../src/protocol/lock.ts';\nconst { init } = lock;\n",
+      }),
+    },
+  ],
   [
     'onlyKnownTopLevelFolders',
     rooms.onlyKnownTopLevelFolders,

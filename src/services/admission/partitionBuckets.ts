@@ -15,6 +15,7 @@ import {
   init,
   refill,
   report,
+  throttle,
 } from '../../protocol/partitionAdmission.ts';
 import type {
   ChargeMessage,
@@ -200,12 +201,16 @@ export class PartitionBuckets {
   ): Outcome {
     const { setup } = partition;
     const state = this.#at(partition, tick);
-    const allocated = admitAllocated(state, request, setup);
-    const step = allocated ?? admitBurst(state, request, setup);
-    if (step === undefined) return 'throttled';
+    const step =
+      admitAllocated(state, request, setup) ??
+      admitBurst(state, request, setup) ??
+      throttle(state, request, setup);
+    const reply = step?.outputs.at(-1);
+    if (step === undefined || reply?.kind !== 'reply')
+      throw new Error('partitionBuckets: a refilled partition answers every request');
     this.#keep(partition, step.state);
     if (step.outputs.length > 1) this.#changed.add(request.partition);
-    return allocated === undefined ? 'burst' : 'allocated';
+    return reply.outcome;
   }
 
   /** Second by second: the ceiling holds one second, so that a long rest would pay no more than a short one. */

@@ -3,6 +3,7 @@
  * what a group says already stays; nothing waits for it.
  */
 import { severalText } from '../../item/change.ts';
+import { init } from '../../protocol/split.ts';
 import type { Owner } from '../../protocol/split.ts';
 import { rangeKey, tableIdLength } from '../../storage/placement.ts';
 import { rangeText } from '../../storage/rangeText.ts';
@@ -12,7 +13,7 @@ import { ownersOf } from '../requests/placedTables.ts';
 
 /** Nothing changes where the group says it already. */
 export async function sayFirst(items: ItemClient, table: string, own: Owner): Promise<void> {
-  const value = rangeText({ table, ...own, child: null });
+  const value = rangeText(init({ table, ...own }));
   await items.change(rangeKey, severalText({ expected: null, value, also: [] }), own.group);
 }
 

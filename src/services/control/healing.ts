@@ -8,8 +8,7 @@
  * where every free node would, the group continues without the member.
  */
 import { keepsSpread, spread } from '../../protocol/membership/zones.ts';
-import { giveUp } from '../../protocol/repair.ts';
-import type { State as Copies } from '../../protocol/repair.ts';
+import { giveUp, init } from '../../protocol/repair.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import { zoneOfNode } from '../region/nodeZones.ts';
@@ -276,11 +275,7 @@ export class Healing {
     });
     this.#whole &&= damaged.length === 0;
     const nameOf = ({ status }: Here): string => status.replica;
-    const copies: Copies = {
-      members,
-      holding: answering.map(nameOf),
-      accused: damaged.map(nameOf),
-    };
+    const copies = init(members, { holding: answering.map(nameOf), accused: damaged.map(nameOf) });
     const one = damaged.find((here) => giveUp(copies, { replica: nameOf(here) }) !== undefined);
     return one === undefined ? [] : [one];
   }

@@ -11,8 +11,8 @@
 import { crc32 } from 'node:zlib';
 import { z } from 'zod/v3';
 import type { Indexing, Replicating } from '../../item/indexes.ts';
-import { expire, write } from '../../protocol/globalTable.ts';
-import { learned } from '../../protocol/strongTable.ts';
+import { expire, init as unwritten, write } from '../../protocol/globalTable.ts';
+import { init, learned } from '../../protocol/strongTable.ts';
 import type { State, Vote } from '../../protocol/strongTable.ts';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { inTable, tablePrefixOf } from '../../storage/placement.ts';
@@ -126,7 +126,7 @@ export function replicaWrites(
   if (indexing?.replicas === undefined) return none;
   const { replicas, atMs } = indexing;
   // As other regions have stamped an item that is older than its global table.
-  const before = stampedAt(key, replicas, look) ?? { time: 0, region: replicas.region };
+  const before = stampedAt(key, replicas, look) ?? { ...unwritten, region: replicas.region };
   const copy =
     replicas.isExpiry === true
       ? expire(before)
@@ -135,8 +135,10 @@ export function replicaWrites(
 }
 
 /** Of the strong kind, the time of a copy is its version. */
+const versionOf = ({ time }: Copy): number => Math.max(0, time);
+
 export const voteFor = (copy: Copy, ballot = learned): CopyVote => ({
-  version: Math.max(0, copy.time),
+  version: versionOf(copy),
   write: copy,
   ballot,
 });
@@ -149,10 +151,13 @@ function acceptedIn(text: string): CopyVote {
 
 export function acceptorAt(key: string, of: Replicating, look: Look): State<Copy> {
   const ids = idsBeside(of.own);
+  const copy = copyAt(key, of, look);
+  const initial = init(copy, versionOf(copy));
+  const promised = look(inTable(key, ids.promised));
   const accepted = look(inTable(key, ids.accepted));
   return {
-    promised: Number(look(inTable(key, ids.promised))),
-    vote: accepted === null ? voteFor(copyAt(key, of, look)) : acceptedIn(accepted),
+    promised: promised === null ? initial.promised : Number(promised),
+    vote: accepted === null ? initial.vote : acceptedIn(accepted),
   };
 }
 

@@ -15,6 +15,7 @@ import { forced } from './hosting/forcing.ts';
 import { canElect, whyNoGrowth, whyNoWrites } from './disk/fullDisks.ts';
 import type { FullGroup } from './disk/fullDisks.ts';
 import { electionTimes } from './hosting/electionTimes.ts';
+import { Heartbeats } from './hosting/heartbeats.ts';
 import { Answers } from './links/answers.ts';
 import type { Take } from './links/inbox.ts';
 import type { Introductions } from './links/introductions.ts';
@@ -55,7 +56,7 @@ export class StorageNode {
   readonly #answers = new Answers();
   readonly #rounds = new LeaseRounds();
   readonly #timers: Timer[] = [];
-  #renewal: Timer | undefined;
+  #heartbeats: Heartbeats | undefined;
   #ended = false;
   #closing: Promise<void> = Promise.resolve();
   #settling = false;
@@ -280,7 +281,7 @@ export class StorageNode {
         this.#truncate();
       }),
     );
-    this.#renewSoon();
+    this.#startHeartbeats();
   }
 
   /** Whoever relies on leases that come for many groups at once looks for himself where they do not. */
@@ -300,15 +301,17 @@ export class StorageNode {
     this.#storage?.truncate(keptOf, carriedBytes).catch((error: Error) => this.#stop(error));
   }
 
-  /** Often enough for the shortest lease that any node grants. */
-  #renewSoon(): void {
-    const everyMs = Math.max(1, Math.floor(this.introductions.leaseMs / 3));
-    this.#renewal = this.#o.clock.after(everyMs, () => {
-      // One that was suspended says that it leads until somebody looks.
-      this.#trustClock();
-      const nowMs = this.#o.clock.nowMs();
-      this.#links.leases.renew(this.#replicas.values(), nowMs);
-      this.#renewSoon();
+  #startHeartbeats(): void {
+    const { clock } = this.#o;
+    this.#heartbeats = new Heartbeats({
+      node: this.#o.node,
+      clock,
+      leaseMs: () => this.introductions.leaseMs,
+      send: () => {
+        // A leader that was suspended claims to lead until the clock is checked.
+        this.#trustClock();
+        this.#links.leases.renew(this.#replicas.values(), clock.nowMs());
+      },
     });
   }
 
@@ -430,7 +433,7 @@ export class StorageNode {
     this.#settle();
     this.#ended = true;
     for (const timer of this.#timers) timer.cancel();
-    this.#renewal?.cancel();
+    this.#heartbeats?.cancel();
     await this.#links.close();
     await this.#space.close();
     await this.#others?.close();

@@ -157,10 +157,11 @@ export class ItemClient {
   /** What one group has not another one has: it is asked at once. */
   #ask(group: number, key: string, op: ItemOp, toll?: Toll): Promise<Response> {
     this.#tellRouter(key);
-    const moved = (range: string): number | undefined => {
-      this.#placed.learn(readRange(range));
+    const moved = (text: string): number | undefined => {
+      const range = readRange(text);
+      const next = this.#placed.redirect({ place: placeOfKey(key), group: range.group }, range);
       const isFound = op.kind !== 'range' && this.#placed.has(tableOfKey(key));
-      return isFound ? this.groupOf(key) : undefined;
+      return isFound ? (next ?? this.groupOf(key)) : undefined;
     };
     return this.#client
       .ask(group, key, op, { moved, toll })

@@ -2,8 +2,8 @@
  * Which groups have which places of the tables that have groups for themselves, as far as a client knows. What
  * must hold: what is known of a table changes by the actions of src/protocol/routing.ts alone.
  */
-import { answer, call, init, learnTold, lookUp } from '../../protocol/routing.ts';
-import type { State } from '../../protocol/routing.ts';
+import { answer, call, init, learnTold, lookUp, redirect } from '../../protocol/routing.ts';
+import type { Call, State } from '../../protocol/routing.ts';
 import { ownerOf, owns } from '../../protocol/split.ts';
 import type { Owner, Owners, Range } from '../../protocol/split.ts';
 import type { Part } from '../../storage/placement.ts';
@@ -85,6 +85,18 @@ export class PlacedTables {
     const placed = this.#tables.get(range.table);
     if (placed === undefined) return;
     placed.state = { ...placed.state, cache: learnTold(placed.state.cache, range) };
+  }
+
+  /** A group has refused a request. Returns the group to ask next, if the refusal names one. */
+  redirect(refused: Call, range: Range): number | undefined {
+    const placed = this.#tables.get(range.table);
+    const step = placed && redirect(placed.state, { call: refused, range });
+    if (placed === undefined || step === undefined) {
+      this.learn(range);
+      return undefined;
+    }
+    placed.state = step.state;
+    return step.call.group === 0 ? undefined : step.call.group;
   }
 
   /** What the metadata service says of one. */

@@ -2,7 +2,7 @@
  * Entries as the bytes of one write. What must hold: each is compared with its maker's checksum
  * before it is copied, and its record tells what the log last wrote, and last wrote of its group.
  */
-import { submit, write } from '../../protocol/wal.ts';
+import { refuse, submit, write } from '../../protocol/wal.ts';
 import type { State } from '../../protocol/wal.ts';
 import { LogStopped } from './log.ts';
 import type { LogReading } from './logReading.ts';
@@ -45,11 +45,16 @@ export class BatchWriter {
     for (const { owner, body, sum } of batch) {
       // An entry is submitted where it is written: what waits for its batch waits in the log's file.
       const submitted = submit(state, { entry: { body, sum } }, limits);
-      const step = submitted && write(submitted.state, { sum: checksum(body) });
+      const computed = { sum: checksum(body) };
+      const step =
+        submitted && (write(submitted.state, computed) ?? refuse(submitted.state, computed));
       const output = step?.outputs[0];
-      if (step === undefined || output?.kind !== 'persist') {
-        throw new LogStopped('an entry was damaged in memory before it was written');
-      }
+      if (output?.kind === 'stop')
+        throw new LogStopped(
+          `entry ${output.position} was damaged in memory before it was written`,
+        );
+      if (step === undefined || output?.kind !== 'persist')
+        throw new Error('batchWriter: a log that is up writes or refuses every entry');
       const { kind, group, slot } = owner;
       const { position, through } = output.record;
       const back = position - (this.#lastOf.get(group) ?? position);

@@ -73,8 +73,7 @@ export function perform(world: World, output: Output): World {
     case 'reply':
       return { ...world, acked: output.upTo };
     case 'rewrite': {
-      const kept = world.file.slice(0, output.last - world.start + 1);
-      const file = [...kept, ...output.records.map(written)];
+      const file = world.file.slice(0, output.last - world.start + 1);
       return { ...world, file, synced: world.start + file.length - 1 };
     }
     case 'upload': {

@@ -10,6 +10,7 @@
  * that clears the backlog in four seconds, and files are synced every megabyte.
  */
 import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { init, upload } from '../../../protocol/wal.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
 import { pieceBytes } from '../../../storage/inPieces.ts';
@@ -63,6 +64,17 @@ const pauseMsMax = 60_000;
 /** What is archived is behind what this replica has dropped of its log. */
 class ArchiveBehind extends Error {
   override readonly name = 'ArchiveBehind';
+}
+
+/**
+ * Whether a replica holds the chosen slots that follow the archive's. They come from memory, so there
+ * are no records to read back; their checksums are verified as the segment is encoded.
+ */
+function canUpload({ log, commit }: ArchivedReplica['state'], listed: number, to: number): boolean {
+  const state = { ...init(), first: log.base + 1, manifest: listed };
+  return (
+    upload(state, { range: { from: listed + 1, to }, acked: commit, records: [] }) !== undefined
+  );
 }
 
 export class Archiver {
@@ -330,10 +342,13 @@ export class Archiver {
       return;
     }
     while (!this.#ended && progress.through < upTo) {
-      const log = replicas.get(group)?.state.log;
-      if (log === undefined) return;
-      // Another leader may have archived since, and dropped what it archived.
-      if (progress.through < log.base) {
+      const state = replicas.get(group)?.state;
+      if (state === undefined) return;
+      const { log } = state;
+      if (!canUpload(state, progress.through, upTo)) {
+        // A replica that has replaced the leader's here may not know these slots to be chosen.
+        if (progress.through >= log.base) return;
+        // Another leader may have archived since, and dropped what it archived.
         progress.through = await this.#reaching(group, log.base, progress);
         continue;
       }

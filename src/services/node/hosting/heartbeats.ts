@@ -1,0 +1,54 @@
+/**
+ * The leader's side of the failure detector. Lease renewals serve as heartbeats, and the leaders of a
+ * node send theirs together, so the node runs one detector for all of them.
+ */
+import { advance, init, sendHeartbeat } from '../../../protocol/failureDetector.ts';
+import type { LeaderState, Setup } from '../../../protocol/failureDetector.ts';
+import type { Clock, Timer } from '../../../world/clock.ts';
+import { electionTimes } from './electionTimes.ts';
+
+const heartbeatsPerLease = 3;
+
+export interface HeartbeatsOptions {
+  readonly node: string;
+  readonly clock: Pick<Clock, 'nowMs' | 'after'>;
+  /** The shortest lease that any node grants. */
+  readonly leaseMs: () => number;
+  /** Each leader addresses its own followers. */
+  readonly send: () => void;
+}
+
+export class Heartbeats {
+  readonly #o: HeartbeatsOptions;
+  #state: LeaderState;
+  #timer: Timer;
+
+  constructor(o: HeartbeatsOptions) {
+    this.#o = o;
+    this.#state = init('leader', this.#setup);
+    this.#timer = this.#wait();
+  }
+
+  get #setup(): Setup {
+    const { node, leaseMs } = this.#o;
+    const interval = Math.max(1, Math.floor(leaseMs() / heartbeatsPerLease));
+    const timeout = electionTimes(leaseMs()).suspectMs;
+    return { self: node, leader: node, members: [node], interval, timeout, questionMax: 0 };
+  }
+
+  #wait(): Timer {
+    const { clock, send } = this.#o;
+    const sinceMs = clock.nowMs();
+    return clock.after(Math.ceil(this.#state.due), () => {
+      const passed = advance(this.#state, { elapsed: clock.nowMs() - sinceMs });
+      const step = sendHeartbeat(passed, this.#setup);
+      this.#state = step?.state ?? passed;
+      this.#timer = this.#wait();
+      if (step !== undefined) send();
+    });
+  }
+
+  cancel(): void {
+    this.#timer.cancel();
+  }
+}
