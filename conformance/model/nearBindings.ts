@@ -1,6 +1,6 @@
 /**
- * Bindings that stand beside those a config names: one for a new spec is found where the others are. What
- * must hold: a file is looked at only if it may be a binding, and one that is none stops nothing.
+ * Discovers the binding of a new spec in the folders of the bindings that the config names. A file is
+ * loaded only if its text suggests that it is such a binding.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,17 +8,17 @@ import { dirname, join } from 'node:path';
 const isSource = (name: string): boolean =>
   /\.[cm]?[jt]s$/.test(name) && !/\.(test|spec|types|d)\.[cm]?[jt]s$/.test(name);
 
-/** Paths in the folders of `named` that bind a spec of this name, and are not named themselves. */
+/** Other files in the folders of `named` that bind a spec of this name. Pure bindings take precedence. */
 export function nearBindings(named: readonly string[], spec: string): string[] {
   const folders = [...new Set(named.map((path) => dirname(path)))];
-  const near = folders.flatMap((folder) =>
-    readdirSync(folder)
-      .filter(isSource)
-      .map((name) => join(folder, name)),
-  );
-  const binds = (path: string): boolean => {
-    const text = readFileSync(path, 'utf8');
-    return /\bdefineBinding\b/.test(text) && text.includes(spec);
-  };
-  return near.filter((path) => !named.includes(path)).filter(binds);
+  const near = folders
+    .flatMap((folder) => readdirSync(folder).filter(isSource).map((name) => join(folder, name)))
+    .filter((path) => !named.includes(path));
+  const defining = (definition: RegExp): string[] =>
+    near.filter((path) => {
+      const text = readFileSync(path, 'utf8');
+      return definition.test(text) && text.includes(spec);
+    });
+  const pure = defining(/\bdefineBinding\b/);
+  return pure.length > 0 ? pure : defining(/\bdefineRunningBinding\b/);
 }

@@ -5,7 +5,7 @@ import type { Translation } from '../smt/translation.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
-import { checkConstants, declarationsOf } from '../spec/declarations.ts';
+import { checkConstants } from '../spec/checkCfg.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 
@@ -64,7 +64,7 @@ export function checkCfgNames({ syntax, cfg }: ProofRequest): void {
   const isDefined =
     cfg.specification !== undefined && syntax.named(cfg.specification) !== undefined;
   if (!isDefined) behaviourSpec(syntax, () => '', cfg);
-  checkConstants(declarationsOf(syntax), cfg);
+  checkConstants(cfg, syntax);
 }
 
 /** A misspelt hint would otherwise be ignored. */

@@ -1,6 +1,11 @@
-// TLC's configuration files, read and written. What must hold: formatCfg(parseCfg(text)) says to TLC what text says.
+// The one reader and writer of TLC's configuration files; tlc/cfgSections.ts lists their keywords.
+// Invariant: formatCfg(parseCfg(text)) means the same to TLC as text.
 
+import { basename } from 'node:path';
+import { sectionList, sectionOf, type CfgField, type cfgSections } from '../tlc/cfgSections.ts';
+import { cfgName, cfgText } from '../tlc/cfgText.ts';
 import { cfgTokens, type CfgToken } from '../tlc/cfgTokens.ts';
+import type { TlcLocation } from '../tlc/result.ts';
 import { SpecError } from './specError.ts';
 
 export interface CfgConstant {
@@ -19,44 +24,27 @@ export interface CfgConstant {
 export const isOwnModelValue = ({ name, kind, value }: CfgConstant): boolean =>
   kind === '=' && name === value;
 
-export interface Cfg {
-  readonly specification?: string;
-  readonly init?: string;
-  readonly next?: string;
+type FieldsTaking<Takes> = {
+  [Field in CfgField]: (typeof cfgSections)[Field]['takes'] extends Takes ? Field : never;
+}[CfgField];
+
+export interface Cfg
+  extends Readonly<Record<FieldsTaking<'names'>, readonly string[]>>,
+    Readonly<Partial<Record<FieldsTaking<'name' | 'words'>, string>>>,
+    Readonly<Partial<Record<FieldsTaking<'boolean'>, boolean>>> {
   readonly constants: readonly CfgConstant[];
-  readonly invariants: readonly string[];
-  readonly properties: readonly string[];
-  readonly constraints: readonly string[];
-  readonly actionConstraints: readonly string[];
-  readonly symmetry?: string;
-  readonly view?: string;
-  readonly alias?: string;
-  /** One name, or several separated by spaces. */
-  readonly postcondition?: string;
-  readonly checkDeadlock?: boolean;
+  /** Where each word first occurs, if the cfg was read from a file. */
+  readonly places?: ReadonlyMap<string, TlcLocation>;
 }
 
-const keywords = new Map<string, string>([
-  ['SPECIFICATION', 'specification'],
-  ['INIT', 'init'],
-  ['NEXT', 'next'],
-  ['CONSTANT', 'constants'],
-  ['CONSTANTS', 'constants'],
-  ['INVARIANT', 'invariants'],
-  ['INVARIANTS', 'invariants'],
-  ['PROPERTY', 'properties'],
-  ['PROPERTIES', 'properties'],
-  ['CONSTRAINT', 'constraints'],
-  ['CONSTRAINTS', 'constraints'],
-  ['ACTION_CONSTRAINT', 'actionConstraints'],
-  ['ACTION_CONSTRAINTS', 'actionConstraints'],
-  ['SYMMETRY', 'symmetry'],
-  ['VIEW', 'view'],
-  ['ALIAS', 'alias'],
-  ['POSTCONDITION', 'postcondition'],
-  ['POSTCONDITIONS', 'postcondition'],
-  ['CHECK_DEADLOCK', 'checkDeadlock'],
+/** TLC predefines these as values, so `Action <- FALSE` means `Action = FALSE`. */
+const predefined = new Map([
+  ['TRUE', 'TRUE'],
+  ['FALSE', 'FALSE'],
+  ['BOOLEAN', '{ FALSE , TRUE }'],
 ]);
+
+const unnamed = 'the cfg';
 
 const names = /^\w*[A-Za-z]\w*$/;
 
@@ -64,8 +52,8 @@ class CfgParser {
   readonly #tokens: readonly CfgToken[];
   readonly #file: string;
   #at = 0;
-  readonly #single = new Map<string, string>();
-  readonly #lists = new Map<string, string[]>();
+  readonly #fields = new Map<CfgField, string | boolean>();
+  readonly #lists = new Map<CfgField, string[]>();
   readonly #constants: CfgConstant[] = [];
 
   constructor(text: string, file: string) {
@@ -76,13 +64,13 @@ class CfgParser {
   parse(): Cfg {
     while (this.#at < this.#tokens.length) {
       const keyword = this.#take();
-      const section = keywords.get(keyword.text);
+      const section = sectionOf(keyword.text);
       if (section === undefined)
         throw this.#bad(`"${keyword.text}" stands where a keyword should`, keyword);
-      if (section === 'constants') this.#takeConstants();
-      else if (section === 'postcondition') this.#takePostconditions();
-      else if (isList(section)) this.#takeList(section);
-      else this.#takeSingle(section, keyword);
+      const { field, takes } = section;
+      if (takes === 'constants') this.#takeConstants();
+      else if (takes === 'names' || takes === 'words') this.#takeList(field);
+      else this.#takeSingle(field, takes === 'boolean', keyword);
     }
     return this.#cfg();
   }
@@ -105,12 +93,12 @@ class CfgParser {
     return this.#tokens[this.#at + ahead]?.text;
   }
 
-  #takeList(section: string): void {
+  #takeList(section: CfgField): void {
     const list = this.#lists.get(section) ?? [];
     this.#lists.set(section, list);
     for (;;) {
       const next = this.#peek();
-      if (next === undefined || keywords.has(next)) return;
+      if (next === undefined || sectionOf(next)) return;
       const token = this.#take();
       if (token.text === ',') continue;
       if (!names.test(token.text)) throw this.#bad(`"${token.text}" is no name`, token);
@@ -118,27 +106,18 @@ class CfgParser {
     }
   }
 
-  #takePostconditions(): void {
-    this.#takeList('postcondition');
-    const all = this.#lists.get('postcondition') ?? [];
-    if (all.length > 0) this.#single.set('postcondition', all.join(' '));
-  }
-
-  #takeSingle(section: string, keyword: CfgToken): void {
+  #takeSingle(field: CfgField, isBoolean: boolean, keyword: CfgToken): void {
     const { text } = this.#take();
-    if (this.#single.has(section)) {
-      throw this.#bad(`${section.toUpperCase()} is given twice`, keyword);
-    }
-    if (section === 'checkDeadlock' && text !== 'TRUE' && text !== 'FALSE') {
-      throw this.#bad(`CHECK_DEADLOCK is TRUE or FALSE, not "${text}"`, keyword);
-    }
-    this.#single.set(section, text);
+    if (this.#fields.has(field)) throw this.#bad(`${keyword.text} is given twice`, keyword);
+    if (isBoolean && text !== 'TRUE' && text !== 'FALSE')
+      throw this.#bad(`${keyword.text} is TRUE or FALSE, not "${text}"`, keyword);
+    this.#fields.set(field, isBoolean ? text === 'TRUE' : text);
   }
 
   #takeConstants(): void {
     for (;;) {
       const next = this.#peek();
-      if (next === undefined || keywords.has(next)) return;
+      if (next === undefined || sectionOf(next)) return;
       const first = this.#take();
       if (first.text === ',') continue;
       const name = this.#qualified(first.text);
@@ -149,17 +128,20 @@ class CfgParser {
       }
       const module = this.#module();
       const value = kind === '=' ? this.#value() : this.#take().text;
-      const rest = {
+      const known = kind === '<-' ? predefined.get(value) : undefined;
+      this.#constants.push({
+        name,
+        kind: known === undefined ? kind : '=',
+        value: known ?? value,
         ...(at === undefined ? {} : { at }),
         ...(module === undefined ? {} : { module }),
-      };
-      this.#constants.push({ name, kind, value, ...rest });
+      });
     }
   }
 
-  /** `Instance!Name`, of which TLC's lexer makes three tokens. */
+  /** `Instance!Name` and `\o` are several tokens. */
   #qualified(first: string): string {
-    let name = first;
+    let name = first === '\\' ? first + this.#take().text : first;
     while (this.#peek() === '!') {
       this.#take();
       name += `!${this.#take().text}`;
@@ -191,56 +173,47 @@ class CfgParser {
   }
 
   #cfg(): Cfg {
-    const one = (section: string): Record<string, string> => {
-      const value = this.#single.get(section);
-      return value === undefined ? {} : { [section]: value };
-    };
-    const deadlock = this.#single.get('checkDeadlock');
-    const list = (section: string): string[] => this.#lists.get(section) ?? [];
+    const fields = sectionList.flatMap(({ field, takes }) => {
+      const list = this.#lists.get(field) ?? [];
+      const value = takes === 'names' ? list : (this.#fields.get(field) ?? list.join(' '));
+      return value === '' ? [] : [[field, value] as const];
+    });
+    const file = this.#file;
+    const places = new Map(
+      this.#tokens.toReversed().map(({ text, line, column }) => [text, { file, line, column }]),
+    );
     return {
-      ...Object.assign({}, ...singles.map(one)),
+      ...Object.fromEntries(fields),
       constants: this.#constants,
-      invariants: list('invariants'),
-      properties: list('properties'),
-      constraints: list('constraints'),
-      actionConstraints: list('actionConstraints'),
-      ...(deadlock === undefined ? {} : { checkDeadlock: deadlock === 'TRUE' }),
-    };
+      ...(file !== unnamed && { places }),
+    } as Partial<Cfg> as Cfg;
   }
 }
 
-const singles = ['specification', 'init', 'next', 'symmetry', 'view', 'alias', 'postcondition'];
-const isList = (section: string): boolean =>
-  !singles.includes(section) && section !== 'checkDeadlock';
+export function parseCfg(text: string, file = unnamed): Cfg {
+  return new CfgParser(text, basename(file)).parse();
+}
 
-export function parseCfg(text: string, file = 'the cfg'): Cfg {
-  return new CfgParser(text, file).parse();
+/** Reads a cfg that is given as a path or as its text. */
+export const readCfg = (cfg: string): Cfg => parseCfg(cfgText(cfg), cfgName(cfg));
+
+/** The definitions that a section names. */
+export function namesIn(cfg: Cfg, field: CfgField): readonly string[] {
+  if (field === 'constants' || field === 'checkDeadlock') return [];
+  const value = cfg[field] ?? [];
+  return typeof value === 'string' ? value.split(' ') : value;
 }
 
 export function formatCfg(cfg: Cfg): string {
-  const lines: string[] = [];
-  const one = (keyword: string, value: string | undefined): void => {
-    if (value !== undefined) lines.push(`${keyword} ${value}`);
-  };
-  const many = (keyword: string, values: readonly string[]): void => {
-    if (values.length > 0) lines.push(keyword, ...values.map((value) => `  ${value}`));
-  };
-  one('SPECIFICATION', cfg.specification);
-  one('INIT', cfg.init);
-  one('NEXT', cfg.next);
   const constants = cfg.constants.map(({ name, at = '', kind, value, module }) => {
     const by = module === undefined ? value : `[${module}] ${value}`;
     return `${name}${at} ${kind} ${by}`;
   });
-  many('CONSTANTS', constants);
-  many('INVARIANTS', cfg.invariants);
-  many('PROPERTIES', cfg.properties);
-  many('CONSTRAINTS', cfg.constraints);
-  many('ACTION_CONSTRAINTS', cfg.actionConstraints);
-  one('SYMMETRY', cfg.symmetry);
-  one('VIEW', cfg.view);
-  one('ALIAS', cfg.alias);
-  one('POSTCONDITION', cfg.postcondition);
-  if (cfg.checkDeadlock !== undefined) one('CHECK_DEADLOCK', cfg.checkDeadlock ? 'TRUE' : 'FALSE');
+  const lines = sectionList.flatMap(({ field, keywords: [keyword] }) => {
+    const value = field === 'constants' ? constants : (cfg[field] ?? []);
+    if (typeof value === 'string') return [`${keyword} ${value}`];
+    if (typeof value === 'boolean') return [`${keyword} ${value ? 'TRUE' : 'FALSE'}`];
+    return value.length === 0 ? [] : [keyword, ...value.map((each) => `  ${each}`)];
+  });
   return `${lines.join('\n')}\n`;
 }

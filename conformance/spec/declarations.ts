@@ -3,8 +3,8 @@
 import type { TlcLocation } from '../tlc/result.ts';
 import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.ts';
 import { behaviourSpec, type BehaviourSpec, standIn } from './behaviourSpec.ts';
-import { type Cfg, isOwnModelValue } from './cfg.ts';
-import { valueNext } from '../sources/pluscal.ts';
+import type { Cfg } from './cfg.ts';
+import { checkCfg } from './checkCfg.ts';
 import { contentKey } from './contentKey.ts';
 import { loadSyntax } from './loadSpec.ts';
 import { nextLeaves, type Leaf, type Names } from './nextLeaves.ts';
@@ -85,58 +85,6 @@ export async function readSpec(o: SpecSource): Promise<SpecDeclarations> {
   return declarationsOf(await loadSyntax(o, await contentKey(o)));
 }
 
-/** Of values for what the spec lacks TLC takes no notice (measured); of operators for it, it does. */
-export function checkConstants(declarations: SpecDeclarations, cfg: Cfg): void {
-  const given = new Set(cfg.constants.map(({ name }) => name));
-  const known = new Set(declarations.constants);
-  const operators = new Map(declarations.operators.map((each) => [each.name, each]));
-  for (const constant of cfg.constants) {
-    const { name, kind, value, module } = constant;
-    if (!known.has(name) && !operators.has(name)) {
-      if (kind === '=') continue;
-      const message = `the cfg sets ${name}, but ${declarations.module} declares no such constant`;
-      const list = declarations.constants.join(', ') || 'none';
-      throw new SpecError('unknown-constant', message, `Its constants are: ${list}.`);
-    }
-    if (kind === '<-' && module === undefined && !operators.has(value) && !known.has(value)) {
-      const message = `the cfg replaces ${name} by ${value}, which ${declarations.module} does not define`;
-      throw new SpecError('unknown-operator', message, nameNext(declarations.module));
-    }
-  }
-  const missing = declarations.constants.filter((name) => !given.has(name));
-  if (missing.length === 0) return;
-  const others = cfg.constants
-    .filter((each) => !known.has(each.name) && !operators.has(each.name) && !isOwnModelValue(each))
-    .map(({ name }) => name);
-  const misspelt =
-    others.length === 0
-      ? ''
-      : `, but sets ${others.join(', ')}, which ${declarations.module} does not declare`;
-  const message = `the cfg gives no value to ${missing.join(', ')}${misspelt}`;
-  throw new SpecError('missing-constant', message, valueNext(missing));
-}
-
-export function checkOperators(declarations: SpecDeclarations, cfg: Cfg): void {
-  const known = new Set(declarations.operators.map((each) => each.name));
-  const sections = {
-    INVARIANT: cfg.invariants,
-    PROPERTY: cfg.properties,
-    CONSTRAINT: cfg.constraints,
-    ACTION_CONSTRAINT: cfg.actionConstraints,
-  };
-  for (const [section, names] of Object.entries(sections)) {
-    for (const name of names) {
-      if (known.has(name)) continue;
-      const message = `the cfg's ${section} names ${name}, which ${declarations.module} does not define`;
-      throw new SpecError('unknown-operator', message, nameNext(declarations.module));
-    }
-  }
-}
-
-/** Bindings name the spec; that its model has a module of its own is told by the name of the cfg. */
-const nameNext = (module: string): string =>
-  `Correct the name in the cfg; or, where a module that extends ${module} defines it, name the cfg after that module: MC${module}.cfg or MC${module}-small.cfg beside MC${module}.tla.`;
-
 export type BehaviourSource = SpecSource & {
   readonly cfg: Cfg;
   /** What a binding calls its actions, where there is one. */
@@ -164,8 +112,7 @@ export const namesOf = (cfg: Cfg, bound: readonly string[] | undefined): Names =
 
 async function behaviourIn(syntax: SpecSyntax, o: BehaviourSource): Promise<SpecBehaviour> {
   const declarations = declarationsOf(syntax);
-  checkConstants(declarations, o.cfg);
-  checkOperators(declarations, o.cfg);
+  checkCfg(o.cfg, syntax);
   const text = await readSources({ ...o, names: syntax.modules });
   const spec: BehaviourSpec = behaviourSpec(syntax, text, o.cfg);
   const next = standIn(syntax, spec.next, o.cfg);

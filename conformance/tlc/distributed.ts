@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { basename, join } from 'node:path';
+import { cfgForJar } from './cfgSections.ts';
 import { cfgText } from './cfgText.ts';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
@@ -83,7 +84,7 @@ export async function runDistributed(o: TlcOptions, d: Distribution): Promise<Tl
   const stage = await makeStage(o, jar);
   try {
     const root = o.root ?? basename(o.module, '.tla');
-    await writeFile(join(stage.specs, `${root}.cfg`), cfg);
+    await writeFile(join(stage.specs, `${root}.cfg`), cfgForJar(cfg, jar));
     const archive = await classArchive({ jar, java, folder: stage.folder, write: false });
     const memoryMb = Math.max(memoryMbMin, Math.floor(o.memoryMb / (d.workers + 1)));
     const startFlags = archive.flags;

@@ -3,6 +3,7 @@
 
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
+import { cfgForJar } from './cfgSections.ts';
 import { cfgText } from './cfgText.ts';
 import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
@@ -134,7 +135,7 @@ export async function runTlc(o: TlcOptions): Promise<TlcResult> {
     const root = o.root ?? basename(o.module, '.tla');
     // The words of a generated root module would change the order of strings, and with it CHOOSE.
     const ordered = o.root === undefined ? cfg : withStringOrder(cfg, specOrder(o, cfg, jar));
-    await writeFile(join(stage.specs, `${root}.cfg`), ordered);
+    await writeFile(join(stage.specs, `${root}.cfg`), cfgForJar(ordered, jar));
     // Java cannot archive a class path that includes a folder, as that of overrides does.
     const archive = o.allowOverrides
       ? noArchive

@@ -11,7 +11,8 @@ import { basename } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { behaviourSpec, standIn } from '../spec/behaviourSpec.ts';
 import { parseCfg } from '../spec/cfg.ts';
-import { checkConstants, declarationsOf } from '../spec/declarations.ts';
+import { checkCfg } from '../spec/checkCfg.ts';
+import { declarationsOf } from '../spec/declarations.ts';
 import type { SpecDeclarations } from '../spec/declarations.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
@@ -74,7 +75,7 @@ export async function inferTypes(
   const syntax = await loadSyntax(source, await contentKey(source));
   const declarations = declarationsOf(syntax);
   refuseUntranslated(declarations, files.module);
-  checkConstants(declarations, cfg);
+  checkCfg(cfg, syntax);
   const given = givenTypes(syntax, cfg);
   const types = new ExpressionTypes(syntax, given);
   const text = await readSources({ ...files, names: syntax.modules });

@@ -12,8 +12,6 @@ import { behaviourSpec, standIn } from '../../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
 import {
-  checkConstants,
-  checkOperators,
   declarationsOf,
   namesOf,
 } from '../../spec/declarations.ts';
@@ -126,8 +124,6 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
       `${syntax.root} has no variables, so it has no states to explore`,
       'Use bisim check to evaluate its assumptions.',
     );
-  checkConstants(declarations, cfg);
-  checkOperators(declarations, cfg);
   checkCfg(cfg, syntax);
   const sources = await moduleSources(files, syntax);
   const order = await orderRules({ ...files, cfgText });

@@ -3,7 +3,8 @@ import { builtin, leafRoute, type Action, type ActionRoute } from '../../engine/
 import { TermReader, type Term } from '../../engine/term.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
-import { checkConstants, declarationsOf, leavesOf } from '../../spec/declarations.ts';
+import { checkConstants } from '../../spec/checkCfg.ts';
+import { declarationsOf, leavesOf } from '../../spec/declarations.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { nameOf, type Leaf } from '../../spec/nextLeaves.ts';
 import { furtherRestriction } from '../../spec/requirements.ts';
@@ -39,7 +40,7 @@ export async function compileSpec(
   const cfg = parseCfg(text, source.cfg);
   const syntax = await loadSyntax(source, await contentKey(source));
   const declarations = declarationsOf(syntax);
-  checkConstants(declarations, cfg);
+  checkConstants(cfg, syntax);
   const restriction = furtherRestriction(syntax, cfg);
   if (restriction !== undefined) {
     const message =

@@ -1,0 +1,62 @@
+/**
+ * The sections of a cfg. This table is the one place that lists keywords: the `Cfg` type, the parser,
+ * the writer, the checks of names and the text that TLC receives are all derived from it.
+ */
+import { cfgTokens } from './cfgTokens.ts';
+import type { Jar } from './jar.ts';
+
+export interface CfgSection {
+  /** The first spelling is the one that is written. */
+  readonly keywords: readonly string[];
+  /** `words` is a list that is stored as one string. */
+  readonly takes: 'name' | 'names' | 'words' | 'constants' | 'boolean';
+  /** TLC 1.7 does not know the keyword. */
+  readonly needsRolling?: true;
+  /** A model can be checked without the section. Otherwise the engine replaces a TLC that lacks it. */
+  readonly isOptional?: true;
+}
+
+export const cfgSections = {
+  specification: { keywords: ['SPECIFICATION'], takes: 'name' },
+  init: { keywords: ['INIT'], takes: 'name' },
+  next: { keywords: ['NEXT'], takes: 'name' },
+  constants: { keywords: ['CONSTANTS', 'CONSTANT'], takes: 'constants' },
+  invariants: { keywords: ['INVARIANTS', 'INVARIANT'], takes: 'names' },
+  properties: { keywords: ['PROPERTIES', 'PROPERTY'], takes: 'names' },
+  constraints: { keywords: ['CONSTRAINTS', 'CONSTRAINT'], takes: 'names' },
+  actionConstraints: { keywords: ['ACTION_CONSTRAINTS', 'ACTION_CONSTRAINT'], takes: 'names' },
+  symmetry: { keywords: ['SYMMETRY'], takes: 'name' },
+  view: { keywords: ['VIEW'], takes: 'name' },
+  alias: { keywords: ['ALIAS'], takes: 'name', needsRolling: true, isOptional: true },
+  postcondition: { keywords: ['POSTCONDITION', 'POSTCONDITIONS'], takes: 'words', needsRolling: true },
+  periodic: { keywords: ['_PERIODIC'], takes: 'name', needsRolling: true, isOptional: true },
+  reward: { keywords: ['_RL_REWARD'], takes: 'name', needsRolling: true, isOptional: true },
+  // TLC parses these two and never evaluates them.
+  type: { keywords: ['TYPE'], takes: 'name', isOptional: true },
+  typeConstraint: { keywords: ['TYPE_CONSTRAINT'], takes: 'name', isOptional: true },
+  checkDeadlock: { keywords: ['CHECK_DEADLOCK'], takes: 'boolean' },
+} as const satisfies Record<string, CfgSection>;
+
+export type CfgField = keyof typeof cfgSections;
+
+export const sectionList = (Object.keys(cfgSections) as CfgField[]).map(
+  (field): CfgSection & { readonly field: CfgField } => ({ ...cfgSections[field], field }),
+);
+
+export const sectionOf = (keyword: string): (typeof sectionList)[number] | undefined =>
+  sectionList.find(({ keywords }) => keywords.includes(keyword));
+
+/** Blanks the optional sections that this TLC does not know. Everything else keeps its line and column. */
+export function cfgForJar(text: string, { rolling }: Pick<Jar, 'rolling'>): string {
+  if (rolling) return text;
+  const lines = text.split(/(?<=\r\n|\r(?!\n)|\n)/);
+  let section: CfgSection | undefined;
+  for (const { text: token, line, column } of cfgTokens(text, 'the cfg')) {
+    section = sectionOf(token) ?? section;
+    if (!section?.needsRolling || !section.isOptional) continue;
+    const old = lines[line - 1]!;
+    lines[line - 1] =
+      old.slice(0, column - 1) + ' '.repeat(token.length) + old.slice(column - 1 + token.length);
+  }
+  return lines.join('');
+}
