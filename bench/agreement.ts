@@ -9,6 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { safetyOf, type Found } from '../conformance/check/safety.ts';
 import { refuseEmpty } from '../conformance/check/warnings.ts';
+import { readCfg } from '../conformance/spec/cfg.ts';
 import { specFiles, type SpecFiles } from '../conformance/model/specFiles.ts';
 import { Cache, cacheKey } from '../conformance/sources/cache.ts';
 import { specClosure } from '../conformance/sources/specClosure.ts';
@@ -75,7 +76,7 @@ async function byTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<Said> {
   if (known !== undefined) return JSON.parse(known.toString()) as Said;
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, tiny: true };
   const tlc = await runTlc({ module, cfg, libraryPaths, ...limits });
-  const said = saidBy(refuseEmpty(tlc, { closure }));
+  const said = saidBy(refuseEmpty(tlc, { closure, cfg: readCfg(cfg) }));
   if (said.isSafety) await cache.put(key, Buffer.from(JSON.stringify(said)));
   return said;
 }

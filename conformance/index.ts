@@ -22,7 +22,7 @@ export type {
 export { replayGraph } from './replay/pure/replayGraph.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './replay/pure/replayGraph.ts';
 export { BehaviourRunner, runBehaviour, traceOf } from './replay/pure/behaviours.ts';
-export { stateGraph, simulate } from './spec/graphOf.ts';
+export { stateGraph, simulate } from './check/library.ts';
 export { readSpec } from './spec/declarations.ts';
 export { findJava } from './tlc/java.ts';
 export { getJar } from './tlc/jar.ts';

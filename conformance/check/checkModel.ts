@@ -1,47 +1,40 @@
 /**
- * Checks one model with TLC, and has the engine confirm an ok. Only finished verdicts are cached; a
- * search that found no state is not a pass; what the jar cannot do goes to the engine, and is never
- * silently omitted.
+ * The one way to model-check: every command, `verify`, Vitest and the library call `checkModel`.
+ *
+ * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
+ * 2. Search with TLC (tlcSearch.ts). Where TLC cannot answer, ask the engine (fallback.ts).
+ * 3. Confirm and explain a violation (counterexample.ts), or have the engine repeat an ok (crossCheck.ts).
+ * 4. Add the warnings (warnings.ts).
+ *
+ * Invariants: only finished verdicts are cached; a search that found no state is not a pass; a graph
+ * or behaviours come only with the verdict ok.
  */
-import { existsSync } from 'node:fs';
-import { basename } from 'node:path';
-import { secondOpinion, type Examined } from './crossCheck.ts';
+import { randomUUID } from 'node:crypto';
+import type { StateGraph } from '../graph/graph.ts';
+import { decodeGraph, encodeGraph } from '../graph/saved/savedGraph.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
-import type { Cache } from '../sources/cache.ts';
-import type { SpecFiles } from '../model/specFiles.ts';
+import { cacheKey, type Cache } from '../sources/cache.ts';
 import { isStill } from '../sources/contentHash.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
 import { formatCfg } from '../spec/cfg.ts';
-import { featuresOf } from '../tlc/features.ts';
+import type { GraphOptions, ModelFacts } from '../spec/graphOf.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
-import type { TlcKind, TlcProgress, TlcResult, TlcVerdict } from '../tlc/result.ts';
+import type { TlcKind, TlcProgress, TlcResult, TlcTraceStep, TlcVerdict } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
-import { locateEvaluationError } from './locateError.ts';
-import { readModelInput, type ModelInput } from './modelInput.ts';
-import { openCheckpoints } from './checkpoints.ts';
-import { checkKey, searchKey } from './modelInput.ts';
-import { hasNoBehaviour, refuseEmpty } from './warnings.ts';
-import { sameWalks } from './counterexample.ts';
-import { type WalksAgain, confirmCounterexample } from './counterexample.ts';
-import { temporalSearch } from './tlcSearch.ts';
-import {
-  refuseStalledSimulation,
-  shortfallBeforeRun,
-  shortfallInRun,
-  withReadWarning,
-} from './fallback.ts';
-import { withTlcInputs } from './tlcInputs.ts';
-import { namedTrace, type Named } from './namedTrace.ts';
-import { cfgWarnings } from './warnings.ts';
-import type { ParameterNames } from '../spec/parameterNames.ts';
+import type { Examined } from './crossCheck.ts';
+import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
+import { modelNotes } from './warnings.ts';
 
 export interface CheckOptions {
-  readonly files: SpecFiles;
-  /** What the user calls them, where a copy is checked. */
-  readonly named?: SpecFiles;
+  /** The user's own files, where a copy is checked. */
+  readonly named?: ModelFiles;
   readonly mode?: TlcOptions['mode'];
+  /** Also return the state graph or, in a simulation, the behaviours, with named actions. */
+  readonly output?: 'graph' | 'traces';
+  /** Code will be checked against the output, so a model that is unfit for that throws `SpecError`. */
+  readonly forReplay?: boolean;
   readonly workers?: number | 'auto';
-  /** Go on after a violated invariant, to find the other ones. */
+  /** Continue after a violated invariant, to find the other ones. */
   readonly continueAfter?: boolean;
   /** Overrides CHECK_DEADLOCK of the cfg. */
   readonly deadlock?: boolean;
@@ -49,7 +42,7 @@ export interface CheckOptions {
   readonly liveness?: 'default' | 'final' | 'off';
   /** On unless false. */
   readonly coverage?: boolean;
-  /** Folder of checkpoints, and minutes between them; a checkpoint found there is gone on from. */
+  /** A folder of checkpoints, and the minutes between them. A checkpoint found there is resumed. */
   readonly checkpoints?: { readonly folder: string; readonly minutes?: number };
   readonly timeoutMs: number;
   readonly memoryMb: number;
@@ -63,334 +56,257 @@ export interface CheckOptions {
   readonly dataFiles?: ReadonlyMap<string, string>;
   /** False: counterexamples keep their variables in spite of an ALIAS, so that they can be replayed. */
   readonly alias?: boolean;
-  /** False: the engine is not asked to confirm TLC's result. */
-  readonly secondOpinion?: boolean;
+  /** False: a failure is left as TLC reported it, without arguments, property names or locations. */
+  readonly explain?: boolean;
+  /** False: the engine is not asked to confirm TLC's result. `counterexamples`: it does not repeat an ok. */
+  readonly secondOpinion?: boolean | 'counterexamples' | undefined;
   /** The time limit of that search; by default a fifth of TLC's time. */
-  readonly engineTimeoutMs?: number;
-  /** Where verdicts are kept; nowhere if not given. */
+  readonly engineTimeoutMs?: number | undefined;
+  /** For an edit loop: a violation that the engine finds quickly is reported without TLC. */
+  readonly engineFirst?: boolean;
+  /** Without it nothing is cached. */
   readonly cache?: Cache;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: TlcProgress) => void;
-  /** Runs TLC otherwise than as one process here: distributed. */
+  /** Replaces the local TLC process, for a distributed search. */
   readonly run?: (options: TlcOptions) => Promise<TlcResult>;
+  /** Defaults for the options of TLC's run. They are not part of the cache key. */
+  readonly tlcDefaults?: Partial<GraphOptions>;
 }
 
-export interface CheckStep {
-  /** The label of the action, `Init` for an initial state. */
-  readonly action: string;
-  /** Its arguments as TLA+ text, where they could be told. */
-  readonly args?: readonly string[];
-  /** By variable, as TLA+ text. */
-  readonly state: Readonly<Record<string, string>>;
+export interface ModelCheck extends CheckOptions {
+  readonly files: ModelFiles;
 }
 
-export interface ModelResult {
-  readonly verdict: TlcVerdict;
+/** What a search found. Without `graph` and `traces` it is plain data. */
+export interface Search extends Partial<ModelFacts> {
+  readonly tlc: TlcResult;
+  readonly graph?: StateGraph | undefined;
+  readonly traces?: readonly Trace[];
+  /** Default: TLC. */
+  readonly decidedBy?: 'tlc' | 'engine';
+  readonly notes?: readonly string[];
+  /** What the user should do about an error, where it is known here. */
+  readonly next?: string;
+}
+
+export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action: string };
+
+export interface ModelResult
+  extends
+    Omit<Search, 'graph'>,
+    Pick<TlcResult, 'verdict' | 'distinct' | 'generated' | 'depth' | 'seconds'> {
   readonly kind: TlcKind | null;
   readonly property: string | null;
-  readonly distinct: number;
-  readonly generated: number;
-  readonly depth: number;
+  /** The counterexample. The action of its first step is `Init`. */
   readonly trace: readonly CheckStep[];
-  /** The jar's path. */
-  readonly jar: string;
-  /** Of TLC, as measured when it ran. */
-  readonly seconds: number;
   readonly decidedBy: 'tlc' | 'engine';
-  readonly cached: boolean;
-  readonly model: ModelInput;
-  readonly jarFacts: Jar;
-  /** By action, as far as the spec's Next could be taken apart. */
-  readonly parameterNames: ParameterNames;
-  /** Everything TLC said. */
-  readonly tlc: TlcResult;
-  /** What a reader should know of this verdict beside it. */
+  readonly parameterNames: ModelFacts['parameterNames'];
+  /** Decodes a cached graph anew at each call. */
+  readonly graph: () => StateGraph | undefined;
+  readonly traces: readonly Trace[];
+  /** What the verdict does not cover. */
   readonly notes: readonly string[];
+  /** TLC's warnings and the notes: what every entry point must show. */
+  readonly warnings: readonly string[];
   /** Present where TLC found no error. */
   readonly secondOpinion?: SecondOpinion;
+  readonly model: ModelInput;
+  readonly jar: Jar;
+  readonly cached: boolean;
+  /** Identifies the search in the cache keys of what is computed from it. */
+  readonly key: string;
 }
 
-type Found = Named & Partial<Pick<ModelResult, 'secondOpinion' | 'decidedBy' | 'notes'>>;
-
-export async function checkModel(o: CheckOptions): Promise<ModelResult> {
-  const model = readModelInput(o.files);
-  const jar = await getJar({ ...o.jar, ...(o.signal ? { signal: o.signal } : {}) });
-  const key = checkKey(model, jar, keyOptions(o));
-  const chance = unrepeatable(model.closure, model.cfgText);
-  const cacheable = o.cache && !o.allowOverrides && !o.checkpoints && chance === undefined;
-  const kept = cacheable ? ((await o.cache?.getJson(key)) as Found | undefined) : undefined;
-  const found = kept ?? (await foundNow(o, model, jar));
-  const finished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
-  // A file that changed while TLC ran: nobody knows which of its texts this verdict is of.
-  const keyNow = (): string => checkKey(readModelInput(o.files), jar, keyOptions(o));
-  if (
-    cacheable &&
-    kept === undefined &&
-    finished &&
-    found.decidedBy !== 'engine' &&
-    isStill(key, keyNow)
-  )
-    await o.cache?.putJson(key, found);
-  return resultOf(found, { o, model, jar, chance, cached: kept !== undefined });
+/** What the steps of one check share. */
+export interface CheckContext {
+  readonly options: ModelCheck;
+  /** With the cfg as the options change it. */
+  readonly model: ModelInput;
+  /** With the cfg as the user wrote it. */
+  readonly written: ModelInput;
+  readonly jar: Jar;
 }
 
-async function foundNow(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
-  if (model.cfg === undefined) return foundByEither(o, model, jar);
-  const { alias, ...cfg } = model.cfg;
-  const isAliasForTlc = alias === undefined || (featuresOf(jar).alias && o.alias !== false);
-  const found = await foundByEither(
-    o,
-    isAliasForTlc ? model : { ...model, cfg, cfgText: formatCfg(cfg) },
-    jar,
-  );
-  const isShown =
-    alias === undefined || o.alias === false || (isAliasForTlc && found.decidedBy !== 'engine');
-  if (isShown || !found.tlc.trace?.length) return found;
-  const { withAlias } = await import('./engineCheck.ts');
-  return { ...found, tlc: await withAlias(found.tlc, o, model.cfgText) };
-}
-
-async function foundByEither(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
-  const cfgText = cfgFor(model, o);
-  const byEngine = async (reason: string): Promise<Found> => {
-    const { engineCheck } = await import('./engineCheck.ts');
-    const { tlc, notes } = await engineCheck(o, { cfgText, jar, reason });
-    return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
-  };
-  const known = shortfallBeforeRun(model, jar, o.allowOverrides);
-  if (known !== undefined) return byEngine(known);
-  const found = await withTlcInputs(o, { cfgText, jar }, (supplied) =>
-    foundByTlc(supplied, { ...model, files: supplied.files }, jar),
-  );
-  if (o.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, model, jar) };
-  const reason = shortfallInRun(found.tlc, jar);
-  return reason === undefined ? found : byEngine(reason);
-}
-
-async function foundByTlc(o: CheckOptions, model: ModelInput, jar: Jar): Promise<Found> {
-  const found = { ...(await searched(o, model, jar)), traceFiles: [] };
-  let tlc: TlcResult = found;
-  if (typeof o.mode !== 'object') tlc = refuseEmpty(found, model);
-  else if ('simulate' in o.mode) tlc = refuseStalledSimulation(found, o.mode, model, jar);
-  if (tlc.verdict !== 'ok') return named(tlc, o, model);
-  const { opinion, objection } = await examined(tlc, o, model);
-  return { tlc: { ...tlc, ...objection }, secondOpinion: opinion };
-}
-
-async function examined(tlc: TlcResult, o: CheckOptions, model: ModelInput): Promise<Examined> {
-  const off = (reason: string): Examined => ({ opinion: { status: 'off', distinct: 0, reason } });
-  if (o.secondOpinion === false) return off('the engine was switched off');
-  if (typeof o.mode === 'object') return off('the engine repeats only breadth-first searches');
-  if (o.allowOverrides) return off('the engine cannot run Java overrides');
-  const { module, libraryPaths } = o.files;
-  const { timeoutMs, memoryMb, jar, signal = new AbortController().signal } = o;
-  const asked = {
-    module,
-    libraryPaths,
-    cfg: cfgFor(model, o),
-    timeoutMs,
-    memoryMb,
-    signal,
-    ...(jar && { jar }),
-  };
-  return secondOpinion(tlc, asked, o.engineTimeoutMs);
-}
-
-async function named(tlc: TlcResult, o: CheckOptions, { cfg, files }: ModelInput): Promise<Named> {
-  const ask = cfg !== undefined && tlc.verdict === 'violation' && !o.signal?.aborted;
-  if (!ask) return { tlc };
-  const { jar, signal, mode } = o;
-  const tools = { ...(jar ? { jar } : {}), ...(signal ? { signal } : {}) };
-  const { module, libraryPaths } = files;
-  const asked = { module, libraryPaths, cfg, ...tools };
-  const simulated = typeof mode === 'object' && 'simulate' in mode ? mode.simulate : undefined;
-  const walksAgain = simulated && ((): Promise<WalksAgain> => sameWalks(simulated, asked));
-  // Of a distributed search no more than the end may be known, which was found by another search.
-  const found =
-    o.run === undefined
-      ? await confirmCounterexample(tlc, {
-          ...asked,
-          isTlcOnly: o.secondOpinion === false || o.allowOverrides === true,
-          ...(walksAgain && { walksAgain }),
-        })
-      : tlc;
-  return namedTrace(found, cfg, files, tools);
-}
-
-/** What changes the verdict or what is shown of it; limits alone do not. */
-function keyOptions(o: CheckOptions): Record<string, unknown> {
+export async function checkModel(files: ModelFiles, given: CheckOptions): Promise<ModelResult> {
+  const context = await contextOf(files, given);
+  const { written, jar } = context;
+  const results = new ResultCache(context);
+  const cached = await results.search();
+  const found = cached?.found ?? (await (await import('./fallback.ts')).decide(context));
+  const graph = cached?.graph ?? ((): StateGraph | undefined => found.graph);
+  if (cached === undefined) await results.putSearch(found);
+  const { tlc, decidedBy = 'tlc' } = found;
+  const examined =
+    tlc.verdict === 'ok' && decidedBy === 'tlc'
+      ? await crossChecked(context, results, { tlc, graph })
+      : undefined;
+  const judged = { ...tlc, ...examined?.objection };
+  const final = given.explain === false ? judged : withProperty(judged, context.model);
+  const { verdict, kind = null, property = null, distinct, generated, depth, seconds } = final;
+  const warnings = [...written.warnings, ...final.warnings];
+  const notes = [...(found.notes ?? []), ...modelNotes(final, decidedBy, context)];
   return {
-    mode: o.mode ?? 'check',
-    workers: o.workers ?? 1,
-    continueAfter: o.continueAfter ?? false,
-    deadlock: o.deadlock ?? null,
-    liveness: o.liveness ?? null,
-    coverage: o.coverage ?? true,
-    distributed: o.run !== undefined,
-    alias: o.alias ?? true,
-    secondOpinion: o.secondOpinion ?? true,
-    engineTimeoutMs: o.engineTimeoutMs ?? null,
+    ...found,
+    ...{ verdict, kind, property, distinct, generated, depth, seconds, decidedBy, notes },
+    tlc: { ...final, warnings },
+    trace: stepsOf(final),
+    parameterNames: found.parameterNames ?? {},
+    graph: verdict === 'ok' ? graph : () => undefined,
+    traces: verdict === 'ok' ? (found.traces ?? []) : [],
+    warnings: [...warnings, ...notes],
+    ...(examined && { secondOpinion: examined.opinion }),
+    model: written,
+    jar,
+    cached: cached !== undefined,
+    // Another run may have another graph, and so has everything that is computed from it.
+    key: results.isUsable(found) ? results.key : randomUUID(),
   };
 }
 
-async function searched(o: CheckOptions, model: ModelInput, jar: Jar): Promise<TlcResult> {
-  const { folder, minutes } = o.checkpoints ?? {};
-  const checkpoints =
-    folder === undefined
-      ? undefined
-      : await openCheckpoints({ folder, minutes, key: searchKey(model, jar) });
-  try {
-    const options = {
-      module: o.files.module,
-      libraryPaths: o.files.libraryPaths,
-      cfg: cfgFor(model, o),
-      workers: o.workers ?? 1,
-      timeoutMs: o.timeoutMs,
-      memoryMb: o.memoryMb,
-      coverage: o.coverage ?? true,
-      jar: { ...o.jar, jar: jar.path },
-      ...(o.mode === undefined ? {} : { mode: o.mode }),
-      ...(o.continueAfter ? { continueAfter: true } : {}),
-      ...(o.liveness === 'final' || o.liveness === 'default' ? { liveness: o.liveness } : {}),
-      ...(checkpoints ? { checkpoints: checkpoints.flags } : {}),
-      ...(o.allowOverrides ? { allowOverrides: true } : {}),
-      ...(o.dataFiles ? { dataFiles: o.dataFiles } : {}),
-      ...(o.deadlock === false ? { deadlock: false } : {}),
-      ...(o.signal ? { signal: o.signal } : {}),
-    };
-    const { onProgress } = o;
-    const result = await (o.run ?? temporalSearch)({
-      ...options,
-      ...(onProgress ? { onProgress } : {}),
-    });
-    await checkpoints?.ended(result.verdict);
-    return model.cfg === undefined
-      ? result
-      : await locateEvaluationError(result, model.cfg, options);
-  } finally {
-    await checkpoints?.release();
-  }
+/** Whether `checkModel` would answer without a search. */
+export async function isCached(files: ModelFiles, options: CheckOptions): Promise<boolean> {
+  return (await new ResultCache(await contextOf(files, options)).search()) !== undefined;
 }
 
-/** The cfg as it is written, unless an option changes it. */
-function cfgFor({ cfg, cfgText }: ModelInput, o: CheckOptions): string {
-  if (cfg === undefined || (o.deadlock === undefined && o.liveness !== 'off'))
-    return `${cfgText}\n`;
-  return formatCfg({
-    ...cfg,
-    ...(o.deadlock === undefined ? {} : { checkDeadlock: o.deadlock }),
-    ...(o.liveness === 'off' ? { properties: [] } : {}),
+/** A spec that cannot be evaluated is the user's to correct; reaching a limit decides nothing. */
+export function exitOf(
+  verdict: TlcVerdict,
+  kind: string | null | undefined,
+): 'ok' | 'violation' | 'interrupted' | 'environment' | 'usage' | 'inconclusive' {
+  if (verdict === 'ok' || verdict === 'violation') return verdict;
+  if (kind === 'interrupted') return kind;
+  if (kind === 'disk' || kind === 'crash') return 'environment';
+  return verdict === 'error' ? 'usage' : 'inconclusive';
+}
+
+export const stepsOf = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
+  trace.map(({ action, args, state }, index) => ({
+    action: action ?? (index === 0 ? 'Init' : 'Next'),
+    ...(args && { args }),
+    state,
+  }));
+
+async function contextOf(named: ModelFiles, given: CheckOptions): Promise<CheckContext> {
+  // Other fields of the caller's object, such as `root`, must not become options of TLC.
+  const { module, cfg, libraryPaths, modules, bound } = named;
+  const files = { module, cfg, libraryPaths, ...(modules && { modules }), ...(bound && { bound }) };
+  const written = readModelInput(files);
+  const jar = await getJar({ ...given.jar, ...(given.signal && { signal: given.signal }) });
+  return { options: { ...given, files }, model: withOptions(written, given, jar), written, jar };
+}
+
+/** The cfg keeps its text unless an option changes it. */
+function withOptions(model: ModelInput, o: CheckOptions, jar: Jar): ModelInput {
+  const { alias, postcondition, ...rest } = model.cfg;
+  const cfg = {
+    ...rest,
+    ...(alias !== undefined && jar.rolling && o.alias !== false && { alias }),
+    ...(postcondition !== undefined && (jar.rolling || o.output !== 'traces') && { postcondition }),
+    ...(o.deadlock !== undefined && { checkDeadlock: o.deadlock }),
+    ...(o.liveness === 'off' && { properties: [] }),
+  };
+  const cfgText = formatCfg(cfg);
+  return cfgText === formatCfg(model.cfg) ? model : { ...model, cfg, cfgText };
+}
+
+async function crossChecked(
+  context: CheckContext,
+  results: ResultCache,
+  found: { readonly tlc: TlcResult; readonly graph: () => StateGraph | undefined },
+): Promise<Examined> {
+  const { secondOpinion, mode, allowOverrides, engineTimeoutMs } = context.options;
+  const off = (reason: string): Examined => ({ opinion: { status: 'off', distinct: 0, reason } });
+  if ((secondOpinion ?? true) !== true) return off('the engine was switched off');
+  if (typeof mode === 'object') return off('the engine repeats only breadth-first searches');
+  if (allowOverrides) return off('the engine cannot run Java overrides');
+  return results.memoize(`second opinion ${engineTimeoutMs}`, async () => {
+    const { crossCheck } = await import('./crossCheck.ts');
+    return crossCheck({ ...found.tlc, graph: found.graph() }, context);
   });
 }
 
-/** Of an action property that is no definition of its own TLC says where it stands. */
-const isPlace = (property: string): boolean => /^line \d+, col \d+ /.test(property);
+/** For an action property that is no definition of its own, TLC reports a location. */
+const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(property);
 
-/** TLC does not say which temporal property it means; where there is one alone, nobody need ask. */
+/** TLC does not say which temporal property is violated, but the cfg may have only one. */
 function withProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
-  const [property, ...others] = cfg?.properties ?? [];
-  const { kind, property: told } = tlc;
+  const [property, ...others] = cfg.properties;
+  const { kind, property: reported } = tlc;
   const isTemporal = kind === 'liveness' || kind === 'doubtful' || kind === 'action-property';
-  if (!isTemporal || property === undefined || (told !== undefined && !isPlace(told))) return tlc;
+  const isNamed = reported !== undefined && !isLocation(reported);
+  if (!isTemporal || property === undefined || isNamed) return tlc;
   if (others.length === 0) return { ...tlc, property };
-  const message = `${tlc.message ?? ''} It is one of ${[property, ...others].join(', ')}.`.trim();
+  const message = `${tlc.message ?? ''} It is one of ${cfg.properties.join(', ')}.`.trim();
   return { ...tlc, message };
 }
 
-interface Around {
-  readonly o: CheckOptions;
-  readonly model: ModelInput;
-  readonly jar: Jar;
-  /** The word of the spec by which another run may come to another verdict. */
-  readonly chance: string | undefined;
-  readonly cached: boolean;
-}
+/** A search, its graph and the engine's opinions on it are separate entries, since the budgets of those vary. */
+class ResultCache {
+  readonly key: string;
+  readonly #context: CheckContext;
+  readonly #cache: Cache | undefined;
 
-function resultOf(
-  { tlc: found, parameterNames, secondOpinion, decidedBy = 'tlc', notes = [] }: Found,
-  around: Around,
-): ModelResult {
-  const { o, model, jar, chance, cached } = around;
-  const told = withProperty(found, model);
-  const tlc = { ...told, warnings: [...model.warnings, ...told.warnings] };
-  return {
-    verdict: tlc.verdict,
-    kind: tlc.kind ?? null,
-    property: tlc.property ?? null,
-    distinct: tlc.distinct,
-    generated: tlc.generated,
-    depth: tlc.depth,
-    trace: (tlc.trace ?? []).map(({ action, args, state }, index) => ({
-      action: action ?? (index === 0 ? 'Init' : 'Next'),
-      ...(args === undefined ? {} : { args }),
-      state,
-    })),
-    parameterNames: parameterNames ?? {},
-    jar: jar.path,
-    seconds: tlc.seconds,
-    decidedBy,
-    cached,
-    model,
-    jarFacts: jar,
-    ...(secondOpinion && { secondOpinion }),
-    tlc,
-    notes: [
-      ...jar.notes,
-      ...notes,
-      // Of what was not checked there is no more to say.
-      ...(tlc.verdict === 'error'
-        ? []
-        : [...notesOf(tlc, model, o, decidedBy), ...(decidedBy === 'tlc' ? chanceOf(chance) : [])]),
-    ],
-  };
-}
+  constructor(context: CheckContext) {
+    const { options: o, written: model } = context;
+    this.#context = context;
+    this.key = this.#keyOf(model);
+    const isRepeatable = !o.allowOverrides && !o.checkpoints && model.chance === undefined;
+    this.#cache = isRepeatable && o.output !== 'traces' ? o.cache : undefined;
+  }
 
-const chanceOf = (word: string | undefined): string[] =>
-  word === undefined ? [] : [`another run may come to another verdict: the spec has ${word}`];
+  /** The files that the engine may have read are not in the key. */
+  isUsable({ decidedBy }: Search): boolean {
+    return this.#context.model.chance === undefined && decidedBy !== 'engine';
+  }
 
-function notesOf(
-  tlc: TlcResult,
-  model: ModelInput,
-  o: CheckOptions,
-  decidedBy: ModelResult['decidedBy'],
-): string[] {
-  const checker = decidedBy === 'tlc' ? 'TLC' : 'the engine';
-  const { cfg } = model;
-  const notes = cfg === undefined ? [] : cfgWarnings({ cfg, closure: model.closure });
-  for (const path of o.allowOverrides ? [] : model.closure) {
-    const code = path.replace(/\.tla$/, '.class');
-    if (existsSync(code))
-      notes.push(
-        `${basename(code)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+  async search(): Promise<{ found: Search; graph: ModelResult['graph'] } | undefined> {
+    const found = (await this.#cache?.getJson(this.key)) as Search | undefined;
+    if (found === undefined) return undefined;
+    const hasGraph = this.#context.options.output === 'graph' && found.tlc.verdict === 'ok';
+    const bytes = hasGraph ? await this.#cache?.get(this.#part('graph')) : undefined;
+    if (hasGraph && bytes === undefined) return undefined;
+    return { found, graph: () => bytes && decodeGraph(bytes) };
+  }
+
+  async putSearch({ graph, ...found }: Search): Promise<void> {
+    const isFinished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
+    // The engine did not evaluate this lasso, and a later check may want that.
+    if (found.tlc.kind === 'liveness' && this.#context.options.secondOpinion === false) return;
+    if (!this.#cache || !isFinished || !this.isUsable(found) || !this.#isUnedited()) return;
+    if (graph)
+      await this.#cache.put(
+        this.#part('graph'),
+        encodeGraph(graph, { hash: this.key, effort: 'fast' }),
       );
+    await this.#cache.putJson(this.key, found);
   }
-  if (o.run !== undefined) {
-    notes.push(
-      'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
-    );
+
+  async memoize<T>(name: string, compute: () => Promise<T>): Promise<T> {
+    const known = (await this.#cache?.getJson(this.#part(name))) as T | undefined;
+    if (known !== undefined) return known;
+    const value = await compute();
+    if (this.#cache && this.#isUnedited()) await this.#cache.putJson(this.#part(name), value);
+    return value;
   }
-  if (typeof o.mode === 'object' && tlc.verdict === 'ok') {
-    const bound = 'dfid' in o.mode ? `to depth ${o.mode.dfid}` : 'random behaviours';
-    notes.push(`not every state was searched: ${bound}`);
+
+  #part(name: string): string {
+    return cacheKey([this.key, name]);
   }
-  const deadlock = o.deadlock ?? cfg?.checkDeadlock ?? true;
-  const { invariants = [], properties = [] } = cfg ?? {};
-  const left = o.liveness === 'off' ? 0 : properties.length;
-  if (hasNoBehaviour(model)) {
-    if (tlc.verdict === 'ok')
-      notes.push(`the cfg names no Init: ${checker} evaluated the ASSUMEs alone`);
-  } else if (cfg && invariants.length + left === 0 && cfg.postcondition === undefined) {
-    const only = deadlock ? 'deadlock alone' : 'nothing but that the spec can be evaluated';
-    notes.push(`the cfg names no property: ${checker} looked for ${only}`);
+
+  /** If a file changed during the search, it is unknown which of its texts was checked. */
+  #isUnedited(): boolean {
+    return isStill(this.key, () => this.#keyOf(readModelInput(this.#context.options.files)));
   }
-  if (decidedBy === 'tlc' && tlc.workers === 1 && (o.workers ?? 1) !== 1) {
-    notes.push('one worker searched: with several, TLC misses violated temporal properties');
+
+  /** Covers the options that change the verdict or what is shown of it; limits alone do not. */
+  #keyOf(model: ModelInput): string {
+    const { options: o, jar } = this.#context;
+    const { mode = 'check', output, forReplay, workers = 1, continueAfter, deadlock, liveness } = o;
+    return checkKey(model, jar, {
+      ...{ mode, output, forReplay, workers, continueAfter, deadlock, liveness },
+      ...{ coverage: o.coverage ?? true, alias: o.alias ?? true, explain: o.explain ?? true },
+      distributed: o.run !== undefined,
+    });
   }
-  if (o.continueAfter && tlc.verdict === 'violation') {
-    notes.push('steps are counted again for each counterexample that TLC shows');
-  }
-  if (o.liveness === 'off' && properties.length > 0) {
-    notes.push(`left out by --liveness off: ${properties.join(', ')}`);
-  }
-  return notes;
 }

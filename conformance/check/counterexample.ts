@@ -7,21 +7,17 @@
  */
 import { isEndless, isForTlc } from '../engine/refused.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
-import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
 import { printed, records } from '../spec/arguments.ts';
 import { behaviourSpec, type BehaviourSpec } from '../spec/behaviourSpec.ts';
-import { formatCfg, parseCfg } from '../spec/cfg.ts';
+import { formatCfg } from '../spec/cfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
-import type { SimulationResult } from '../spec/graphOf.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { readStates } from '../spec/stepNames.ts';
-import { cfgName, cfgText } from '../tlc/cfgText.ts';
-import type { SimulateMode } from '../tlc/flags.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
-import { runTlc } from '../tlc/run.ts';
 import { ValueError } from '../value/valueError.ts';
 import { type AskOptions, askTlc, behavioursAlong, type Walk } from './tlcQuery.ts';
 
@@ -191,58 +187,10 @@ export async function specOf(o: DoubtOptions): Promise<BehaviourSpec | undefined
   }
 }
 
-/**
- * The random behaviours of a simulation once more, as states: the same seed makes the same ones. What must
- * hold: everything but the temporal properties is checked of them as before.
- */
-
-const walkMs = 600_000;
-const walkMb = 1_024;
-
-export async function sameWalks(
-  simulated: SimulateMode['simulate'],
-  o: AskOptions,
-): Promise<WalksAgain> {
-  const found = await runTlc({
-    ...o,
-    cfg: formatCfg({ ...o.cfg, properties: [] }),
-    mode: { simulate: { ...simulated, traces: true } },
-    timeoutMs: walkMs,
-    memoryMb: walkMb,
-  });
-  const reader = new SimulationReader();
-  const files = found.verdict === 'ok' ? found.traceFiles : [];
-  const walks = files.map(({ bytes }) => walkOf(reader.read(bytes)));
-  return { tlc: { ...found, traceFiles: [] }, walks };
-}
-
 export function walkOf({ variables, values, states, length }: Trace): Walk {
   const width = variables.length;
   const stateAt = (row: number): [string, string][] =>
     variables.map((name, i) => [name, values.format(states[row * width + i]!)]);
   const trace = Array.from({ length }, (_, row) => ({ state: Object.fromEntries(stateAt(row)) }));
   return { trace };
-}
-
-/**
- * Random behaviours of a model, judged. TLC ends a simulation at the first temporal property that it
- * takes for violated, and mostly it is wrong. What must hold: behaviours are handed out where no property
- * of the cfg is violated by them, whatever TLC made of them at first.
- */
-
-/** `run` simulates under the cfg it is given: a path or a text, always with one seed. */
-export async function judgedSimulation(
-  run: (cfg: string) => Promise<SimulationResult>,
-  o: Omit<AskOptions, 'cfg'> & { readonly cfg: string },
-): Promise<SimulationResult> {
-  const found = await run(o.cfg);
-  if (found.tlc.verdict !== 'violation' || found.tlc.kind !== 'liveness') return found;
-  const cfg = parseCfg(cfgText(o.cfg), cfgName(o.cfg));
-  let again = found;
-  const walksAgain = async (): Promise<WalksAgain> => {
-    again = await run(formatCfg({ ...cfg, properties: [] }));
-    return { tlc: again.tlc, walks: again.traces.map(walkOf) };
-  };
-  const tlc = await confirmCounterexample(found.tlc, { ...o, cfg, walksAgain });
-  return tlc.verdict === 'ok' ? { ...again, tlc } : { ...found, tlc, traces: [] };
 }

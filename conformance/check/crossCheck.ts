@@ -15,6 +15,8 @@ import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcReading, TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { TlcAsked } from './divergence.ts';
+import type { CheckContext } from './checkModel.ts';
+import { withTlcInputs } from './tlcInputs.ts';
 
 export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
   /** Where TLC's graph is at hand, the states themselves are compared. */
@@ -127,4 +129,22 @@ export async function secondOpinion(
   if (opinion.status !== 'disagreed') return { opinion };
   const { objectionOf } = await import('./disagreement.ts');
   return { opinion, objection: await objectionOf(result, tlc, asked) };
+}
+
+/** The engine reads the same copy of the spec as TLC did. */
+export function crossCheck(
+  tlc: SafeResult,
+  { options, model, jar }: CheckContext,
+): Promise<Examined> {
+  return withTlcInputs(options, { cfgText: model.cfgText, jar }, (o) => {
+    const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
+    const limits = { timeoutMs, memoryMb, signal };
+    const asked = {
+      ...o.files,
+      ...limits,
+      cfg: `${model.cfgText}\n`,
+      ...(o.jar && { jar: o.jar }),
+    };
+    return secondOpinion(tlc, asked, o.engineTimeoutMs);
+  });
 }

@@ -19,7 +19,6 @@ import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import type { GraphOptions } from '../spec/graphOf.ts';
-import { graphToSee } from '../spec/graphToSee.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -27,6 +26,7 @@ import type { Span } from '../spec/syntax.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcLocation } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
+import { searchWithOutput } from './tlcSearch.ts';
 
 export interface EngineSearch {
   /** An oracle too. */
@@ -99,7 +99,7 @@ async function inGraph(
 ): Promise<Parting | undefined> {
   const { view, symmetry } = program;
   if (distinct > statesMax || (view ?? symmetry) !== undefined) return undefined;
-  const { graph } = await graphToSee({ ...asked, mayStandStill: true });
+  const { graph } = await searchWithOutput({ ...asked, mayStandStill: true });
   return graph && inTurns(partingIn(program, graph), asked);
 }
 

@@ -8,11 +8,13 @@ import { isEndless, isForTlc, LimitReached, Refused } from '../engine/refused.ts
 import { inTurns } from '../engine/turns.ts';
 import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
+import { checkCfg } from '../spec/checkCfg.ts';
+import { contentKey } from '../spec/contentKey.ts';
+import { loadSyntax } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
-import type { Jar } from '../tlc/jar.ts';
 import { resultWithoutTlc, type TlcReading, type TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
-import type { CheckOptions } from './checkModel.ts';
+import type { CheckContext, ModelCheck } from './checkModel.ts';
 import { dataFolders } from './tlcInputs.ts';
 
 type Outcome = Pick<TlcReading, 'verdict'> & Partial<TlcReading>;
@@ -25,13 +27,12 @@ const verdicts: Readonly<Record<string, Outcome['verdict']>> = {
 
 const progressMs = 1_000;
 
-function load(o: CheckOptions, cfgText: string): Promise<HostedModel> {
+function load(o: ModelCheck, cfgText: string): Promise<HostedModel> {
   const { files, jar, signal, environment = process.env, allowWrites = false } = o;
   const { checkDeadlock = true } = parseCfg(cfgText);
   return HostedModel.load(
     {
-      module: files.module,
-      libraryPaths: files.libraryPaths,
+      ...files,
       cfgText,
       ...(jar && { jar }),
       ...(signal && { signal }),
@@ -40,14 +41,14 @@ function load(o: CheckOptions, cfgText: string): Promise<HostedModel> {
   );
 }
 
-function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: CheckOptions): void {
+function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: ModelCheck): void {
   if (typeof mode === 'object') throw new Refused('dfid' in mode ? '--dfid' : '--simulate');
   if (run) throw new Refused('--distributed');
   if (checkpoints) throw new Refused('--recover');
   if (allowOverrides) throw new Refused('Java overrides (--allow-overrides)');
 }
 
-function progressReporter({ stats }: Host, { onProgress }: CheckOptions): () => void {
+function progressReporter({ stats }: Host, { onProgress }: ModelCheck): () => void {
   let last = performance.now();
   return () => {
     if (performance.now() - last < progressMs) return;
@@ -56,11 +57,7 @@ function progressReporter({ stats }: Host, { onProgress }: CheckOptions): () => 
   };
 }
 
-async function search(
-  model: HostedModel,
-  o: CheckOptions,
-  checkDeadlock: boolean,
-): Promise<Outcome> {
+async function search(model: HostedModel, o: ModelCheck, checkDeadlock: boolean): Promise<Outcome> {
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
   const program = await model.program();
   try {
@@ -92,12 +89,12 @@ async function search(
   return { verdict: 'ok' };
 }
 
-function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
+function undecided(error: unknown, o: ModelCheck, reason: string): Outcome {
   if (o.signal?.aborted)
     return { verdict: 'unknown', kind: 'interrupted', message: 'The search was interrupted.' };
   const { message } = error as Error;
   if (error instanceof SpecError)
-    return { verdict: 'error', kind: error.code === 'config' ? 'config' : 'parse', message };
+    return { verdict: 'error', kind: error.code === 'parse' ? 'parse' : 'config', message };
   if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
   if (
     error instanceof Refused &&
@@ -110,7 +107,7 @@ function undecided(error: unknown, o: CheckOptions, reason: string): Outcome {
   return { verdict: 'unknown', kind: message.includes('time') ? 'timeout' : 'memory', message };
 }
 
-function hostNotes({ files, notes, hasExited }: Host, o: CheckOptions): string[] {
+function hostNotes({ files, notes, hasExited }: Host, o: ModelCheck): string[] {
   const shown = (path: string): string => relative(dataFolders(o)[0], path);
   return [
     ...[...files.texts].flatMap(([path, text]) =>
@@ -127,20 +124,20 @@ function hostNotes({ files, notes, hasExited }: Host, o: CheckOptions): string[]
 
 /** `reason` says why TLC does not decide. */
 export async function engineCheck(
-  o: CheckOptions,
-  {
-    cfgText,
-    jar,
-    reason,
-  }: { readonly cfgText: string; readonly jar: Jar; readonly reason: string },
+  o: ModelCheck,
+  { model: { cfg, cfgText }, jar }: CheckContext,
+  reason: string,
 ): Promise<{ tlc: TlcResult; notes: string[] }> {
   const started = performance.now();
   let model: HostedModel | undefined;
   let outcome: Outcome;
   try {
     refuseOtherSearches(o);
+    const source = { ...o.files, jar: { ...o.jar, jar: jar.path } };
+    // Only this cfg knows its lines.
+    checkCfg(cfg, await loadSyntax(source, await contentKey(source)));
     model = await load(o, cfgText);
-    outcome = await search(model, o, parseCfg(cfgText).checkDeadlock ?? true);
+    outcome = await search(model, o, cfg.checkDeadlock ?? true);
   } catch (error) {
     outcome = undecided(error, o, reason);
   }
@@ -171,7 +168,7 @@ export async function engineCheck(
 /** Shows counterexamples through the cfg's ALIAS. A failure to do so never changes the verdict. */
 export async function withAlias(
   tlc: TlcResult,
-  o: CheckOptions,
+  o: ModelCheck,
   cfgText: string,
 ): Promise<TlcResult> {
   const problems: string[] = [];

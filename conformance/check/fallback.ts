@@ -1,89 +1,146 @@
-/** Why the TLC at hand cannot check a model. */
+/**
+ * Chooses who decides. The rule: TLC searches first, and whenever it cannot run or evaluate the model,
+ * the engine is asked. An error in the spec stays an error, because the engine meets it too; where only
+ * TLC stops, the result says that the engine decided and quotes TLC. Limits and failures of the machine
+ * are not retried.
+ */
 import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
-import { compositionProperty, featuresOf } from '../tlc/features.ts';
-import type { SimulateMode } from '../tlc/flags.ts';
-import type { Jar } from '../tlc/jar.ts';
-import type { TlcResult } from '../tlc/result.ts';
-import { hasIoCode, usedOperator } from '../tlc/sideEffects.ts';
-import { moduleTexts } from '../tlc/stringOrder/specOrder.ts';
-import type { ModelInput } from './modelInput.ts';
+import { formatCfg, namesIn } from '../spec/cfg.ts';
+import { sectionList } from '../tlc/cfgSections.ts';
+import { compositionProperty } from '../tlc/features.ts';
+import { resultWithoutTlc, type TlcResult } from '../tlc/result.ts';
+import { hasIoCode } from '../tlc/sideEffects.ts';
+import type { CheckContext, ModelCheck, Search } from './checkModel.ts';
+import { silentReader, withTlcInputs } from './tlcInputs.ts';
+import { tlcSearch } from './tlcSearch.ts';
+import { refuseEmpty } from './warnings.ts';
 
-/** A file that is missing from TLC's temporary folder looks empty to these, and an empty log passes. */
-const silentReaders = new Map([
-  ['CSV', ['CSVRead', 'CSVRecords']],
-  ['IOUtils', ['Deserialize']],
-]);
+/** Behaviours are simulated where a model is too large to search, so the engine only gets a short try. */
+const simulatedModelMs = 10_000;
+/** A safe model still waits for TLC afterwards. */
+const engineFirstLimits = { timeoutMs: 5_000, memoryMb: 512 };
+const reasonCharsMax = 200;
 
-export const silentReader = (
-  { files, cfgText }: Pick<ModelInput, 'files' | 'cfgText'>,
-  jar: Jar,
-): string | undefined =>
-  usedOperator(silentReaders, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
+export async function decide(context: CheckContext): Promise<Search> {
+  const { options: o, model, written, jar } = context;
+  if (model.cfgError !== undefined) {
+    if (o.output !== undefined) throw model.cfgError;
+    const { message, next } = model.cfgError;
+    return { tlc: resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message }), next };
+  }
+  const found = (o.engineFirst && (await quickViolation(context))) || (await byEither(context));
+  const isAliasedByTlc = model.cfg.alias !== undefined && found.decidedBy !== 'engine';
+  if (written.cfg.alias === undefined || o.alias === false || isAliasedByTlc) return found;
+  if (!found.tlc.trace?.length) return found;
+  const { withAlias } = await import('./engineCheck.ts');
+  return { ...found, tlc: await withAlias(found.tlc, o, written.cfgText) };
+}
 
-const noComposition = 'does not fully support \\cdot';
+async function quickViolation({ options, model, jar }: CheckContext): Promise<Search | undefined> {
+  const { safetyOf } = await import('./safety.ts');
+  const { found } = await safetyOf({
+    ...engineFirstLimits,
+    files: { ...options.files, cfg: `${model.cfgText}\n` },
+    deadlock: undefined,
+    jar: options.jar,
+    signal: options.signal ?? new AbortController().signal,
+  });
+  if (found?.verdict !== 'violation') return undefined;
+  const notes = ['Reported by the built-in engine; `vitest run` checks with TLC.'];
+  return { tlc: resultWithoutTlc(jar, found), decidedBy: 'engine', notes };
+}
 
-export function shortfallBeforeRun(
-  { cfg, cfgText, files, closure }: ModelInput,
-  jar: Jar,
-  allowOverrides = false,
-): string | undefined {
-  if (cfg?.postcondition !== undefined && !featuresOf(jar).postcondition)
-    return `TLC ${jar.version} lacks POSTCONDITION`;
-  if (
-    closure.some((path) =>
-      readFileSync(path, 'utf8').includes(`TLCGet("-D${compositionProperty}")`),
-    )
-  )
-    return `TLC ${jar.version} ${noComposition}`;
-  if (allowOverrides || !hasIoCode(jar)) return undefined;
-  const reader = silentReader({ files, cfgText }, jar);
+async function byEither(context: CheckContext): Promise<Search> {
+  const { options: o, jar } = context;
+  const known = knownGap(context);
+  if (known !== undefined) return withOutput(await byEngine(context, known), context);
+  const found = await byTlc(context);
+  const { verdict, kind, generated } = found.tlc;
+  if (o.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, context) };
+  if (kind !== 'evaluation' && kind !== 'unsupported') return found;
+  const engine = await byEngine(context, reasonOf(found.tlc, jar.version));
+  const isDecided = engine.tlc.verdict === 'ok' || engine.tlc.verdict === 'violation';
+  if (isDecided) return withOutput(engine, context);
+  // Neither decides: report the one that got further, or the engine if TLC lacks an operator.
+  const isFurther = o.output !== 'traces' && engine.tlc.generated > generated;
+  const hasRun = engine.notes?.length !== 0;
+  if (o.signal?.aborted || isFurther || (hasRun && verdict === 'unknown' && !o.output))
+    return engine;
+  return found;
+}
+
+function byTlc(context: CheckContext): Promise<Search> {
+  const { options: given, model, jar } = context;
+  const search = (options: ModelCheck): Promise<Search> => tlcSearch({ ...context, options });
+  return withTlcInputs(given, { cfgText: model.cfgText, jar }, search);
+}
+
+async function byEngine(context: CheckContext, reason: string): Promise<Search> {
+  const { options, model } = context;
+  const { engineCheck } = await import('./engineCheck.ts');
+  const timeoutMs = Math.min(options.timeoutMs, simulatedModelMs);
+  const o =
+    options.output === 'traces' ? { ...options, mode: 'check' as const, timeoutMs } : options;
+  const { tlc, notes } = await engineCheck(o, context, reason);
+  return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
+}
+
+/** What this TLC would refuse, or silently get wrong. */
+function knownGap({ options, model, jar }: CheckContext): string | undefined {
+  const lacking = sectionList.find(
+    ({ field, needsRolling, isOptional }) =>
+      needsRolling && !isOptional && !jar.rolling && namesIn(model.cfg, field).length > 0,
+  );
+  if (lacking) return `TLC ${jar.version} lacks ${lacking.keywords[0]}`;
+  const composes = `TLCGet("-D${compositionProperty}")`;
+  if (model.closure.some((path) => readFileSync(path, 'utf8').includes(composes)))
+    return `TLC ${jar.version} does not fully support \\cdot`;
+  if (options.allowOverrides || !hasIoCode(jar)) return undefined;
+  const reader = silentReader(model, jar);
   return reader && `TLC evaluates ${reader} only with --allow-overrides`;
 }
 
+function reasonOf({ kind, message = '' }: TlcResult, version: string): string {
+  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
+  if (kind === 'unsupported' && operator) return `TLC ${version} lacks ${operator}`;
+  const text = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  if (kind === 'unsupported') return text;
+  const shown = text.length > reasonCharsMax ? `${text.slice(0, reasonCharsMax)}…` : text;
+  return `TLC ${version} stopped with an error (${shown})`;
+}
+
+/** Only TLC builds graphs and behaviours. It does so without the properties, which the engine has checked. */
+async function withOutput(engine: Search, context: CheckContext): Promise<Search> {
+  const { options, model } = context;
+  if (engine.tlc.verdict !== 'ok' || options.output === undefined) return engine;
+  const { postcondition: _, ...rest } = model.cfg;
+  const cfg = { ...rest, invariants: [], properties: [] };
+  const built = await byTlc({ ...context, model: { ...model, cfg, cfgText: formatCfg(cfg) } });
+  const undecided = (kind: 'unsupported' | 'disagreement', message: string): Search => ({
+    ...engine,
+    tlc: { ...engine.tlc, verdict: 'unknown', kind, message },
+  });
+  const { verdict, kind, message, distinct } = built.tlc;
+  if (kind === 'evaluation' || kind === 'unsupported')
+    return undecided(
+      'unsupported',
+      `The engine finds no error, but TLC cannot generate the states: ${message}`,
+    );
+  if (verdict !== 'ok') return built;
+  const isComparable = options.output === 'graph' && (cfg.view ?? cfg.symmetry) === undefined;
+  if (isComparable && distinct !== engine.tlc.distinct)
+    return undecided(
+      'disagreement',
+      `The engine finds ${engine.tlc.distinct} distinct states, TLC ${distinct}.`,
+    );
+  const warnings = [...built.tlc.warnings, ...engine.tlc.warnings];
+  return { ...built, ...engine, tlc: { ...built.tlc, warnings } };
+}
+
 /** For a run with Java overrides, where the engine cannot take over. */
-export function withReadWarning(tlc: TlcResult, model: ModelInput, jar: Jar): TlcResult {
+function withReadWarning(tlc: TlcResult, { model, jar }: CheckContext): TlcResult {
   const reader = tlc.verdict === 'ok' ? silentReader(model, jar) : undefined;
   if (reader === undefined) return tlc;
   const warning = `TLC runs in a temporary folder, so ${reader} finds nothing at a relative path that the spec computes: use absolute paths`;
   return { ...tlc, warnings: [...tlc.warnings, warning] };
-}
-
-export function shortfallInRun(
-  { verdict, kind, message = '' }: TlcResult,
-  jar: Jar,
-): string | undefined {
-  if (verdict === 'ok' || verdict === 'violation') return undefined;
-  const tlc = `TLC ${jar.version}`;
-  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
-  if (kind === 'unsupported' && message.includes(' of module '))
-    return operator ? `${tlc} lacks ${operator}` : message.replace(/\.$/, '');
-  if (message.includes('action composition')) return `${tlc} ${noComposition}`;
-  // The bound name in the copy of IOEnv that tlcInputs.ts writes.
-  if (/BisimName/.test(message)) return `${tlc} lacks IOEnv of module IOUtils`;
-  if (/module\.Json\.\w*[dD]eserialize/.test(message))
-    return `${tlc} could not read the spec's input`;
-  const isNewKey =
-    !jar.rolling &&
-    /TLCGet\("?(?:config|stats|generated|s:)|argument of TLC[GS]et should be/.test(message);
-  return isNewKey ? `${tlc} lacks a key of TLCGet or TLCSet` : undefined;
-}
-
-/**
- * TLC 1.7 ends a random behaviour when a constraint rejects the action that it picked, where 1.8
- * picks another. A simulation whose behaviours average less than one step is therefore not a pass.
- */
-export function refuseStalledSimulation(
-  tlc: TlcResult,
-  { simulate: { num, depth } }: SimulateMode,
-  { cfg }: ModelInput,
-  jar: Jar,
-): TlcResult {
-  const constraints = [...(cfg?.constraints ?? []), ...(cfg?.actionConstraints ?? [])];
-  // Each behaviour counts its rejected step. With fewer, the spec has ended the run itself.
-  const steps = tlc.generated - tlc.initial;
-  const isStalled = constraints.length > 0 && depth > 2 && steps >= num && steps < 2 * num;
-  if (tlc.verdict !== 'ok' || jar.rolling || !isStalled) return tlc;
-  const message = `The simulation stalled: TLC ${jar.version} ends a behaviour at the first step that ${constraints.join(' or ')} rejects, and generated only ${tlc.generated} states for ${num} behaviours.`;
-  return { ...tlc, verdict: 'unknown', kind: 'unsupported', message };
 }

@@ -1,75 +1,81 @@
 /**
- * What TLC says of a model, and its state graph where the model is replayed: from TLC, from
- * the cache of earlier runs, or from a recording. What must hold: a graph comes with the facts
- * of the very run it was read from, and a recording of another spec is refused.
+ * The graph or behaviours that code is checked against: from `checkModel`, or from a recording where there
+ * is no Java. Invariants: a model that fails or was not finished is never replayed, and a recording of
+ * another spec is refused.
  */
-import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { basename, dirname, relative } from 'node:path';
-import { performance } from 'node:perf_hooks';
-import { constantValues } from '../engine/constantValues.ts';
+import { relative } from 'node:path';
 import type { StateGraph } from '../graph/graph.ts';
-import { decodeGraph, encodeGraph } from '../graph/saved/savedGraph.ts';
+import { decodeGraph } from '../graph/saved/savedGraph.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { modelHash, type Model } from '../model/project.ts';
-import type { RunContext, TaskTools } from '../model/runContext.ts';
+import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
-import { graphReader } from '../model/surroundings.ts';
 import { behaviourText } from '../report/behaviourText.ts';
+import { nextStep } from '../report/nextStep.ts';
 import type { ShownBehaviour } from '../report/reportPage.ts';
+import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
 import { Cache } from '../sources/cache.ts';
-import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hashParts, isStill } from '../sources/contentHash.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { parseCfg } from '../spec/cfg.ts';
-import { type GraphOptions, type GraphResult, stateGraph } from '../spec/graphOf.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
+import type { SimulateMode } from '../tlc/flags.ts';
 import { getJar } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { runTlc } from '../tlc/run.ts';
-import { confirmCounterexample } from './counterexample.ts';
-import { namedTrace } from './namedTrace.ts';
-import { readRecording, recordingPath } from './recordedGraph.ts';
-import { refuseEmpty } from './warnings.ts';
+import { checkModel, exitOf, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
+import { readModelInput } from './modelInput.ts';
+import {
+  readRecording,
+  recordedStatesMax,
+  recordingPath,
+  writeRecording,
+} from './recordedGraph.ts';
+import { cfgWarnings } from './warnings.ts';
 
-/** What is known of a run of TLC, as plain data. */
-export interface ModelCheckResult {
-  readonly verdict: TlcResult['verdict'];
-  readonly kind?: string;
-  readonly property?: string;
-  /** What went wrong, with the counterexample, in words. */
-  readonly message?: string;
-  /** The counterexample, step by step. */
-  readonly shown?: ShownBehaviour;
-  readonly distinct: number;
-  readonly generated: number;
-  readonly depth: number;
-  readonly seconds: number;
-  /** By constant: its value as TLA+ text. Only of runs that give a graph. */
+/** A model's actions and constants, as plain data. */
+export interface ModelFacts {
+  /** By constant: its value as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
-  readonly parameterNames: Readonly<Record<string, readonly string[]>>;
+  readonly parameterNames: ParameterNames;
   readonly boundedLeaves: boolean;
-  /** What TLC and SANY warned of. */
   readonly warnings?: readonly string[];
+}
+
+/** The part of a `ModelResult` that crosses threads, and that a recording stores. */
+export interface ModelCheckResult
+  extends
+    ModelFacts,
+    Pick<
+      TlcResult,
+      'verdict' | 'kind' | 'property' | 'distinct' | 'generated' | 'depth' | 'seconds'
+    > {
+  /** What went wrong, with the counterexample, as text. */
+  readonly message?: string;
+  readonly shown?: ShownBehaviour;
 }
 
 export interface Exploration {
   readonly source: 'tlc' | 'recording' | 'none';
   readonly cached: boolean;
-  /** Names the exploration in the keys of what is computed from it. */
+  /** Identifies the graph in the cache keys of what is computed from it. */
   readonly key: string;
   readonly facts?: ModelCheckResult;
+  readonly decidedBy?: ModelResult['decidedBy'];
+  readonly secondOpinion?: SecondOpinion | undefined;
+  /** Why there is no verdict, although the model was searched. */
+  readonly error?: TaskError | undefined;
   /** Why there are no facts. */
   readonly missing?: string;
-  /** There is a recording, of another spec or cfg. */
+  /** There is a recording, but of another spec or cfg. */
   readonly isStale?: true;
   graph(): Promise<StateGraph | undefined>;
 }
@@ -81,246 +87,30 @@ export interface Exploring {
   readonly tools: TaskTools;
 }
 
-const format = '4';
-
-/** Successors below which compiling well costs TLC more than it gains. */
-const tinyMax = 150_000;
-
-export async function explore(o: Exploring): Promise<Exploration> {
-  const { model, context, cache } = o;
-  if (context.tlc === undefined) return recorded(model);
-  const wanted = wantedOf(model, context.tlc.sha256);
-  const { key, wantsGraph, isKept } = wanted;
-  if (!isKept) return fresh(o, wanted);
-  const known = (await cache.getJson(key)) as ModelCheckResult | undefined;
-  if (known !== undefined) {
-    const bytes = wantsGraph ? await cache.get(graphKey(key)) : undefined;
-    if (!wantsGraph || bytes !== undefined) {
-      const graph = (): Promise<StateGraph | undefined> =>
-        Promise.resolve(bytes === undefined ? undefined : decodeGraph(bytes));
-      return { source: 'tlc', cached: true, key, facts: known, graph };
-    }
-  }
-  return fresh(o, wanted);
-}
-
-/** `explore` would start TLC. */
-export async function needsTlc({ model, context, cache }: Exploring): Promise<boolean> {
-  if (context.tlc === undefined) return false;
-  return (await cache.get(wantedOf(model, context.tlc.sha256).key)) === undefined;
-}
-
-function wantedOf(model: Model, jarHash: string): Wanted {
-  const { replay, tours, mode } = model.row;
-  const wantsGraph = (replay || tours) && mode !== 'simulate';
-  const { module } = model;
-  // A spec that picks at random has another graph each time, and so has all that is computed from it.
-  const chance = isRepeatable(model) ? '' : randomUUID();
-  const key = hashParts([
-    'exploration',
-    format,
-    basename(module),
-    model.hash,
-    jarHash,
-    graphReader(),
-    wantsGraph ? 'graph' : mode,
-    chance,
-    JSON.stringify(model.bound ?? null),
-  ]);
-  return { key, wantsGraph, isKept: chance === '' };
-}
-
-export function isRepeatable({ closure, cfg }: Model): boolean {
-  return unrepeatable(closure.files, readCfgText(cfg)) === undefined;
-}
-
-/** Its modules and its cfg are what they were when the project was read. */
-export function isUnedited(root: string, { hash, closure, cfg }: Model): boolean {
-  return isStill(hash, () => modelHash(root, closure, cfg));
-}
-
-const graphKey = (key: string): string => hashParts([key, 'graph']);
-
-interface Wanted {
-  readonly key: string;
-  readonly wantsGraph: boolean;
-  readonly isKept: boolean;
-}
-
-async function fresh(o: Exploring, { key, wantsGraph, isKept }: Wanted): Promise<Exploration> {
-  const { model, context, cache, tools } = o;
-  const options = { ...tlcOptions(o), cache };
-  const result: GraphResult = wantsGraph
-    ? await stateGraph(options)
-    : { tlc: await searched(options, model) };
-  const facts = factsOf(await readable(result, o));
-  // A run that was ended, or hit a limit, says nothing about the next one; nor does one whose files changed meanwhile.
-  const isFinished = facts.verdict === 'ok' || facts.verdict === 'violation';
-  if (isKept && isFinished && isUnedited(context.root, model)) {
-    if (result.graph !== undefined) {
-      await cache.put(
-        graphKey(key),
-        encodeGraph(result.graph, { hash: model.hash, effort: 'fast' }),
-      );
-    }
-    await cache.putJson(key, facts);
-  }
-  tools.detail('explored');
-  const graph = (): Promise<StateGraph | undefined> => Promise.resolve(result.graph);
-  return { source: 'tlc', cached: false, key, facts, graph };
-}
-
-async function searched(options: GraphOptions, { cfg, closure }: Model): Promise<TlcResult> {
-  const tlc = await runTlc({ ...options, mode: 'check' });
-  if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
-  return refuseEmpty(tlc, { cfg: parseCfg(readCfgText(cfg), cfg), closure: closure.files });
-}
-
-/** A counterexample with the arguments of its steps and the messages they read. */
-async function readable(result: GraphResult, o: Exploring): Promise<GraphResult> {
-  if (result.tlc.verdict !== 'violation') return result;
-  const { module, cfg, libraryPaths, jar, signal, bound } = tlcOptions(o);
-  const source = { module, libraryPaths: libraryPaths ?? [], ...(bound && { bound }) };
-  const tools = { ...(jar ? { jar } : {}), ...(signal ? { signal } : {}) };
-  const read = parseCfg(readCfgText(cfg), cfg);
-  const asked = { ...source, ...tools, cfg: read };
-  const found = await confirmCounterexample(result.tlc, asked);
-  const { tlc, parameterNames } = await namedTrace(found, read, source, tools);
-  return { ...result, tlc, ...(parameterNames === undefined ? {} : { parameterNames }) };
-}
-
-export function tlcOptions({ model, context, tools }: Omit<Exploring, 'cache'>): GraphOptions {
-  let shownAt = 0;
-  return {
-    module: model.module,
-    cfg: model.cfg,
-    libraryPaths: [...context.libraries],
-    constantsBy: constantValues,
-    ...(model.bound && { bound: model.bound }),
-    timeoutMs: context.limits.timeoutMs,
-    memoryMb: context.limits.memoryMb,
-    tiny: (model.row.expect.generated ?? Infinity) < tinyMax,
-    signal: tools.signal,
-    ...(context.tlc === undefined ? {} : { jar: { jar: context.tlc.jar } }),
-    onProgress: ({ distinct, queue }) => {
-      if (performance.now() - shownAt < 200) return;
-      shownAt = performance.now();
-      tools.detail(`${distinct} states, ${queue} to go`);
-    },
-  };
-}
-
-function factsOf({ tlc, constants, parameterNames, boundedLeaves }: GraphResult): ModelCheckResult {
-  const options = parameterNames === undefined ? {} : { parameterNames };
-  const shown = tlc.verdict === 'ok' ? undefined : shownBehaviour(tlc, options);
-  const message = shown === undefined ? undefined : behaviourText(shown);
-  return {
-    verdict: tlc.verdict,
-    ...(tlc.kind === undefined ? {} : { kind: tlc.kind }),
-    ...(tlc.property === undefined ? {} : { property: tlc.property }),
-    ...(message === undefined ? {} : { message }),
-    ...(shown === undefined || shown.steps.length === 0 ? {} : { shown }),
-    distinct: tlc.distinct,
-    generated: tlc.generated,
-    depth: tlc.depth,
-    seconds: tlc.seconds,
-    constants: constants ?? {},
-    parameterNames: parameterNames ?? {},
-    boundedLeaves: boundedLeaves ?? false,
-    ...(tlc.warnings.length > 0 && { warnings: tlc.warnings }),
-  };
-}
-
-async function recorded(model: Model): Promise<Exploration> {
-  const { replay, tours } = model.row;
-  const none = { source: 'none', cached: false, key: '', graph: noGraph } as const;
-  if (!replay && !tours) return { ...none, missing: 'no Java: TLC alone checks this model' };
-  const path = recordingPath(model);
-  let bytes: Buffer;
-  try {
-    bytes = await readFile(path);
-  } catch {
-    return { ...none, missing: 'no Java, and no recorded graph' };
-  }
-  const recording = readRecording(path, bytes);
-  if (recording.hash !== model.hash) {
-    const missing = 'no Java, and the recorded graph is of an older spec or cfg';
-    return {
-      ...none,
-      isStale: true,
-      missing: `${missing}: run bisim verify --record where there is Java`,
-    };
-  }
-  return {
-    source: 'recording',
-    cached: false,
-    key: hashParts(['recording', bytes]),
-    facts: recording.facts,
-    graph: () => Promise.resolve(decodeGraph(recording.graph)),
-  };
-}
-
-const noGraph = (): Promise<undefined> => Promise.resolve(undefined);
-
-/**
- * The state graph a binding is held to: from TLC, from the cache of earlier runs, or from a recording
- * where there is no Java. What must hold: a model that TLC refuses, or did not finish, is never
- * replayed, and the user is told which of the two it was.
- */
-
 export interface GraphSettings {
   readonly jar?: string | undefined;
   /** Of one run of TLC. */
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly seed: number;
-  /** Results of earlier runs are kept there. */
+  /** The folder of cached results. */
   readonly cache: string;
   readonly signal: AbortSignal;
   readonly onDetail?: (text: string) => void;
   readonly onWarning?: (text: string) => void;
 }
 
-/** What is said of a model's actions and constants, as plain data. */
-export interface ModelFacts {
-  /** By constant: its value as TLA+ text. */
-  readonly constants: Readonly<Record<string, string>>;
-  readonly parameterNames: ParameterNames;
-  readonly boundedLeaves: boolean;
-  /** What TLC and SANY warned of. */
-  readonly warnings?: readonly string[];
-}
-
-export interface ModelGraph {
+export interface ModelGraph extends Pick<Exploration, 'key' | 'cached'> {
   readonly graph: StateGraph;
   readonly facts: ModelFacts;
-  /** Names the graph in the keys of what is computed from it. */
-  readonly key: string;
   readonly source: 'tlc' | 'recording';
-  readonly cached: boolean;
 }
 
-export async function modelGraph(files: SpecFiles, o: GraphSettings): Promise<ModelGraph> {
-  const tlc = await tlcIfAny(o.jar);
-  makeFolder(o.cache);
-  const { signal, onDetail: detail = nothing, onWarning: warn = nothing } = o;
-  const explored = await explore({
-    model: asModel(files),
-    context: contextOf(files, tlc, o),
-    cache: new Cache({ folder: o.cache, warn }),
-    tools: { signal, detail, warn },
-  });
-  const { facts, missing, source, key, cached } = explored;
-  if (facts === undefined || source === 'none') throw notExplored(files, missing);
-  if (facts.verdict !== 'ok') throw refused(files, facts);
-  const graph = await explored.graph();
-  if (graph === undefined) throw notExplored(files, 'TLC gave no graph');
-  return { graph, facts, key, source, cached };
-}
+/** Below this many successors, Java's optimizing compiler costs TLC more than it gains. */
+const tinyMax = 150_000;
+const progressMs = 200;
 
-const nothing = (): void => undefined;
-
-/** No Java is no failure: recorded graphs are replayed. */
+/** Undefined where there is no Java, which is no failure: recorded graphs are replayed. */
 export async function tlcIfAny(jar: string | undefined): Promise<RunContext['tlc']> {
   try {
     await findJava();
@@ -332,70 +122,140 @@ export async function tlcIfAny(jar: string | undefined): Promise<RunContext['tlc
   return { jar: path, sha256, version };
 }
 
-export function contextOf(
-  { root, libraryPaths }: SpecFiles,
-  tlc: RunContext['tlc'],
-  { timeoutMs, memoryMb, seed, cache }: Omit<GraphSettings, 'signal'>,
-): RunContext {
+function checkOptions(o: Omit<GraphSettings, 'seed'>): CheckOptions {
+  const { timeoutMs, memoryMb, signal, jar } = o;
+  let shownAt = 0;
   return {
-    root,
-    libraries: libraryPaths,
-    limits: { timeoutMs, memoryMb },
-    seed,
-    cache,
-    transpiled: cacheFolder('transpiled'),
-    temporary: cache,
-    surroundings: '',
-    record: false,
-    ...(tlc && { tlc }),
-  };
-}
-
-/** A model of the main job, for files that no table names. */
-export function asModel({ module, cfg, name, root, libraryPaths, bound }: SpecFiles): Model {
-  const closure = specClosure(module, libraryPaths);
-  return {
-    name,
-    row: {
-      model: name,
-      cfg: relative(dirname(module), cfg),
-      mode: 'check',
-      replay: true,
-      tours: true,
-      tier: 'fast',
-      expect: { verdict: 'ok' },
-      about: '',
+    ...{ timeoutMs, memoryMb, signal, coverage: false },
+    ...(jar !== undefined && { jar: { jar } }),
+    cache: new Cache({ folder: o.cache, warn: o.onWarning ?? (() => undefined) }),
+    onProgress: ({ phase, distinct, queue }) => {
+      if (phase === 'simulation' || performance.now() - shownAt < progressMs) return;
+      shownAt = performance.now();
+      o.onDetail?.(`${distinct} states, ${queue} to go`);
     },
-    room: relative(root, dirname(module)),
-    module,
-    cfg,
-    closure,
-    hash: modelHash(root, closure, cfg),
-    ...(bound && { bound }),
   };
 }
 
-function notExplored({ name }: SpecFiles, missing = 'nothing is known of it'): Error {
-  const next = 'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
-  return new EnvironmentError('no-java', `${name}: ${missing}`, next);
+/** The files and settings of a model that models.json lists. */
+export function projectModel({
+  model,
+  context,
+  tools,
+}: Omit<Exploring, 'cache'>): [SpecFiles, GraphSettings] {
+  const { name, module, cfg, bound } = model;
+  const { root, libraries: libraryPaths, limits, seed, cache, tlc } = context;
+  const { signal, detail: onDetail, warn: onWarning } = tools;
+  return [
+    { name, module, cfg, root, libraryPaths, ...(bound && { bound }) },
+    { ...limits, seed, cache, signal, onDetail, onWarning, jar: tlc?.jar },
+  ];
 }
 
-/** What kept TLC from a graph; a spec that violates its own properties is no measure for code. */
-function refused(
+/** `none` is for tasks that follow the model's own; `complete` gives the engine the model's whole time limit. */
+type Opinion = 'none' | 'brief' | 'complete';
+
+function projectCheck(o: Exploring, opinion: Opinion): [SpecFiles, CheckOptions] {
+  const [files, settings] = projectModel(o);
+  const { replay, tours, mode, expect } = o.model.row;
+  const { secondOpinion, engineTimeoutMs, limits, root } = o.context;
+  const options: CheckOptions = {
+    ...checkOptions(settings),
+    ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
+    cwd: root,
+    secondOpinion: opinion !== 'none' && secondOpinion,
+    engineTimeoutMs: engineTimeoutMs ?? (opinion === 'complete' ? limits.timeoutMs : undefined),
+    tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyMax },
+  };
+  return [files, options];
+}
+
+/** Checks a model that models.json lists. */
+export async function explore(o: Exploring, opinion: Opinion = 'none'): Promise<Exploration> {
+  const { model, context } = o;
+  const [files, options] = projectCheck(o, opinion);
+  if (context.tlc === undefined) {
+    const isReplayed = model.row.replay || model.row.tours;
+    return isReplayed ? recorded(files) : notExplored('no Java: TLC alone checks this model');
+  }
+  const result = await checkModel(files, options);
+  const isRecorded = context.record && opinion !== 'none' && result.distinct <= recordedStatesMax;
+  const graph = isRecorded ? result.graph() : undefined;
+  // The notes are not stored: those that follow from the cfg are computed when a recording is read.
+  if (graph)
+    await writeRecording(model, summaryOf({ ...result, warnings: result.tlc.warnings }), graph);
+  return explorationOf(files, result);
+}
+
+/** Whether the engine may kill this model's mutants: one that misjudges the unchanged model would kill them all. */
+export async function engineAgrees(o: Exploring): Promise<boolean> {
+  const check = projectCheck(o, 'complete');
+  if (o.context.tlc === undefined || !(await isCached(...check))) return false;
+  return (await checkModel(...check)).secondOpinion?.status === 'agreed';
+}
+
+/** Checks the model of a binding. */
+export async function exploreFiles(
+  files: SpecFiles,
+  o: GraphSettings & Pick<CheckOptions, 'engineFirst'>,
+): Promise<Exploration> {
+  if ((await tlcIfAny(o.jar)) === undefined) return recorded(files);
+  makeFolder(o.cache);
+  const wanted = { output: 'graph', forReplay: true, engineFirst: o.engineFirst === true } as const;
+  return explorationOf(files, await checkModel(files, { ...checkOptions(o), ...wanted }));
+}
+
+/** Like `exploreFiles`, but throws unless the model passes. */
+export async function modelGraph(files: SpecFiles, o: GraphSettings): Promise<ModelGraph> {
+  const explored = await exploreFiles(files, o);
+  const { facts, missing, source, key, cached } = explored;
+  if (facts === undefined || source === 'none') {
+    const next =
+      'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
+    throw new EnvironmentError('no-java', `${files.name}: ${missing}`, next);
+  }
+  const graph = await explored.graph();
+  if (graph !== undefined) return { graph, facts, key, source, cached };
+  const next =
+    'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulate. Or raise --timeout or --memory, or take a smaller model.';
+  throw failure(files, facts, ["the model's graph", next]);
+}
+
+/** Random behaviours of a model that passes on them; there is at least one. */
+export async function modelBehaviours(
+  files: SpecFiles,
+  o: GraphSettings,
+  simulate: SimulateMode['simulate'],
+): Promise<{ readonly traces: readonly Trace[]; readonly facts: ModelCheckResult }> {
+  const wanted = { mode: { simulate }, output: 'traces', forReplay: true } as const;
+  const result = await checkModel(files, { ...checkOptions(o), ...wanted });
+  const facts = summaryOf(result);
+  if (result.verdict === 'ok') return { traces: result.traces, facts };
+  throw failure(files, facts, [
+    'its simulation',
+    'Raise --timeout, or generate fewer behaviours: --num 100.',
+  ]);
+}
+
+/** A spec that violates its own properties is no measure for code. */
+function failure(
   { name, module, cfg }: SpecFiles,
   { verdict, kind, message }: ModelCheckResult,
+  [work, ifUnfinished]: readonly [string, string],
 ): Error {
   const what = message ?? kind ?? verdict;
-  if (kind === 'interrupted') return new ModelUndecided('interrupted');
-  if (kind === 'disk') {
-    const next = 'Free space on the disk, or point TMPDIR elsewhere.';
-    return new EnvironmentError('disk', `${name}: ${what}`, next);
-  }
-  if (verdict === 'unknown' || kind === 'timeout' || kind === 'memory') {
-    return new ModelUndecided(
-      `${name}: TLC did not finish the model's graph (${what})`,
-      'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulation. Or raise --timeout or --memory, or take a smaller model.',
+  const exit = exitOf(verdict, kind);
+  if (exit === 'interrupted') return new ModelUndecided('interrupted');
+  if (exit === 'environment')
+    return new EnvironmentError(
+      kind === 'disk' ? kind : 'tlc-start',
+      `${name}: ${what}`,
+      nextStep(kind ?? ''),
     );
+  if (exit === 'inconclusive') {
+    const next =
+      kind === 'timeout' || kind === 'memory' ? ifUnfinished : nextStep(kind ?? '', what);
+    return new ModelUndecided(`${name}: TLC did not finish ${work} (${what})`, next);
   }
   const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
   const ends =
@@ -405,3 +265,76 @@ function refused(
   const next = `${ends}Run bisim check ${spec} --config ${config} ${ends === '' ? 'first' : 'to see the path'}.`;
   return new UsageError('model-fails', `TLC refuses the model ${name}: ${what}`, next);
 }
+
+function explorationOf({ name }: SpecFiles, result: ModelResult): Exploration {
+  const { verdict, kind, cached, key, decidedBy, secondOpinion } = result;
+  const facts = summaryOf(result);
+  const { message = '' } = facts;
+  const exit = exitOf(verdict, kind);
+  const next = result.next ?? nextStep(kind ?? '', message);
+  const error =
+    exit === 'ok' || exit === 'violation'
+      ? undefined
+      : {
+          exit: exit === 'interrupted' ? ('inconclusive' as const) : exit,
+          what: `${name} (${kind})`,
+          message,
+          next,
+        };
+  const graph = (): Promise<StateGraph | undefined> => Promise.resolve(result.graph());
+  return { source: 'tlc', cached, key, facts, decidedBy, secondOpinion, error, graph };
+}
+
+function summaryOf(result: ModelResult): ModelCheckResult {
+  const { verdict, kind, property, distinct, generated, depth, seconds, warnings } = result;
+  const { constants = {}, parameterNames, boundedLeaves = false } = result;
+  const shown = verdict === 'ok' ? undefined : shownBehaviour(result.tlc, { parameterNames });
+  const checker = result.decidedBy === 'engine' ? result.notes.slice(0, 1) : [];
+  return {
+    verdict,
+    ...(kind !== null && { kind }),
+    ...(property !== null && { property }),
+    ...(shown && { message: [behaviourText(shown), ...checker].join('\n') }),
+    ...(shown && shown.steps.length > 0 && { shown }),
+    ...{ distinct, generated, depth, seconds, constants, parameterNames, boundedLeaves },
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+const notExplored = (missing: string): Exploration => ({
+  source: 'none',
+  cached: false,
+  key: '',
+  missing,
+  graph: () => Promise.resolve(undefined),
+});
+
+async function recorded(files: SpecFiles): Promise<Exploration> {
+  const path = recordingPath(files);
+  const bytes = await readFile(path).catch(() => undefined);
+  if (bytes === undefined) return notExplored('no Java, and no recorded graph');
+  const { hash, facts, graph } = readRecording(path, bytes);
+  if (hash !== modelHash(files.root, specClosure(files.module, files.libraryPaths), files.cfg)) {
+    const missing =
+      'no Java, and the recorded graph is of an older spec or cfg: run bisim verify --record where there is Java';
+    return { ...notExplored(missing), isStale: true };
+  }
+  const input = readModelInput(files);
+  const warnings = [
+    ...new Set([...input.warnings, ...(facts.warnings ?? []), ...cfgWarnings(input)]),
+  ];
+  return {
+    source: 'recording',
+    cached: false,
+    key: hashParts(['recording', bytes]),
+    facts: { ...facts, ...(warnings.length > 0 && { warnings }) },
+    graph: () => Promise.resolve(decodeGraph(graph)),
+  };
+}
+
+export const isRepeatable = ({ closure, cfg }: Model): boolean =>
+  unrepeatable(closure.files, readCfgText(cfg)) === undefined;
+
+/** Whether the modules and the cfg are what they were when the project was read. */
+export const isUnedited = (root: string, { hash, closure, cfg }: Model): boolean =>
+  isStill(hash, () => modelHash(root, closure, cfg));

@@ -1,49 +1,57 @@
-/**
- * Looks at what is to be checked before any JVM starts. What must hold: numbers that TLC cannot hold are
- * refused, and a cfg that sets constants which the spec never mentions does not pass in silence.
- */
+/** A model's files as they are read before any JVM starts, and the cache keys of their content. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { SpecFiles } from '../model/specFiles.ts';
+import { unrepeatable } from '../sources/repeatable.ts';
 import { cacheKey } from '../sources/cache.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { isOwnModelValue, parseCfg, type Cfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
-import { readCfgText } from '../tlc/cfgText.ts';
+import { cfgName, cfgText as cfgTextOf } from '../tlc/cfgText.ts';
 import type { Jar } from '../tlc/jar.ts';
-import { specBytesMax } from '../tlc/stage.ts';
+import { specBytesMax, type GeneratedModule } from '../tlc/stage.ts';
 
 /** The largest integer TLC can hold. */
 const integerMax = 2n ** 31n - 1n;
 
+export interface ModelFiles {
+  /** Path of the root .tla. */
+  readonly module: string;
+  /** Path of a .cfg, or its text. */
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+  /** Texts that replace modules of the same name, as in a mutant. */
+  readonly modules?: readonly GeneratedModule[];
+  /** The names of a binding's actions, which decide how Next is split. */
+  readonly bound?: readonly string[];
+}
+
 export interface ModelInput {
-  readonly files: SpecFiles;
+  readonly files: ModelFiles;
   /** Absolute paths of the module and all it may extend, sorted. */
   readonly closure: readonly string[];
   readonly cfgText: string;
-  /** Absent where the cfg does not parse: TLC then says what is wrong with it. */
-  readonly cfg?: Cfg;
-  /** What TLC takes no notice of. */
+  /** Empty if there is a `cfgError`. */
+  readonly cfg: Cfg;
+  readonly cfgError?: SpecError;
+  /** The operator through which another run may reach another verdict. */
+  readonly chance: string | undefined;
+  /** Parts of the cfg that TLC silently ignores. */
   readonly warnings: readonly string[];
 }
 
-export function readModelInput(files: SpecFiles): ModelInput {
+export function readModelInput(files: ModelFiles): ModelInput {
   const closure = specClosure(files.module, files.libraryPaths).files;
-  const cfgText = readCfgText(files.cfg);
-  const cfg = parsed(cfgText, basename(files.cfg));
-  if (cfg === undefined) return { files, closure, cfgText, warnings: [] };
-  refuseLargeNumbers(cfg, files.cfg);
-  return { files, closure, cfgText, cfg, warnings: otherConstants(cfg, files, closure) };
-}
-
-function parsed(text: string, name: string): Cfg | undefined {
+  const cfgText = cfgTextOf(files.cfg);
+  const read = { files, closure, cfgText, chance: unrepeatable(closure, cfgText) };
   try {
-    return parseCfg(text, name);
-  } catch (error) {
-    if (error instanceof SpecError) return undefined;
-    throw error;
+    const cfg = parseCfg(cfgText, cfgName(files.cfg));
+    refuseLargeNumbers(cfg, cfgName(files.cfg));
+    return { ...read, cfg, warnings: otherConstants(cfg, files, closure) };
+  } catch (cfgError) {
+    if (!(cfgError instanceof SpecError)) throw cfgError;
+    return { ...read, cfg: parseCfg(''), cfgError, warnings: [] };
   }
 }
 
@@ -65,7 +73,7 @@ function refuseLargeNumbers(cfg: Cfg, path: string): void {
 }
 
 /** TLC passes such a cfg in silence (measured): a misspelt name, or the cfg of another spec. */
-function otherConstants(cfg: Cfg, files: SpecFiles, closure: readonly string[]): string[] {
+function otherConstants(cfg: Cfg, files: ModelFiles, closure: readonly string[]): string[] {
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => readFileSync(path, 'utf8'));
@@ -79,37 +87,34 @@ function otherConstants(cfg: Cfg, files: SpecFiles, closure: readonly string[]):
   const strange = unknown.filter((each) => !isOfSpec || !isOwnModelValue(each));
   if (strange.length === 0) return [];
   const names = strange.map(({ name }) => name).join(', ');
-  const never = `${basename(files.cfg)} sets ${names}, which ${basename(files.module)} never mentions`;
+  const never = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
   return [`${never}: TLC takes no notice of that`];
 }
 
-/**
- * The name under which a verdict is kept. What must hold: it covers all that can change the verdict
- * or what is shown with it: every module the spec may extend, the cfg, the jar, the options, and
- * the part of the toolkit that reads TLC.
- */
+const contentOf = (closure: readonly string[]): (string | Buffer)[] =>
+  closure.flatMap((path) => [basename(path), readFileSync(path)]);
 
+/** Covers everything that can change a verdict or what is shown with it, including this toolkit. */
 export function checkKey(
   { files, closure, cfgText }: ModelInput,
   jar: Jar,
   options: Readonly<Record<string, unknown>>,
 ): string {
-  const modules = closure.flatMap((path) => [basename(path), readFileSync(path)]);
   return cacheKey([
     'check',
-    hashRooms('tlc', 'spec', 'value', 'engine', 'model', 'check'),
+    hashRooms('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check'),
     jar.sha256,
     basename(files.module),
-    JSON.stringify(options),
+    // Messages name the cfg's file.
+    JSON.stringify([options, files.modules, files.bound, basename(cfgName(files.cfg))]),
     cfgText,
-    ...modules,
+    ...contentOf(closure),
   ]);
 }
 
-/** Names all that a checkpoint of a search depends on: it is of no use to any other spec. */
+/** Covers everything that a checkpoint depends on. Users store checkpoints, so the key must stay stable. */
 export function searchKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
-  const modules = closure.flatMap((path) => [basename(path), readFileSync(path)]);
-  // What several workers searched for a temporal property may lack behaviours: older checkpoints did not tell.
-  const form = cfg === undefined || cfg.properties.length > 0 ? 'search-2' : 'search';
-  return cacheKey([form, jar.sha256, basename(files.module), cfgText, ...modules]);
+  // Older checkpoints of several workers may lack behaviours that a temporal property needs.
+  const form = cfg.properties.length > 0 ? 'search-2' : 'search';
+  return cacheKey([form, jar.sha256, basename(files.module), cfgText, ...contentOf(closure)]);
 }

@@ -2,7 +2,7 @@
  * Gives the steps of counterexamples their arguments, where the spec's Next can be taken apart.
  * What must hold: a spec of any other shape keeps its traces as TLC printed them.
  */
-import type { SpecFiles } from '../model/specFiles.ts';
+import type { ModelFiles } from './modelInput.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -23,12 +23,12 @@ const furtherNamedMax = 8;
 export async function namedTrace(
   tlc: TlcResult,
   cfg: Cfg,
-  { module, libraryPaths, bound }: Pick<SpecFiles, 'module' | 'libraryPaths' | 'bound'>,
+  { module, libraryPaths, modules = [], bound }: Omit<ModelFiles, 'cfg'>,
   o: Pick<TlcOptions, 'jar' | 'signal'>,
 ): Promise<Named> {
   const traces = [tlc, ...tlc.further].map(({ trace }) => trace ?? []);
   if (traces.every(({ length }) => length < 2)) return { tlc };
-  const source = { ...o, module, libraryPaths, cfg, bound };
+  const source = { ...o, module, libraryPaths, modules, cfg, bound };
   try {
     const spec = await readBehaviour(source);
     const parameterNames = Object.fromEntries(spec.actions.map((each) => [each.name, each.params]));

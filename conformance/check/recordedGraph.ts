@@ -40,7 +40,7 @@ interface Recording {
   readonly graph: Uint8Array;
 }
 
-export function recordingPath({ module, name }: Model): string {
+export function recordingPath({ module, name }: Pick<Model, 'module' | 'name'>): string {
   return join(dirname(module), 'recorded', `${name}.graph`);
 }
 

@@ -1,7 +1,7 @@
 // What the engine says of a model's safety, in the form of TLC's result. What must hold: it claims nothing of temporal
 // properties; what it does not know is a reason to wait for TLC, never a verdict.
 
-import { readFile } from 'node:fs/promises';
+import { cfgName, cfgText as cfgTextOf } from '../tlc/cfgText.ts';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import type { Program } from '../engine/program.ts';
@@ -9,7 +9,7 @@ import { isForTlc } from '../engine/refused.ts';
 import { textOf } from '../engine/tlaValues.ts';
 import type { Limits } from '../engine/turns.ts';
 import type { Value } from '../engine/value/value.ts';
-import type { SpecFiles } from '../model/specFiles.ts';
+import type { ModelFiles } from './modelInput.ts';
 import { grouped } from '../report/columns.ts';
 import { nextStep } from '../report/nextStep.ts';
 import type { CheckRun } from '../report/schemas/checkReport.ts';
@@ -37,7 +37,7 @@ export interface Safety {
 }
 
 interface SafetyOptions extends Limits {
-  readonly files: SpecFiles;
+  readonly files: ModelFiles;
   /** As the cfg says, if not given. */
   readonly deadlock: boolean | undefined;
   readonly jar: JarOptions | undefined;
@@ -48,8 +48,8 @@ interface SafetyOptions extends Limits {
 export async function safetyOf({ files, deadlock, jar, ...o }: SafetyOptions): Promise<Safety> {
   const { module, libraryPaths, cfg: path } = files;
   try {
-    const written = await readFile(path, 'utf8');
-    const cfg = parseCfg(written, path);
+    const written = cfgTextOf(path);
+    const cfg = parseCfg(written, cfgName(path));
     const { checkDeadlock = true } = cfg;
     const cfgText = o.isWithoutProperties ? formatCfg({ ...cfg, properties: [] }) : written;
     const source = { module, libraryPaths, signal: o.signal, ...(jar && { jar }) };

@@ -9,23 +9,35 @@ import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path
 import { UsageError } from '../sources/usageError.ts';
 import type { Jar } from '../tlc/jar.ts';
 import { withKnownCases } from '../tlc/placeholders.ts';
-import { importedCode } from '../tlc/sideEffects.ts';
+import { importedCode, usedOperator } from '../tlc/sideEffects.ts';
 import { makeStage } from '../tlc/stage.ts';
 import { moduleTexts } from '../tlc/stringOrder/specOrder.ts';
-import type { CheckOptions } from './checkModel.ts';
-import { silentReader } from './fallback.ts';
+import type { ModelCheck } from './checkModel.ts';
+import type { ModelInput } from './modelInput.ts';
 
 /** The lookbehind excludes a string that is only the end of a computed name. */
 const environmentUse =
   /\bIOEnv \. (\w+)|\bIOEnv \[ "(\w+)" \]|(?<=(?:\b(?:IF|CASE|ASSUME)|==|=>|\/\\|\\\/|\[\]|[(~]) )"(\w+)" \\(?:not)?in DOMAIN IOEnv\b/g;
 const configUse = /(?<![\w!])TLCGet\("config"\)\.(mode|worker)\b/g;
 
+/** A file that is missing from TLC's temporary folder looks empty to these, and an empty log passes. */
+const silentReaders = new Map([
+  ['CSV', ['CSVRead', 'CSVRecords']],
+  ['IOUtils', ['Deserialize']],
+]);
+
+export const silentReader = (
+  { files, cfgText }: Pick<ModelInput, 'files' | 'cfgText'>,
+  jar: Jar,
+): string | undefined =>
+  usedOperator(silentReaders, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
+
 type Variables = readonly (readonly [name: string, value: string])[];
 
 /** The variables that the spec names and that are set; undefined if it may read others too. */
 function namedVariables(
   code: string,
-  { environment = process.env }: CheckOptions,
+  { environment = process.env }: ModelCheck,
 ): Variables | undefined {
   if (/\bIOEnv\b(?! == | of module)/.test(code.replace(environmentUse, ''))) return undefined;
   const names = new Set([...code.matchAll(environmentUse)].map(([, a, b, c]) => a ?? b ?? c));
@@ -50,7 +62,7 @@ function withEnvironment(ioUtils: string, variables: Variables): string {
 }
 
 /** Keeps every column, on which the meaning of a bulleted list depends. */
-function withConfig(text: string, { mode, workers = 1 }: CheckOptions): string {
+function withConfig(text: string, { mode, workers = 1 }: ModelCheck): string {
   if (workers === 'auto') return text;
   const name = typeof mode === 'object' && 'simulate' in mode ? '"simulate"' : '"bfs"';
   return text.replace(configUse, (use, field) =>
@@ -63,7 +75,7 @@ export const dataFolders = ({
   cwd = process.cwd(),
   files,
   named = files,
-}: CheckOptions): [string, string] => [cwd, dirname(resolve(named.module))];
+}: ModelCheck): [string, string] => [cwd, dirname(resolve(named.module))];
 
 function isFile(path: string): boolean {
   try {
@@ -76,7 +88,7 @@ function isFile(path: string): boolean {
 /** Never a path that leaves TLC's folder, or a file that TLC would load as code. */
 function dataFiles(
   names: readonly string[],
-  o: CheckOptions,
+  o: ModelCheck,
   reader: string | undefined,
 ): Map<string, string> {
   const files = new Map<string, string>();
@@ -100,9 +112,9 @@ function dataFiles(
 
 /** Calls `check` with options under which TLC has the inputs, perhaps on a temporary copy of the spec. */
 export async function withTlcInputs<T>(
-  o: CheckOptions,
+  o: ModelCheck,
   { cfgText, jar }: { readonly cfgText: string; readonly jar: Jar },
-  check: (o: CheckOptions) => Promise<T>,
+  check: (o: ModelCheck) => Promise<T>,
 ): Promise<T> {
   const textOf = moduleTexts(o.files, jar);
   const modules = importedCode(basename(o.files.module, '.tla'), textOf);

@@ -10,7 +10,10 @@ import { position, readStates } from '../spec/stepNames.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
 
-export type AskOptions = Pick<TlcOptions, 'module' | 'libraryPaths' | 'jar' | 'signal'> & {
+export type AskOptions = Pick<
+  TlcOptions,
+  'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal'
+> & {
   readonly cfg: Cfg;
 };
 
@@ -106,7 +109,7 @@ export async function askTlc(
   const none = { invariants: [], properties: [], constraints: [], actionConstraints: [] };
   return runTlc({
     ...o,
-    modules: [{ name: moduleName, text }],
+    modules: [...(o.modules ?? []), { name: moduleName, text }],
     root: moduleName,
     cfg: formatCfg({ ...none, ...asked, constants }),
     timeoutMs: askMs,

@@ -1,18 +1,82 @@
 /**
- * What TLC passes over in silence though it was asked for, so that its "no error" says less than it seems to. What must
- * hold: only what is certain from the text is told; of a property in doubt nothing is.
+ * What a verdict does not cover, although it may seem to. Add a new warning here: to `cfgWarnings` if it
+ * follows from the spec and cfg, and to `modelNotes` if it depends on the run. Every entry point shows both.
+ * A warning is given only where the text makes it certain.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { hasAlgorithm, hasChecksum, isUntranslated } from '../sources/pluscal.ts';
 import { withoutComments } from '../sources/specText.ts';
-import type { Cfg } from '../spec/cfg.ts';
+import { namesIn, type Cfg } from '../spec/cfg.ts';
 import type { TlcResult } from '../tlc/result.ts';
+import { sectionList } from '../tlc/cfgSections.ts';
+import type { CheckContext } from './checkModel.ts';
+import type { ModelInput } from './modelInput.ts';
 
-interface Asked {
-  readonly cfg: Cfg;
-  /** Paths of all modules. */
-  readonly closure: readonly string[];
+type Asked = Pick<ModelInput, 'cfg' | 'closure'>;
+
+export function modelNotes(
+  tlc: TlcResult,
+  decidedBy: 'tlc' | 'engine',
+  { options: o, written, model: { cfg }, jar }: CheckContext,
+): string[] {
+  if (tlc.verdict === 'error') return [];
+  const isTlc = decidedBy === 'tlc';
+  const checker = isTlc ? 'TLC' : 'the engine';
+  const notes = cfgWarnings(written);
+  const note = (applies: boolean | undefined, text: string): void =>
+    void (applies && notes.push(text));
+  for (const path of o.allowOverrides ? [] : written.closure) {
+    const code = path.replace(/\.tla$/, '.class');
+    note(
+      existsSync(code),
+      `${basename(code)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+    );
+  }
+  for (const { field, keywords, isOptional, needsRolling } of sectionList) {
+    const [name] = field === 'alias' ? [] : namesIn(written.cfg, field);
+    const isSkipped = isOptional
+      ? !(needsRolling && jar.rolling && isTlc)
+      : !namesIn(cfg, field).length;
+    note(
+      name !== undefined && isSkipped && field !== 'properties',
+      `${keywords[0]} ${name} was not evaluated`,
+    );
+  }
+  note(
+    o.run !== undefined,
+    'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
+  );
+  // A caller that asks for behaviours knows that they are a sample.
+  if (typeof o.mode === 'object' && tlc.verdict === 'ok' && o.output === undefined)
+    notes.push(
+      `not every state was searched: ${'dfid' in o.mode ? `to depth ${o.mode.dfid}` : 'random behaviours'}`,
+    );
+  if (hasNoBehaviour(cfg))
+    note(tlc.verdict === 'ok', `the cfg names no Init: ${checker} evaluated the ASSUMEs alone`);
+  else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
+    const only =
+      (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'nothing but that the spec can be evaluated';
+    notes.push(`the cfg names no property: ${checker} looked for ${only}`);
+  }
+  note(
+    isTlc && tlc.workers === 1 && (o.workers ?? 1) !== 1,
+    'one worker searched: with several, TLC misses violated temporal properties',
+  );
+  note(
+    o.continueAfter && tlc.verdict === 'violation',
+    'steps are counted again for each counterexample that TLC shows',
+  );
+  const { properties } = written.cfg;
+  note(
+    o.liveness === 'off' && properties.length > 0,
+    `left out by --liveness off: ${properties.join(', ')}`,
+  );
+  note(
+    isTlc && written.chance !== undefined,
+    `another run may come to another verdict: the spec has ${written.chance}`,
+  );
+  return notes;
 }
 
 export function cfgWarnings({ cfg, closure }: Asked): string[] {
@@ -130,30 +194,19 @@ function wordsBehind(name: string, bodies: Bodies): ReadonlySet<string> {
   return words;
 }
 
-/**
- * Where Init is never true TLC says that no error was found, of nothing. What must hold: that is no pass in any verb;
- * a module without variables is one, if it has an ASSUME that TLC evaluated.
- */
-
 export const emptyInit = 'Init is true in no state: nothing was checked.';
 
-interface Searched {
-  /** Absent where it does not parse. */
-  readonly cfg?: Cfg;
-  /** Paths of all modules. */
-  readonly closure: readonly string[];
-}
+/** TLC takes a cfg without Init and Next for a module without variables, and evaluates its ASSUMEs. */
+const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
+  (specification ?? init) === undefined;
 
-/** TLC takes a cfg without Init and Next for a module without variables alone, and evaluates its ASSUMEs. */
-export const hasNoBehaviour = ({ cfg }: Pick<Searched, 'cfg'>): boolean =>
-  cfg !== undefined && cfg.specification === undefined && cfg.init === undefined;
-
-const assumes = ({ closure }: Searched): boolean =>
+const assumes = ({ closure }: Asked): boolean =>
   closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readFileSync(path, 'utf8')));
 
-export function refuseEmpty(tlc: TlcResult, searched: Searched): TlcResult {
+/** Where Init is never true, TLC finds no error. That is a pass only for a module of ASSUMEs. */
+export function refuseEmpty(tlc: TlcResult, searched: Asked): TlcResult {
   if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
-  const isConstant = hasNoBehaviour(searched);
+  const isConstant = hasNoBehaviour(searched.cfg);
   if (isConstant && assumes(searched)) return tlc;
   const message = isConstant
     ? 'The spec has neither behaviours nor an ASSUME: nothing was checked.'

@@ -102,8 +102,8 @@ async function decideWithTlc(cfg: Cfg, finding: string, o: SearchContext): Promi
   const root = await mkdtemp(join(o.temporary, 'combination-'));
   const path = join(root, 'Generated.cfg');
   await writeFile(path, formatCfg(cfg));
-  const { tlc, parameterNames: names } = await checkModel({
-    files: { module, cfg: path, name: 'Generated', libraryPaths, root },
+  const files = { module, cfg: path, libraryPaths };
+  const { tlc, parameterNames: names } = await checkModel(files, {
     secondOpinion: false,
     coverage: false,
     timeoutMs,

@@ -12,7 +12,11 @@ const isSource = (name: string): boolean =>
 export function nearBindings(named: readonly string[], spec: string): string[] {
   const folders = [...new Set(named.map((path) => dirname(path)))];
   const near = folders
-    .flatMap((folder) => readdirSync(folder).filter(isSource).map((name) => join(folder, name)))
+    .flatMap((folder) =>
+      readdirSync(folder)
+        .filter(isSource)
+        .map((name) => join(folder, name)),
+    )
     .filter((path) => !named.includes(path));
   const defining = (definition: RegExp): string[] =>
     near.filter((path) => {

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { Variants, type Variant } from '../engine/variants.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
-import { tlcOptions, type Exploration } from '../check/modelGraph.ts';
+import type { Exploration } from '../check/modelGraph.ts';
 import { namedTrace } from '../check/namedTrace.ts';
 import type { TlcAsked } from '../check/divergence.ts';
 import { modelHash, type Model, type Mutant, type Project } from '../model/project.ts';
@@ -309,7 +309,9 @@ async function withConjunct(
   { reason, step }: CodeResult,
   run: SeededRun & { readonly model: Model },
 ): Promise<SeededVerdict> {
-  const { module, libraryPaths = [], jar = {} } = tlcOptions(run);
+  const { module } = run.model;
+  const { libraries: libraryPaths, tlc } = run.context;
+  const jar = tlc ? { jar: tlc.jar } : {};
   const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
   const breaks = step && (await brokenGuard(step, source));
   if (breaks === undefined) return { verdict: 'killed', reason, breaks: null };

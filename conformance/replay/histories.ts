@@ -17,13 +17,11 @@ import { type PathResult, runPath } from './running/pathRun.ts';
 import { refuseSimulationIfRefining } from './running/refining.ts';
 import { RunningContext } from './running/runningContext.ts';
 import type { ShownHistory } from '../report/reportPage.ts';
-import { judgedSimulation } from '../check/counterexample.ts';
-import { simulate } from '../spec/graphOf.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
-import { tlcOptions } from '../check/modelGraph.ts';
+import { modelBehaviours, projectModel } from '../check/modelGraph.ts';
 import type { Model } from '../model/project.ts';
 import type { Setting } from './replayModel.ts';
 import { replayOptions } from './replayModel.ts';
@@ -99,21 +97,12 @@ export async function simulatedHistories(o: {
   }
   const binding = await loadAnyBinding(model.binding.path, context.transpiled);
   refuseSimulationIfRefining(binding);
-  const given = tlcOptions(o);
-  const { tlc, traces, constants, parameterNames } = await judgedSimulation(
-    (cfg) => simulate({ ...given, ...walks, cfg }),
-    given,
-  );
-  const [first] = traces;
-  if (tlc.verdict !== 'ok' || first === undefined || constants === undefined) {
-    const next = 'Run the model by mode check, or correct it.';
-    const what = tlc.message ?? `TLC made ${traces.length} behaviours`;
-    throw new UsageError('simulation-failed', `${model.name}: ${what}`, next);
-  }
-  const runner = runnerOf(first, binding, { constants, parameterNames: parameterNames ?? {} });
+  const { traces, facts } = await modelBehaviours(...projectModel(o), walks);
+  const { constants, parameterNames, seconds, warnings = [] } = facts;
+  const runner = runnerOf(traces[0]!, binding, { constants, parameterNames });
   const checking = new Checking(model.name, { seed: context.seed, tools });
   await closing(binding, () => checking.takeAll(traces, runner));
-  return { ...checking.result(tlc.seconds), warnings: tlc.warnings };
+  return { ...checking.result(seconds), warnings };
 }
 
 function runnerOf(

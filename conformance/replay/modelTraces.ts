@@ -8,13 +8,18 @@ import type { SpecFiles } from '../model/specFiles.ts';
 import { behaviourText } from '../report/behaviourText.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { judgedSimulation } from '../check/counterexample.ts';
 import { withPicked } from '../spec/parameterNames.ts';
-import { prepareModel, simulate } from '../spec/graphOf.ts';
+import { prepareModel } from '../spec/graphOf.ts';
 import { wrap } from '../spec/wrap.ts';
 import { type TlaValue, isModelValue } from '../value/value.ts';
 import { ValueTable } from '../value/table.ts';
-import { type GraphSettings, type ModelFacts, modelGraph, tlcIfAny } from '../check/modelGraph.ts';
+import {
+  type GraphSettings,
+  type ModelFacts,
+  modelBehaviours,
+  modelGraph,
+  tlcIfAny,
+} from '../check/modelGraph.ts';
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { keyOf, packTraces, type PackedTraces } from './shards/packedTraces.ts';
 import type { PackedProbe } from './shards/shard.ts';
@@ -38,49 +43,14 @@ export async function simulatedTraces(
       'Install Java 11 or newer, or use --mode tours, which runs without Java on a recorded graph.';
     throw new UsageError('no-java', 'simulation needs TLC, but Java was not found', next);
   }
-  const { num, depth, seed, signal, timeoutMs, memoryMb } = o;
-  const { module, cfg, libraryPaths, bound } = files;
-  const given = {
-    module,
-    cfg,
-    libraryPaths,
-    bound,
-    num,
-    depth,
-    seed,
-    signal,
-    timeoutMs,
-    memoryMb,
-    jar: { jar: tlc.jar },
-    cache: new Cache({ folder: o.cache, warn: o.onWarning }),
-  };
-  const run = await judgedSimulation((under) => simulate({ ...given, cfg: under }), given);
-  const { traces, constants = {}, parameterNames = {} } = run;
-  if (run.tlc.kind === 'interrupted') throw new ModelUndecided('interrupted');
-  if (run.tlc.verdict === 'unknown')
-    throw new ModelUndecided(
-      'TLC did not finish its simulation',
-      'Raise --timeout, or generate fewer behaviours: --num 100.',
-    );
-  const [first] = traces;
-  if (run.tlc.verdict !== 'ok' || first === undefined) {
-    const next = 'Run bisim check on the model first.';
-    throw new UsageError(
-      'model-fails',
-      `TLC rejects the model: ${behaviourText(shownBehaviour(run.tlc))}`,
-      next,
-    );
-  }
-  const { variables, values } = first;
+  const { num, depth, seed } = o;
+  const { traces, facts } = await modelBehaviours(files, o, { num, depth, seed });
+  const { variables, values } = traces[0]!;
   const packed = packTraces(values, traces, { variables, labels: [] });
+  const { constants, parameterNames, boundedLeaves, warnings = [] } = facts;
   return {
     traces: packed,
-    facts: {
-      constants,
-      parameterNames,
-      boundedLeaves: run.boundedLeaves ?? false,
-      warnings: run.tlc.warnings,
-    },
+    facts: { constants, parameterNames, boundedLeaves, warnings },
     key: keyOf(packed),
   };
 }

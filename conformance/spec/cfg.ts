@@ -29,7 +29,8 @@ type FieldsTaking<Takes> = {
 }[CfgField];
 
 export interface Cfg
-  extends Readonly<Record<FieldsTaking<'names'>, readonly string[]>>,
+  extends
+    Readonly<Record<FieldsTaking<'names'>, readonly string[]>>,
     Readonly<Partial<Record<FieldsTaking<'name' | 'words'>, string>>>,
     Readonly<Partial<Record<FieldsTaking<'boolean'>, boolean>>> {
   readonly constants: readonly CfgConstant[];

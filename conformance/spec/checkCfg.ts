@@ -42,14 +42,19 @@ export function checkConstants(cfg: Cfg, syntax: SpecSyntax): void {
     .sort((a, b) => Number(a.id) - Number(b.id));
   const names = declared.map(({ name }) => name);
   // TLC ignores a value for a name that the spec lacks, but not a replacement for one.
-  for (const each of cfg.constants) if (each.kind === '<-') checkReplacement(each, names, cfg, syntax);
+  for (const each of cfg.constants)
+    if (each.kind === '<-') checkReplacement(each, names, cfg, syntax);
   const missing = declared.filter(({ name }) => !cfg.constants.some((each) => each.name === name));
   if (missing[0] === undefined) return;
   const others = cfg.constants
-    .filter((each) => !syntax.named(each.name) && each.module === undefined && !isOwnModelValue(each))
+    .filter(
+      (each) => !syntax.named(each.name) && each.module === undefined && !isOwnModelValue(each),
+    )
     .map(({ name }) => name);
   const misspelt =
-    others.length === 0 ? '' : `, but sets ${others.join(', ')}, which ${syntax.root} does not declare`;
+    others.length === 0
+      ? ''
+      : `, but sets ${others.join(', ')}, which ${syntax.root} does not declare`;
   const lacking = missing.map(({ name }) => name);
   const message = `the cfg gives no value to ${lacking.join(', ')}${misspelt}`;
   const place = cfg.places?.get(others[0] ?? '') ?? placeOf(missing[0].span);
@@ -63,7 +68,11 @@ function checkReplacement(
   syntax: SpecSyntax,
 ): void {
   if (module !== undefined && !syntax.modules.includes(module))
-    throw mistake(cfg, module, `the cfg names the module ${module}, which ${syntax.root} does not use`);
+    throw mistake(
+      cfg,
+      module,
+      `the cfg names the module ${module}, which ${syntax.root} does not use`,
+    );
   const replaced = module === undefined ? syntax.named(name) : undefined;
   // SANY exports symbols such as \o under one of several spellings.
   if (module === undefined && replaced === undefined && /\w/.test(name[0]!)) {
@@ -74,5 +83,9 @@ function checkReplacement(
   const by = syntax.named(value);
   if (by === undefined) throw undefinedName(cfg, value, `the cfg replaces ${name} by`, syntax);
   if (replaced !== undefined && replaced.arity !== by.arity)
-    throw mistake(cfg, name, `${name} and its replacement ${value} take different numbers of arguments`);
+    throw mistake(
+      cfg,
+      name,
+      `${name} and its replacement ${value} take different numbers of arguments`,
+    );
 }

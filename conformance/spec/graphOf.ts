@@ -6,13 +6,13 @@ import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.
 import { readDot } from '../graph/dot/readDot.ts';
 import { withoutActions } from '../graph/subgraph.ts';
 import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';
-import { cfgName, cfgText } from '../tlc/cfgText.ts';
+import { cfgText } from '../tlc/cfgText.ts';
 import { runTlc, type SimulateMode, type TlcOptions } from '../tlc/run.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { askTlc, evaluateArguments, type ArgumentRun, type ConstantsBy } from './arguments.ts';
-import { parseCfg, type Cfg } from './cfg.ts';
+import { readCfg, type Cfg } from './cfg.ts';
 import {
   checkReplayable,
   readBehaviour,
@@ -33,6 +33,8 @@ export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
   readonly isOnlyRun?: boolean;
   /** A model that never takes a step has a graph too. */
   readonly mayStandStill?: boolean;
+  /** The actions and arguments of the unchanged spec, which spare a mutant two starts of Java. */
+  readonly prepared?: PreparedModel;
 };
 
 /** A spec under a cfg, ready to be run with named arguments. */
@@ -42,7 +44,7 @@ export interface PreparedModel {
   readonly arguments: ArgumentRun;
 }
 
-interface ModelFacts {
+export interface ModelFacts {
   readonly variables: readonly string[];
   readonly actions: readonly SpecAction[];
   /** By action: the parameters' names, in the order of an edge's args. */
@@ -93,7 +95,7 @@ export async function prepareModel(
   >,
   kind: 'replay' | 'simulate',
 ): Promise<{ model?: PreparedModel; tlc?: TlcResult }> {
-  const cfg = parseCfg(cfgText(o.cfg), cfgName(o.cfg));
+  const cfg = readCfg(o.cfg);
   const content = await contentKey(o);
   const key = cacheKey([content, 'prepared', JSON.stringify([cfg, o.bound, o.isOnlyRun])]);
   const { files } = specClosure(o.module, o.libraryPaths ?? []);

@@ -28,7 +28,11 @@ export const cfgSections = {
   symmetry: { keywords: ['SYMMETRY'], takes: 'name' },
   view: { keywords: ['VIEW'], takes: 'name' },
   alias: { keywords: ['ALIAS'], takes: 'name', needsRolling: true, isOptional: true },
-  postcondition: { keywords: ['POSTCONDITION', 'POSTCONDITIONS'], takes: 'words', needsRolling: true },
+  postcondition: {
+    keywords: ['POSTCONDITION', 'POSTCONDITIONS'],
+    takes: 'words',
+    needsRolling: true,
+  },
   periodic: { keywords: ['_PERIODIC'], takes: 'name', needsRolling: true, isOptional: true },
   reward: { keywords: ['_RL_REWARD'], takes: 'name', needsRolling: true, isOptional: true },
   // TLC parses these two and never evaluates them.

@@ -6,7 +6,6 @@
 import { basename } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { drawnGraph } from '../report/drawnGraph.ts';
-import { nextStep } from '../report/nextStep.ts';
 import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { verifyOnly } from '../report/verifyOnly.ts';
@@ -16,19 +15,17 @@ import { isUnchanged } from '../model/bindingFiles.ts';
 import { type AnyRunningBinding, isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import type { Exploration, ModelCheckResult } from '../check/modelGraph.ts';
 import { explore, isRepeatable, isUnedited } from '../check/modelGraph.ts';
-import { examineModel, withObjection } from './examineModel.ts';
 import { type Walked, walkedAnswer, walkModel } from './guidedTask.ts';
 import type { Histories } from '../replay/histories.ts';
 import { historiesOf, simulatedHistories } from '../replay/histories.ts';
 import type { Model } from '../model/project.ts';
-import { recordedStatesMax, writeRecording } from '../check/recordedGraph.ts';
 import type { Replayed } from '../replay/replayModel.ts';
 import { replay } from '../replay/replayModel.ts';
 import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { ModelTask, TaskResult } from './task.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
-import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { noPictures, nothing } from './task.ts';
 
 /** What one model's task works with. */
@@ -75,14 +72,11 @@ async function executed(task: ModelTask, work: Work): Promise<TaskResult> {
 
 async function checked(task: ModelTask, work: Work): Promise<TaskResult> {
   const { context } = work;
-  const explored = await explore(work);
-  if (explored.facts === undefined) return notExplored(task.model, explored.missing ?? '');
-  const examined = await examineModel(work, explored, task.hasSpecMutants === true);
-  const facts = withObjection(explored.facts, examined);
+  const explored = await explore(work, task.hasSpecMutants ? 'complete' : 'brief');
+  const { facts, secondOpinion, error: failed } = explored;
+  if (facts === undefined) return notExplored(task.model, explored.missing ?? '');
   const expected = context.tlc === undefined ? [] : mismatches(task.model, facts);
-  const failed = errorOf(task.model, facts);
   const done = failed === undefined ? await onCode(work, explored, facts) : undefined;
-  if (context.record) await record(work, explored, facts);
   // What the code did just now is no old news, even where TLC's part of it is.
   const cached = explored.cached && done?.cached !== false;
   const report = reportOf(task.model, {
@@ -93,7 +87,7 @@ async function checked(task: ModelTask, work: Work): Promise<TaskResult> {
   });
   return {
     ...nothing,
-    models: [{ ...report, ...(examined && { secondOpinion: examined.opinion }) }],
+    models: [{ ...report, ...(secondOpinion && { secondOpinion }) }],
     knownBad: casesOf(done?.result),
     skipped: explored.source === 'recording' ? [notChecked(task.model)] : [],
     errors: failed === undefined ? [] : [failed],
@@ -138,33 +132,6 @@ function mismatches({ row }: Model, facts: ModelCheckResult): string[] {
     found.push(`models.json expects ${name} ${wanted}; TLC finds ${facts[name]}`);
   }
   return found;
-}
-
-const bad = new Set(['parse', 'config']);
-
-/** What kept TLC from a verdict, by who can mend it. */
-function errorOf({ name }: Model, facts: ModelCheckResult): TaskError | undefined {
-  if (facts.verdict === 'ok' || facts.verdict === 'violation') return undefined;
-  const { kind = 'unknown', message = '' } = facts;
-  const exit =
-    kind === 'disk' || kind === 'crash'
-      ? 'environment'
-      : facts.verdict === 'unknown'
-        ? 'inconclusive'
-        : bad.has(kind)
-          ? 'usage'
-          : 'violation';
-  return { exit, what: `${name} (${kind})`, message, next: nextStep(kind, message) };
-}
-
-async function record(
-  { model, cache: _cache }: Work,
-  explored: Exploration,
-  facts: ModelCheckResult,
-): Promise<void> {
-  if (facts.verdict !== 'ok' || facts.distinct > recordedStatesMax) return;
-  const graph = explored.source === 'tlc' ? await explored.graph() : undefined;
-  if (graph !== undefined) await writeRecording(model, facts, graph);
 }
 
 async function onCode(
@@ -278,6 +245,7 @@ function reportOf(
     verdict,
     source: explored.source,
     modelChecked: explored.source === 'tlc',
+    ...(explored.decidedBy && { decidedBy: explored.decidedBy }),
     cached: explored.cached,
     distinct: facts.distinct,
     generated: facts.generated,

@@ -1,10 +1,9 @@
 /** The tasks that run mutants of mutants.json. Their verdicts come from `mutate/`. */
-import { explore } from '../check/modelGraph.ts';
+import { engineAgrees, explore } from '../check/modelGraph.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { judgeCodeMutants, judgeSpecMutants, type SeededResults } from '../mutate/seeded.ts';
 import { Cache } from '../sources/cache.ts';
 import { unjudged } from './emptyReport.ts';
-import { engineAgrees } from './examineModel.ts';
 import { nothing, type CodeMutantsTask, type SpecMutantsTask, type TaskResult } from './task.ts';
 
 export async function runSpecMutants(

@@ -6,26 +6,16 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
-import {
-  asModel,
-  contextOf,
-  tlcIfAny,
-  explore,
-  needsTlc,
-  type ModelCheckResult,
-} from '../check/modelGraph.ts';
+import { exploreFiles, type ModelCheckResult } from '../check/modelGraph.ts';
 import { configSchema, findConfig, loadConfig, type Config } from '../config.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
 import { constantsOf } from '../replay/replayModel.ts';
-import { Cache } from '../sources/cache.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
-import { makeFolder } from '../sources/makeFolder.ts';
 import { ConformanceError } from './conformanceError.ts';
-import { isWatching, unsafeModel } from './unsafeModel.ts';
 
 export interface ModelGraph {
   /** The cfg's stem. */
@@ -38,6 +28,7 @@ export interface ModelGraph {
   readonly missing?: string;
   /** No TLC ran: this is the recorded graph. */
   readonly recorded: boolean;
+  readonly checker: string;
 }
 
 interface ModelOf {
@@ -58,35 +49,30 @@ export async function modelGraph({ binding, from, model }: ModelOf): Promise<Mod
     ...(model !== undefined && { cfg: model }),
   });
   const key = `${files.module} ${files.cfg} ${(files.bound ?? []).join(' ')}`;
-  const explored = known.get(key) ?? exploreFiles(files);
+  const explored = known.get(key) ?? checked(files);
   known.set(key, explored);
   return explored;
 }
 
-async function exploreFiles(files: SpecFiles): Promise<ModelGraph> {
+async function checked(files: SpecFiles): Promise<ModelGraph> {
   const { timeoutMs, memoryMb, seed } = await settings(files.root);
-  const folder = cacheFolder('results');
-  makeFolder(folder);
-  const limits = { timeoutMs, memoryMb, seed, cache: folder };
-  const context = contextOf(files, await tlcIfAny(undefined), limits);
-  const cache = new Cache({ folder, warn: () => undefined });
-  const tools = {
+  const explored = await exploreFiles(files, {
+    ...{ timeoutMs, memoryMb, seed },
+    cache: cacheFolder('results'),
     signal: new AbortController().signal,
-    detail: () => undefined,
-    warn: () => undefined,
-  };
-  const exploring = { model: asModel(files), context, cache, tools };
-  const unsafe = isWatching() && (await needsTlc(exploring)) ? await unsafeModel(files) : undefined;
-  if (unsafe !== undefined) return { name: files.name, files, recorded: false, facts: unsafe };
-  const explored = await explore(exploring);
+    engineFirst: process.env['VITEST_MODE'] === 'WATCH',
+  });
+  for (const warning of explored.facts?.warnings ?? [])
+    process.stderr.write(`warning: ${files.name}: ${warning}\n`);
   const { facts, missing, source, isStale } = explored;
   // Whoever recorded a graph relies on it: to skip would end the checks unseen.
   if (isStale) throw new ConformanceError(`${files.name}: ${missing}`);
-  const graph = facts?.verdict === 'ok' ? await explored.graph() : undefined;
+  const graph = await explored.graph();
   return {
     name: files.name,
     files,
     recorded: source === 'recording',
+    checker: explored.decidedBy === 'engine' && graph ? 'the engine' : 'TLC',
     ...(facts && { facts }),
     ...(graph && { graph }),
     ...(missing !== undefined && { missing }),
@@ -103,4 +89,15 @@ async function settings(root: string): Promise<Config> {
 export function replayFacts(graph: StateGraph, facts: ModelCheckResult): ReplayOptions {
   const { parameterNames, boundedLeaves } = facts;
   return { constants: constantsOf(graph, facts), parameterNames, boundedLeaves };
+}
+
+/** The title of the test that reports the verdict on the model itself. */
+export function modelTitle({ name, facts, recorded, checker }: ModelGraph): string {
+  if (facts?.verdict !== 'ok') return `${name}: ${checker} finds nothing wrong`;
+  const states = `${facts.distinct.toLocaleString('en-US')} states`;
+  return `${name}: ${recorded ? 'recorded graph of' : `${checker} finds nothing wrong in`} ${states}`;
+}
+
+export function checkFacts({ verdict, message }: ModelCheckResult): void {
+  if (verdict !== 'ok') throw new ConformanceError(message ?? verdict);
 }

@@ -1,9 +1,8 @@
-/** From a result to the plain data of the report, and to an exit code. */
+/** From a result to the plain data of the report. */
 import { relative } from 'node:path';
-import type { CheckRun } from '../../report/schemas/checkReport.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
-import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
 import type { CheckOptions, ModelResult, CheckStep } from '../../check/checkModel.ts';
+import type { CheckRun } from '../../report/schemas/checkReport.ts';
+import { exitCodeOf } from './oneModel.ts';
 
 export interface RunFacts {
   readonly cwd: string;
@@ -13,8 +12,8 @@ export interface RunFacts {
 }
 
 export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts): CheckRun {
-  const { tlc, jarFacts, verdict, kind } = result;
-  const { named = o.files } = o;
+  const { tlc, jar, verdict, kind } = result;
+  const { named = result.model.files } = o;
   const steps = tlc.coverage.filter(({ initial }) => initial === undefined);
   return {
     verdict,
@@ -45,9 +44,9 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
     expressions: facts.expressions ? [...tlc.expressions] : [],
     prints: [...tlc.prints],
     warnings: [...tlc.warnings],
-    notes: [...result.notes],
-    jar: result.jar,
-    tlc: { version: tlc.version, sha256: jarFacts.sha256, source: jarFacts.source },
+    notes: [...jar.notes, ...result.notes],
+    jar: jar.path,
+    tlc: { version: tlc.version, sha256: jar.sha256, source: jar.source },
     spec: relative(facts.cwd, named.module),
     cfg: relative(facts.cwd, named.cfg),
     workers: tlc.workers ?? o.workers ?? 1,
@@ -62,7 +61,7 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
 }
 
 function searchesAll({ model: { cfg } }: ModelResult, { mode }: RunFacts): boolean {
-  const bounds = [...(cfg?.constraints ?? []), ...(cfg?.actionConstraints ?? [])];
+  const bounds = [...cfg.constraints, ...cfg.actionConstraints];
   return mode !== 'simulate' && mode !== 'dfid' && bounds.length === 0;
 }
 
@@ -79,12 +78,3 @@ function backOf({ tlc: { back } }: ModelResult): CheckRun['back'] {
 }
 
 const atLeastZero = (count: number): number => Math.max(0, count);
-
-/** A spec that TLC cannot run is the user's to mend; a limit reached decides nothing. */
-export function exitCodeOf(verdict: TlcVerdict, kind: TlcKind | null): number {
-  if (verdict === 'ok') return exitCodes.ok;
-  if (verdict === 'violation') return exitCodes.violation;
-  if (kind === 'interrupted') return exitCodes.interrupted;
-  if (kind === 'disk' || kind === 'crash') return exitCodes.environment;
-  return verdict === 'error' ? exitCodes.usage : exitCodes.inconclusive;
-}

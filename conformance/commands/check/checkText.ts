@@ -49,12 +49,13 @@ export function checkText(run: CheckRun, result: ModelResult): string {
 }
 
 /** The flags of this verb, where those of the config would be of no use. */
-function nextOf({ kind, message, spec }: CheckRun, { model }: ModelResult): string {
+function nextOf({ kind, message, spec }: CheckRun, { model, next }: ModelResult): string {
   const missing = missingModule(message ?? '');
   if (missing !== undefined) return missing;
   if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
     return `${basename(spec)} holds a PlusCal algorithm that was never translated: add --translate.`;
   }
+  if (next !== undefined) return next;
   const flag = { timeout: '--timeout SECONDS', memory: '--memory MB' }[kind ?? ''];
   return flag === undefined
     ? nextStep(kind ?? '', message ?? '')

@@ -1,30 +1,31 @@
 /** The body of `bisim check`: from flags to options, and from results to an outcome. */
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { secondOpinionText } from '../../report/secondOpinionText.ts';
-import { Cache } from '../../sources/cache.ts';
-import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
+import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
+import { distributedSearch } from '../../check/distributedSearch.ts';
+import type { ModelInput } from '../../check/modelInput.ts';
+import type { SpecFiles } from '../../model/specFiles.ts';
 import { translated } from '../../model/translated.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { grouped, seconds } from '../../report/columns.ts';
-import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
+import { originOf } from '../../report/failureOrigin.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import type { ReportPage, ShownBehaviour } from '../../report/reportPage.ts';
+import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
+import { secondOpinionText } from '../../report/secondOpinionText.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
+import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
-import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
-import type { ModelInput } from '../../check/modelInput.ts';
+import type { CheckFlags } from '../check.ts';
 import { checksProgress } from './checkProgress.ts';
 import { checkText } from './checkText.ts';
-import { distributedSearch } from '../../check/distributedSearch.ts';
 import { keepCounterexamples } from './keepCounterexamples.ts';
-import { requireHost } from './workerVerb.ts';
+import { defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
 import { runChecks, worst, type Checked } from './runChecks.ts';
-import { originOf } from '../../report/failureOrigin.ts';
-import type { CheckFlags } from '../check.ts';
-import { defaultLimits } from '../../runtime/limits.ts';
+import { requireHost } from './workerVerb.ts';
 
 export interface CommandEnvironment {
   readonly signal: AbortSignal;
@@ -33,7 +34,6 @@ export interface CommandEnvironment {
   readonly progress: ProgressSink;
 }
 
-const megabyte = 2 ** 20;
 const memoryMbMin = 512;
 /** A day: no search runs for ever because nobody watched it. */
 const timeoutSecondsDefault = defaultLimits.searchTimeoutMs / 1_000;
@@ -45,23 +45,14 @@ export async function checkVerb(
 ): Promise<Outcome> {
   refuseTogether(flags);
   const named = flags.config ?? [undefined];
-  const files = await Promise.all(
-    named.map((cfg) =>
-      specFiles({
-        spec,
-        from: around.cwd,
-        ...(cfg === undefined ? {} : { cfg }),
-        ...(flags.library ? { libraries: flags.library } : {}),
-        community: flags.community,
-      }),
-    ),
-  );
+  const files = await Promise.all(named.map((cfg) => filesOf(spec, cfg, flags, around.cwd)));
   const workers = workersOf(flags.workers);
   const sideBySide = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
-  const memoryMb = flags.memory ?? Math.max(memoryMbMin, share(sideBySide));
+  const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(sideBySide));
   const copies = await copiesOf(files, flags, around.signal);
   const options = copies.files.map((each, at) => ({
-    ...optionsOf(flags, around, { files: each, memoryMb }),
+    ...optionsOf(flags, around, memoryMb),
+    files: each,
     named: files[at]!,
   }));
   const mode = modeName(flags);
@@ -102,7 +93,6 @@ async function copiesOf(
 const cores = (): number => availableParallelism();
 const workersOf = (workers: CheckFlags['workers']): number =>
   workers === 'auto' ? cores() : (workers ?? 1);
-const share = (runs: number): number => Math.floor(totalmem() / 4 / megabyte / runs);
 
 function modeName({ simulate, dfid, distributed }: CheckFlags): CheckRun['mode'] {
   if (distributed !== undefined) return 'distributed';
@@ -146,7 +136,7 @@ function refuseTogether(flags: CheckFlags): void {
 function optionsOf(
   flags: CheckFlags,
   { signal, cwd, environment, progress }: CommandEnvironment,
-  run: Pick<CheckOptions, 'files' | 'memoryMb'>,
+  memoryMb: number,
 ): CheckOptions {
   const { recover, checkpoint: minutes } = flags;
   const folder = recover === undefined ? undefined : resolve(cwd, recover);
@@ -156,7 +146,7 @@ function optionsOf(
       ? 'check'
       : { dfid: flags.dfid };
   return {
-    ...run,
+    memoryMb,
     mode,
     signal,
     cwd,
@@ -217,21 +207,8 @@ export function outcomeOf(
 }
 
 function caseOf(spec: string, { run, result }: Checked): ReportCase {
-  const failed = run.verdict === 'violation' ? 'failed' : 'error';
-  return {
-    group: spec,
-    name: run.cfg,
-    verdict: run.verdict === 'ok' ? 'passed' : failed,
-    seconds: run.seconds,
-    ...(run.verdict === 'ok'
-      ? {}
-      : {
-          message: run.message?.split('\n')[0] ?? run.verdict,
-          details: behaviourText(shown(result)),
-        }),
-    ...placeOf(run, result.model),
-    ...(run.warnings.length === 0 ? {} : { warnings: run.warnings }),
-  };
+  const details = run.verdict === 'ok' ? '' : behaviourText(shown(result));
+  return { ...reportCase({ ...run, spec }, details), ...placeOf(run, result.model) };
 }
 
 /** An error may stand in a module that the spec extends, or in one of TLC's own. */

@@ -2,6 +2,7 @@
  * One spec under several cfgs, some side by side. What must hold: each run gets its own share of
  * the memory; an error of one is told once the others have ended, which it never stops.
  */
+import type { SpecFiles } from '../../model/specFiles.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
 import { checkModel } from '../../check/checkModel.ts';
@@ -14,7 +15,7 @@ export interface Checked {
 }
 
 export async function runChecks(
-  all: readonly CheckOptions[],
+  all: readonly (CheckOptions & { readonly files: SpecFiles })[],
   facts: RunFacts,
   o: { sideBySide: number; progress: ChecksProgress },
 ): Promise<readonly Checked[]> {
@@ -27,7 +28,10 @@ export async function runChecks(
       const progress = o.progress.start(options.files.name);
       let said = 'error';
       try {
-        const result = await checkModel({ ...options, onProgress: (p) => progress.report(p) });
+        const result = await checkModel(options.files, {
+          ...options,
+          onProgress: (p) => progress.report(p),
+        });
         answers[at] = { result, run: checkRun(result, options, facts) };
         said = result.verdict;
       } catch (error) {

@@ -3,103 +3,47 @@
  * seed gives the same behaviours; no behaviour at all is no pass.
  */
 import { rm, writeFile } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { join, relative, resolve } from 'node:path';
+import type { ModelResult } from '../../check/checkModel.ts';
+import { outFolder } from '../../check/outFolder.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
-import { SimulationReader, type Trace } from '../../graph/traces/simulation.ts';
-import { judgedSimulation } from '../../check/counterexample.ts';
-import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
+import type { Trace } from '../../graph/traces/simulation.ts';
+import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
-import type { Outcome } from '../../report/outcome.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
-import { printedText } from '../../report/printedText.ts';
-import { warningText } from '../../report/warningText.ts';
-import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
-import { simulate, type SimulationResult } from '../../spec/graphOf.ts';
-import { SpecError } from '../../spec/specError.ts';
-import { Cache } from '../../sources/cache.ts';
-import { getJar } from '../../tlc/jar.ts';
-import type { TlcResult } from '../../tlc/result.ts';
-import { runTlc } from '../../tlc/run.ts';
-import { readModelInput } from '../../check/modelInput.ts';
-import { exitCodeOf } from './checkRun.ts';
-import type { CommandEnvironment } from './checkVerb.ts';
-import { outFolder } from '../../check/outFolder.ts';
 import { originOf } from '../../report/failureOrigin.ts';
+import type { Outcome } from '../../report/outcome.ts';
+import { printedText } from '../../report/printedText.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
+import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
+import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { warningText } from '../../report/warningText.ts';
+import { Cache } from '../../sources/cache.ts';
 import type { SimulateFlags } from '../simulate.ts';
-import { defaultLimits } from '../../runtime/limits.ts';
+import type { CommandEnvironment } from './checkVerb.ts';
+import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 
-const megabyte = 2 ** 20;
-const timeoutSecondsDefault = defaultLimits.longTimeoutMs / 1_000;
 export async function simulateVerb(
   spec: string,
   flags: SimulateFlags,
-  { cwd, signal, progress }: CommandEnvironment,
+  around: CommandEnvironment,
 ): Promise<Outcome> {
-  const files = await specFiles({
-    spec,
-    from: cwd,
-    ...(flags.config === undefined ? {} : { cfg: flags.config }),
-    ...(flags.library ? { libraries: flags.library } : {}),
-    community: flags.community,
+  const { cwd, progress } = around;
+  const { config, num, depth, seed } = flags;
+  const files = await filesOf(spec, config, flags, cwd);
+  const found = await checkWithFlags(files, flags, around, {
+    output: 'traces',
+    mode: { simulate: { num, depth, seed } },
+    cache: new Cache({ warn: () => undefined }),
   });
-  const { warnings } = readModelInput(files);
-  const jar = await getJar({ signal, ...(flags.jar === undefined ? {} : { jar: flags.jar }) });
-  const ran = await behaviours(files, flags, jar.path, signal);
-  const found = { ...ran, tlc: { ...ran.tlc, warnings: [...warnings, ...ran.tlc.warnings] } };
   const written = await write(found, files, flags, cwd);
-  // The behaviours themselves may be what stands on stdout.
-  progress.write(`${printedText(found.tlc.prints)}${warningText(found.tlc.warnings)}`);
+  // The behaviours themselves may be on stdout.
+  progress.write(`${printedText(found.tlc.prints)}${warningText(found.warnings)}`);
   return outcomeOf(found, files, flags, { cwd, written });
 }
 
-async function behaviours(
-  { module, cfg, libraryPaths }: SpecFiles,
-  { num, depth, seed, timeout, memory }: SimulateFlags,
-  jar: string,
-  signal: AbortSignal,
-): Promise<SimulationResult> {
-  const common = {
-    module,
-    cfg,
-    libraryPaths,
-    signal,
-    jar: { jar },
-    timeoutMs: (timeout ?? timeoutSecondsDefault) * 1000,
-    memoryMb: memory ?? Math.floor(totalmem() / 4 / megabyte),
-  };
-  const run = async (under: string): Promise<SimulationResult> => {
-    const one = { ...common, cfg: under };
-    const cache = new Cache({ warn: () => undefined });
-    const { found, error } = await namedWalks({ ...one, num, depth, seed, cache });
-    if (found !== undefined) return found;
-    // Where Next cannot be taken apart the steps have no names; the spec as it stands decides.
-    const tlc = await runTlc({ ...one, mode: { simulate: { num, depth, seed, traces: true } } });
-    if (tlc.verdict === 'error' && error !== undefined) throw error;
-    const reader = new SimulationReader();
-    const files = tlc.verdict === 'ok' ? tlc.traceFiles : [];
-    return { tlc, traces: files.map(({ bytes }) => reader.read(bytes)) };
-  };
-  return judgedSimulation(run, common);
-}
-
-async function namedWalks(
-  o: Parameters<typeof simulate>[0],
-): Promise<{ found?: SimulationResult; error?: SpecError }> {
-  try {
-    const found = await simulate(o);
-    return found.tlc.verdict === 'error' ? {} : { found };
-  } catch (error) {
-    if (error instanceof SpecError && error.code !== 'no-spec') return { error };
-    throw error;
-  }
-}
-
 async function write(
-  found: SimulationResult,
+  found: ModelResult,
   { module, cfg, name }: SpecFiles,
   { out, seed }: SimulateFlags,
   cwd: string,
@@ -118,7 +62,7 @@ async function write(
     const number = String(index + 1).padStart(digits, '0');
     const path = join(folder, `${name}-${seed}-${number}.itf.json`);
     try {
-      await writeFile(path, writeItf(trace, { facts, ...parametersOf(found) }));
+      await writeFile(path, writeItf(trace, { facts, parameterNames: found.parameterNames }));
     } catch (error) {
       // Half a trace is none.
       await rm(path, { force: true });
@@ -129,26 +73,19 @@ async function write(
   return written;
 }
 
-const parametersOf = ({
-  parameterNames,
-}: SimulationResult): Pick<SimulationResult, 'parameterNames'> =>
-  parameterNames === undefined ? {} : { parameterNames };
-
 function outcomeOf(
-  found: SimulationResult,
+  found: ModelResult,
   files: SpecFiles,
   flags: SimulateFlags,
   { cwd, written }: { cwd: string; written: readonly string[] },
 ): Outcome {
-  const { tlc, traces } = found;
-  const empty = tlc.verdict === 'ok' && traces.length === 0;
-  const verdict = empty ? 'violation' : tlc.verdict;
+  const { tlc, traces, verdict, kind, property } = found;
   const report: SimulateReport = {
     schema: 'bisim.simulate.1',
     verdict,
-    kind: empty ? 'empty' : (tlc.kind ?? null),
-    property: tlc.property ?? null,
-    message: empty ? nothingOf(tlc) : (tlc.message ?? null),
+    kind,
+    property,
+    message: tlc.message ?? null,
     spec: relative(cwd, files.module),
     cfg: relative(cwd, files.cfg),
     seed: flags.seed,
@@ -157,43 +94,28 @@ function outcomeOf(
     files: [...written],
     traces: flags.out === undefined && tlc.verdict === 'ok' ? traces.map(stepsOf) : [],
     prints: [...tlc.prints],
-    warnings: [...tlc.warnings],
+    warnings: [...found.warnings],
     jar: tlc.jar,
     seconds: tlc.seconds,
   };
-  if (tlc.trace) {
-    const steps = tlc.trace.map(({ action = 'Init', args = [], state }) => ({
-      action,
-      state,
-      args: [...args],
-    }));
-    report.traces.push(steps);
-  }
+  if (tlc.trace)
+    report.traces.push(found.trace.map(({ args = [], ...step }) => ({ ...step, args: [...args] })));
   const text = textOf(found, report, flags);
   return {
-    exitCode: empty ? exitCodes.violation : exitCodeOf(verdict, tlc.kind ?? null),
+    exitCode: exitCodeOf(verdict, kind),
     report,
     text,
     ...(tlc.trace && { page: counterexamplePage(found, files, report) }),
-    cases: [
-      {
-        group: report.spec,
-        name: report.cfg,
-        verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error',
-        seconds: report.seconds,
-        ...(verdict === 'ok' ? {} : { message: report.message ?? verdict, details: text }),
-        ...(tlc.warnings.length === 0 ? {} : { warnings: tlc.warnings }),
-      },
-    ],
+    cases: [reportCase(report, text)],
   };
 }
 
 function counterexamplePage(
-  found: SimulationResult,
+  found: ModelResult,
   files: SpecFiles,
   { spec, cfg, seed, verdict }: SimulateReport,
 ): ReportPage {
-  const shown = shownBehaviour(found.tlc, parametersOf(found));
+  const shown = shownBehaviour(found.tlc, { parameterNames: found.parameterNames });
   return {
     title: `simulate ${spec}`,
     verdict,
@@ -205,23 +127,16 @@ function counterexamplePage(
   };
 }
 
-function nothingOf({ initial }: TlcResult): string {
-  if (initial === 0) return 'There is no behaviour: Init is true in no state.';
-  const states = initial === 1 ? 'one state' : `${initial} states`;
-  return (
-    `TLC wrote no behaviour, though Init is true in ${states}: ` +
-    'a CONSTRAINT excludes them all, or the temporary folder (TMPDIR) cannot be written.'
-  );
-}
-
-function textOf(found: SimulationResult, report: SimulateReport, { out }: SimulateFlags): string {
+function textOf(found: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
   if (report.verdict !== 'ok') {
-    const shown = shownBehaviour(found.tlc, parametersOf(found));
+    const shown = shownBehaviour(found.tlc, { parameterNames: found.parameterNames });
     const said = report.kind === 'empty' ? (report.message ?? '') : behaviourText(shown);
     return `${report.cfg}: ${report.verdict}\n${said}\n`;
   }
   if (out === undefined) {
-    return found.traces.map((trace) => writeNdjsonTrace(trace, parametersOf(found))).join('');
+    return found.traces
+      .map((trace) => writeNdjsonTrace(trace, { parameterNames: found.parameterNames }))
+      .join('');
   }
   const { behaviours, states, seed } = report;
   return `${behaviours} behaviours of ${states} states (seed ${seed}) in ${out}\n`;

@@ -7,7 +7,7 @@ import { basename } from 'node:path';
 import type { TlcAsked } from '../../check/divergence.ts';
 import { safetyOf, type Safety, differenceOf } from '../../check/safety.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
-import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
+import type { SpecFiles } from '../../model/specFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { grouped, seconds } from '../../report/columns.ts';
@@ -16,12 +16,12 @@ import type { CheckReport } from '../../report/schemas/checkReport.ts';
 import { showError } from '../../report/showError.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { formatCfg, parseCfg } from '../../spec/cfg.ts';
-import { readCfgText } from '../../tlc/cfgText.ts';
+import { formatCfg, readCfg } from '../../spec/cfg.ts';
 import { delayOptimization } from '../v8Tuning.ts';
 import { checkVerb, type CommandEnvironment } from './checkVerb.ts';
 import type { CheckFlags } from '../check.ts';
 import { fileChange, type FileChange } from './fileChange.ts';
+import { filesOf } from './oneModel.ts';
 
 delayOptimization();
 
@@ -40,7 +40,7 @@ export async function watchVerb(
   around: WatchSurroundings,
 ): Promise<Outcome> {
   refuseTogether(flags);
-  const find = (): Promise<readonly SpecFiles[]> => filesOf(spec, flags, around.cwd);
+  const find = (): Promise<readonly SpecFiles[]> => allFiles(spec, flags, around.cwd);
   for (let change: FileChange | undefined; ;) {
     change = await fileChange(find, around.signal, change);
     const signal = AbortSignal.any([around.signal, change.signal]);
@@ -64,19 +64,13 @@ function refuseTogether({ simulate, dfid, distributed, recover, translate }: Che
   );
 }
 
-function filesOf(spec: string, flags: CheckFlags, from: string): Promise<readonly SpecFiles[]> {
-  const { config = [undefined], library: libraries, community } = flags;
-  return Promise.all(
-    config.map((cfg) =>
-      specFiles({ spec, from, community, ...(cfg && { cfg }), ...(libraries && { libraries }) }),
-    ),
-  );
-}
+const allFiles = (spec: string, flags: CheckFlags, from: string): Promise<readonly SpecFiles[]> =>
+  Promise.all((flags.config ?? [undefined]).map((cfg) => filesOf(spec, cfg, flags, from)));
 
 async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings): Promise<void> {
   const { signal, print } = around;
   const said = new Map<string, { files: SpecFiles; safety: Safety }>();
-  for (const files of await filesOf(spec, flags, around.cwd)) {
+  for (const files of await allFiles(spec, flags, around.cwd)) {
     const begun = performance.now();
     const safety = await byEngine(files, flags, signal);
     signal.throwIfAborted();
@@ -101,7 +95,7 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
 /** For its graph alone: what TLC says of properties and deadlock is known by then. */
 function askedOf(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): TlcAsked {
   const { module, libraryPaths } = files;
-  const cfg = formatCfg({ ...parseCfg(readCfgText(files.cfg), files.cfg), properties: [] });
+  const cfg = formatCfg({ ...readCfg(files.cfg), properties: [] });
   const limits = { timeoutMs: engineMs, memoryMb: engineMb, signal };
   return { module, libraryPaths, cfg, deadlock: false, ...limits, ...(jar && { jar: { jar } }) };
 }

@@ -1,17 +1,17 @@
 /** The body of `bisim worker HOST`: joins a distributed search and works until it is done. */
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import type { WorkerReport } from '../../report/schemas/workerReport.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { joinServer, portDefault } from '../../tlc/distributed.ts';
 import { getJar } from '../../tlc/jar.ts';
 import type { WorkerFlags } from '../worker.ts';
-import { defaultLimits } from '../../runtime/limits.ts';
+import { defaultMemoryMb } from './oneModel.ts';
 
 const secondsDefault = defaultLimits.searchTimeoutMs / 1_000;
-const megabyte = 2 ** 20;
 /** Said over and over while the server is not there yet. */
 const waiting = /unreachable|not ready yet/;
 
@@ -47,7 +47,7 @@ export async function workerVerb(
     threads,
     jar,
     signal,
-    memoryMb: flags.memory ?? Math.floor(totalmem() / 4 / megabyte),
+    memoryMb: flags.memory ?? defaultMemoryMb(),
     timeoutMs: (flags.timeout ?? secondsDefault) * 1000,
     onNews(text) {
       for (const line of text.split('\n').filter((each) => each.trim() !== '')) {

@@ -11,10 +11,7 @@ import { readNext } from '../../spec/actions.ts';
 import { behaviourSpec, standIn } from '../../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
-import {
-  declarationsOf,
-  namesOf,
-} from '../../spec/declarations.ts';
+import { declarationsOf, namesOf } from '../../spec/declarations.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { nextLeaves } from '../../spec/nextLeaves.ts';
 import type { SpecSource } from '../../spec/sany.ts';

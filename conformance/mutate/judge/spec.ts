@@ -16,15 +16,14 @@ import { isForTlc } from '../../engine/refused.ts';
 import type { Limits } from '../../engine/turns.ts';
 import type { Variants } from '../../engine/variants.ts';
 import type { StateGraph } from '../../graph/graph.ts';
-import { withEvaluatedLasso } from '../../check/counterexample.ts';
+import { checkModel, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
 import { partingText, type TlcAsked } from '../../check/divergence.ts';
 import { nextStep } from '../../report/nextStep.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg, type Cfg } from '../../spec/cfg.ts';
-import { graphOfModel, type GraphOptions, type PreparedModel } from '../../spec/graphOf.ts';
+import type { GraphOptions, PreparedModel } from '../../spec/graphOf.ts';
 import { SpecError } from '../../spec/specError.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import { runTlc } from '../../tlc/run.ts';
 import type { GeneratedModule } from '../../tlc/stage.ts';
 import type { MutatedFile } from '../edit.ts';
 import { firstFailure, type OnCode } from '../firstFailure.ts';
@@ -109,9 +108,39 @@ export async function judgeSeededSpec(
   return confirmKill(mutant, { reason, source }, await checkWithTlc(mutated));
 }
 
-export async function checkWithTlc(mutated: TlcAsked): Promise<TlcResult> {
-  return withEvaluatedLasso(await runTlc(mutated), { ...mutated, cfg: parseCfg(mutated.cfg) });
+function checkMutant(mutated: TlcAsked, options?: Partial<CheckOptions>): Promise<ModelResult> {
+  const {
+    module,
+    cfg,
+    libraryPaths = [],
+    modules = [],
+    timeoutMs,
+    memoryMb,
+    signal,
+    jar,
+  } = mutated;
+  const brief = {
+    coverage: false,
+    explain: false,
+    alias: false,
+    secondOpinion: 'counterexamples',
+  } as const;
+  return checkModel(
+    { module, cfg, libraryPaths, modules },
+    {
+      timeoutMs,
+      memoryMb,
+      signal,
+      ...(jar && { jar }),
+      ...brief,
+      ...options,
+      tlcDefaults: mutated,
+    },
+  );
 }
+
+export const checkWithTlc = async (mutated: TlcAsked): Promise<TlcResult> =>
+  (await checkMutant(mutated)).tlc;
 
 export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
   const { verdict, kind, message = '' } = tlc;
@@ -190,15 +219,17 @@ async function judgeByGraph(
   { file, mutated, probed }: MutatedFile,
   { tlc: given, model, graph: original, code }: SpecBaseline,
 ): Promise<GeneratedVerdict> {
-  const options = { ...given, modules: asModule(file, mutated) };
-  const { tlc, graph } = await graphOfModel(model, { ...options, mayStandStill: true });
-  if (tlc.verdict !== 'ok' || graph === undefined)
-    return judgeFailedCheck(
-      await withEvaluatedLasso(tlc, { ...options, cfg: model.cfg }),
-      original,
-    );
+  const options = {
+    ...given,
+    modules: asModule(file, mutated),
+    prepared: model,
+    mayStandStill: true,
+  };
+  const result = await checkMutant(options, { output: 'graph', forReplay: true });
+  const graph = result.graph();
+  if (graph === undefined) return judgeFailedCheck(result.tlc, original);
   if (sameGraph(original, graph)) {
-    const probe = await runTlc({ ...given, modules: asModule(file, probed), mode: 'check' });
+    const probe = await checkWithTlc({ ...given, modules: asModule(file, probed) });
     return probe.verdict === 'ok'
       ? survived('outside', 'no state of this model evaluates it')
       : survived('equivalent', 'the graph is the same, state by state and step by step');

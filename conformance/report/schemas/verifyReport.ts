@@ -22,6 +22,8 @@ const modelReport = z.object({
   source: z.enum(['tlc', 'recording', 'none']),
   /** Did TLC check it? False where only a recorded graph was replayed. */
   modelChecked: z.boolean(),
+  /** The engine decides a model that TLC cannot evaluate. */
+  decidedBy: z.enum(['tlc', 'engine']).optional(),
   /** Present where TLC found no error: whether the engine confirms that. */
   secondOpinion: secondOpinionSchema.optional(),
   cached: z.boolean(),

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cache } from '../../../conformance/sources/cache.ts';
-import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
-import { checkRun, exitCodeOf } from '../../../conformance/commands/check/checkRun.ts';
+import { checkModel, type ModelCheck } from '../../../conformance/check/checkModel.ts';
+import { checkRun } from '../../../conformance/commands/check/checkRun.ts';
+import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { openCheckpoints } from '../../../conformance/check/checkpoints.ts';
 import type { SpecFiles } from '../../../conformance/model/specFiles.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
@@ -33,8 +34,8 @@ function written(name: string, text: string, cfg: string): SpecFiles {
 const limits = { timeoutMs: 60_000, memoryMb: 256 };
 const kinds = (cfg: string): SpecFiles =>
   filesOf(join(specs, 'Kinds.tla'), `CONSTANT Limit = 3\n${cfg}\n`);
-const check = (files: SpecFiles, o: Partial<CheckOptions> = {}): ReturnType<typeof checkModel> =>
-  checkModel({ files, ...limits, ...o });
+const check = (files: SpecFiles, o: Partial<ModelCheck> = {}): ReturnType<typeof checkModel> =>
+  checkModel(files, { ...limits, ...o });
 
 const grid = `EXTENDS Naturals, TLC
 CONSTANTS Sites, N
@@ -61,7 +62,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     ['ZORK', 'error', 'config', null, 2],
   ] as const)('%j is %s, %s', async (cfg, verdict, kind, property, exitCode) => {
     const options = { files: kinds(cfg), ...limits };
-    const result = await checkModel(options);
+    const result = await checkModel(options.files, options);
     expect(result).toMatchObject({ verdict, kind, property });
     const run = checkRun(result, options, { cwd: folder, mode: 'check', expressions: true });
     expect(run.exitCode).toBe(exitCode);
@@ -85,7 +86,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
 
   it('names the steps of a counterexample with their arguments, and the actions never taken', async () => {
     const options = { files: written('Grid', grid, `${gridCfg}INVARIANT First\n`), ...limits };
-    const result = await checkModel(options);
+    const result = await checkModel(options.files, options);
     expect(result.trace.map(({ action, args }) => [action, args])).toEqual([
       ['Init', undefined],
       ['Go', ['"a"']],

@@ -12,7 +12,7 @@ import {
   progressText,
   type Sample,
 } from '../../../conformance/commands/check/checkProgress.ts';
-import { exitCodeOf } from '../../../conformance/commands/check/checkRun.ts';
+import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { requireHost } from '../../../conformance/commands/check/workerVerb.ts';
 import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';

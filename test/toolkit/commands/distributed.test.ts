@@ -48,13 +48,15 @@ afterAll(() => {
 function search(cfgText: string, onNews: (text: string) => void = () => {}): Promise<ModelResult> {
   const cfg = join(folder, 'Cube.cfg');
   writeFileSync(cfg, `SPECIFICATION Spec\n${cfgText}\n`);
-  return checkModel({
-    files: { module: join(folder, 'Cube.tla'), cfg, name: 'Cube', libraryPaths: [], root: folder },
-    timeoutMs: 60_000,
-    memoryMb: 900,
-    coverage: false,
-    run: distributedSearch({ workers: 2, onNews }),
-  });
+  return checkModel(
+    { module: join(folder, 'Cube.tla'), cfg, libraryPaths: [] },
+    {
+      timeoutMs: 60_000,
+      memoryMb: 900,
+      coverage: false,
+      run: distributedSearch({ workers: 2, onNews }),
+    },
+  );
 }
 
 /** A run that said nothing. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
+import { checkModel, type ModelCheck } from '../../../conformance/check/checkModel.ts';
 import { checkRun } from '../../../conformance/commands/check/checkRun.ts';
 import { checkText } from '../../../conformance/commands/check/checkText.ts';
 import type { CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function checked(
   lines: readonly string[],
-  o: Partial<CheckOptions> = {},
+  o: Partial<ModelCheck> = {},
 ): Promise<{ run: CheckRun; text: string }> {
   const module = join(folder, 'Queue.tla');
   const cfg = join(folder, 'Queue.cfg');
@@ -27,7 +27,7 @@ async function checked(
   writeFileSync(cfg, 'CONSTANT a = a\nINIT Init\nNEXT Next\nINVARIANT Inv\n');
   const files = { module, cfg, name: 'Queue', libraryPaths: [], root: folder };
   const options = { files, timeoutMs: 60_000, memoryMb: 256, ...o };
-  const result = await checkModel(options);
+  const result = await checkModel(options.files, options);
   const run = checkRun(result, options, { cwd: folder, mode: 'check', expressions: false });
   return { run, text: checkText(run, result) };
 }

@@ -4,10 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
-import { exitCodeOf } from '../../../conformance/commands/check/checkRun.ts';
-import { judgedSimulation } from '../../../conformance/check/counterexample.ts';
+import { simulate } from '../../../conformance/check/library.ts';
+import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
-import { simulate } from '../../../conformance/spec/graphOf.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 
 let folder: string;
@@ -28,7 +27,7 @@ function check(
   writeFileSync(module, `---- MODULE ${name} ----\n${text}\n====\n`);
   writeFileSync(path, cfg);
   const files = { module, cfg: path, name, libraryPaths: [], root: folder };
-  return checkModel({ files, ...limits, ...o });
+  return checkModel(files, { ...limits, ...o });
 }
 
 const lamp = `VARIABLE lit
@@ -103,10 +102,7 @@ Empties == <>[](water = 0)`;
     const module = join(folder, 'Bath.tla');
     writeFileSync(module, `---- MODULE Bath ----\n${bath}\n====\n`);
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
-    const given = { module, libraryPaths: [], ...limits };
-    const run = (under: string): ReturnType<typeof simulate> =>
-      simulate({ ...given, ...walk.mode.simulate, cfg: under });
-    const { tlc, traces } = await judgedSimulation(run, { ...given, cfg });
+    const { tlc, traces } = await simulate({ module, cfg, ...limits, ...walk.mode.simulate });
     expect([tlc.verdict, traces.length]).toEqual(['ok', 3]);
   });
 

@@ -10,7 +10,7 @@ import { partingIn } from '../../../conformance/engine/parting.ts';
 import { inTurns } from '../../../conformance/engine/turns.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import { partingText, type TlcSaid } from '../../../conformance/check/divergence.ts';
-import { graphToSee } from '../../../conformance/spec/graphToSee.ts';
+import { searchWithOutput } from '../../../conformance/check/tlcSearch.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
@@ -83,7 +83,7 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
   describe('in a graph', () => {
     let graph: StateGraph;
     beforeAll(async () => {
-      graph = (await graphToSee({ ...askedOf('Bound = 5'), deadlock: false })).graph!;
+      graph = (await searchWithOutput({ ...askedOf('Bound = 5'), deadlock: false })).graph!;
     });
 
     it.each([

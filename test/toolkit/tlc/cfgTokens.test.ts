@@ -105,7 +105,7 @@ describe('a cfg from another editor', () => {
 
   it.skipIf(!hasJava)('is checked whole by check and by graph', async () => {
     const files = { ...model, cfg: written('Kinds.cfg', violated), name: 'Kinds', root: folder };
-    const checked = await checkModel({ files, ...limits });
+    const checked = await checkModel(files, limits);
     const { tlc } = await stateGraph({ ...model, ...limits, cfg: files.cfg });
     expect([checked.property, tlc.property]).toEqual(['BelowInv', 'BelowInv']);
   });
@@ -113,9 +113,7 @@ describe('a cfg from another editor', () => {
   it('is refused by check and by graph where TLC would pass over a violated invariant', async () => {
     const cfg = written('Cut.cfg', violated.replace('Spec\n', 'Spec;\n'));
     const refused = expect.objectContaining({ code: 'cfg-unread' });
-    await expect(
-      checkModel({ files: { ...model, cfg, name: 'Cut', root: folder }, ...limits }),
-    ).rejects.toThrow(refused);
+    await expect(checkModel({ ...model, cfg }, limits)).rejects.toThrow(refused);
     await expect(stateGraph({ ...model, ...limits, cfg })).rejects.toThrow(refused);
   });
 });

@@ -1,0 +1,50 @@
+/** The library's functions that model-check, in the form in which they were released. */
+import { assertSpecExists } from '../spec/contentKey.ts';
+import type { GraphOptions, GraphResult, SimulationResult } from '../spec/graphOf.ts';
+import type { SimulateMode } from '../tlc/flags.ts';
+import { checkModel, type CheckOptions } from './checkModel.ts';
+
+async function checked(o: GraphOptions, wanted: Pick<CheckOptions, 'output' | 'mode'>) {
+  const { module, cfg, libraryPaths = [], modules = [], bound = [] } = o;
+  const { checkpoints: _checkpoints, cache: _cache, deadlock, ...shared } = o;
+  await assertSpecExists(module);
+  const result = await checkModel(
+    { module, cfg, libraryPaths, modules, ...(o.bound && { bound }) },
+    {
+      coverage: false,
+      ...shared,
+      ...wanted,
+      ...(deadlock === false && { deadlock }),
+      forReplay: true,
+      tlcDefaults: o,
+    },
+  );
+  const { variables, actions, parameterNames, constants, boundedLeaves, warnings } = result;
+  const facts = variables &&
+    actions &&
+    constants && {
+      variables,
+      actions,
+      parameterNames,
+      constants,
+      boundedLeaves: boundedLeaves === true,
+    };
+  return { result, found: { ...facts, tlc: { ...result.tlc, warnings } } };
+}
+
+/** Model-checks a spec and builds its state graph, with actions and arguments on the edges. */
+export async function stateGraph(o: GraphOptions): Promise<GraphResult> {
+  const { result, found } = await checked(o, { output: 'graph' });
+  const graph = result.graph();
+  return { ...found, ...(graph && { graph }) };
+}
+
+/** Generates random behaviours with TLC, including the action and arguments of each step. */
+export async function simulate(
+  o: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
+): Promise<SimulationResult> {
+  const { num, depth, seed } = o;
+  const mode = { simulate: { num, depth, seed } };
+  const { result, found } = await checked(o, { output: 'traces', mode });
+  return { ...found, traces: result.traces };
+}

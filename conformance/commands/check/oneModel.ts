@@ -1,0 +1,63 @@
+/** What the subcommands that check a model share: flags in, and a case of the report out. */
+import { totalmem } from 'node:os';
+import { checkModel, exitOf, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
+import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
+import { exitCodes } from '../../report/exitCodes.ts';
+import type { ReportCase } from '../../report/outcome.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
+import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
+import type { GraphFlags } from '../graph.ts';
+import type { CommandEnvironment } from './checkVerb.ts';
+
+const megabyte = 2 ** 20;
+
+/** Each run's share of a quarter of the machine's memory. */
+export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
+
+export const exitCodeOf = (verdict: TlcVerdict, kind: TlcKind | null): number =>
+  exitCodes[exitOf(verdict, kind)];
+
+export function filesOf(
+  spec: string,
+  cfg: string | undefined,
+  { library: libraries = [], community }: Pick<GraphFlags, 'library' | 'community'>,
+  from: string,
+): Promise<SpecFiles> {
+  return specFiles({ spec, from, libraries, community, ...(cfg !== undefined && { cfg }) });
+}
+
+export function checkWithFlags(
+  files: SpecFiles,
+  { timeout, memory, jar }: Pick<GraphFlags, 'timeout' | 'memory' | 'jar'>,
+  { signal, cwd, environment }: CommandEnvironment,
+  options: Partial<CheckOptions>,
+): Promise<ModelResult> {
+  return checkModel(files, {
+    ...{ signal, cwd, environment, coverage: false },
+    timeoutMs: timeout === undefined ? defaultLimits.longTimeoutMs : timeout * 1000,
+    memoryMb: memory ?? defaultMemoryMb(),
+    ...(jar !== undefined && { jar: { jar } }),
+    ...options,
+  });
+}
+
+interface Reported {
+  readonly spec: string;
+  readonly cfg: string;
+  readonly verdict: TlcVerdict;
+  readonly message: string | null;
+  readonly seconds: number;
+  readonly warnings?: readonly string[] | undefined;
+}
+
+export function reportCase(report: Reported, details: string): ReportCase {
+  const { spec, cfg, verdict, message, seconds, warnings = [] } = report;
+  return {
+    group: spec,
+    name: cfg,
+    verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error',
+    seconds,
+    ...(verdict !== 'ok' && { message: message?.split('\n')[0] ?? verdict, details }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
