@@ -209,21 +209,29 @@ function constantProblem(
 /** Throws a `UsageError` for a name or type that does not fit the spec. */
 export function checkAgainstSpec(
   entry: DeclaredCombinations,
-  { dimensions }: Variation,
+  { base, dimensions }: Variation,
   syntax: SpecSyntax,
 ): void {
   for (const dimension of dimensions) {
-    const { alternatives } = dimension;
     for (const name of constantsOf(dimension)) {
-      const settings = alternatives.map(({ constants }) => constants.get(name));
+      const settings = dimension.alternatives.map(({ constants }) => constants.get(name));
       const problem = constantProblem(name, settings, syntax);
       if (problem !== undefined) throw badEntry(entry, problem);
     }
-    const unknown = alternatives
-      .flatMap((alternative) => Object.values(listKeys).flatMap((list) => alternative[list]))
-      .find((name) => syntax.named(name)?.kind !== 'operator');
-    if (unknown !== undefined) throw badEntry(entry, `the spec does not define ${unknown}`);
   }
+  const unknown = [base, ...dimensions.flatMap(({ alternatives }) => alternatives)]
+    .flatMap((each) => Object.values(listKeys).flatMap((list) => each[list]))
+    .find((name) => syntax.named(name)?.kind !== 'operator');
+  if (unknown !== undefined) throw badEntry(entry, `the spec does not define ${unknown}`);
+  const assigned = [...base.constants.map(({ name }) => name), ...dimensions.flatMap(constantsOf)];
+  const unset = syntax.visible.find(
+    ({ kind, name }) => kind === 'constant' && !assigned.includes(name),
+  );
+  if (unset !== undefined)
+    throw badEntry(
+      entry,
+      `neither ${entry.row.cfg} nor vary gives the constant ${unset.name} a value`,
+    );
 }
 
 export function cfgOf({ base, dimensions }: Variation, assignment: Assignment): Cfg {

@@ -117,7 +117,7 @@ export async function checkCombinations(
   const budget = entry.row.states[tier];
   const variation = readVariation(entry, parseCfg(readCfgText(entry.cfg), entry.cfg));
   const spec = new CachedSpec(entry, context, tools);
-  const listed = comparableModels(models, entry.module, variation.base);
+  const listed = comparableModels(models, entry.module, variation);
   const { pairs, triples, assignments } = await plan(entry, variation, listed, spec);
   const results = await searchInRounds(assignments.length, budget, (index, limit) => {
     tools.detail(`model ${index + 1} of ${assignments.length}, up to ${grouped(limit)} states`);

@@ -23,6 +23,11 @@ export interface ListedModel {
 
 const evaluationLimits = { timeoutMs: 10_000, memoryMb: 256 };
 
+const constraintsOf = (cfg: Pick<Cfg, 'constraints' | 'actionConstraints'>): string[] => [
+  ...cfg.constraints,
+  ...cfg.actionConstraints,
+];
+
 type Checks = Pick<Cfg, 'invariants' | 'properties'>;
 
 const checksAll = (cfg: Checks, wanted: Checks): boolean =>
@@ -30,12 +35,18 @@ const checksAll = (cfg: Checks, wanted: Checks): boolean =>
     (name) => cfg.invariants.includes(name) || cfg.properties.includes(name),
   );
 
-/** The models that search all states of the module, and check all that `base` checks. */
+/**
+ * The models that search all states of the module, and check all that the entry's cfg checks. A
+ * constraint that the entry does not name may hide the very behaviours that it is looking for.
+ */
 export function comparableModels(
   models: readonly Model[],
   module: string,
-  base: Cfg,
+  { base, dimensions }: Variation,
 ): ListedModel[] {
+  const named = [base, ...dimensions.flatMap(({ alternatives }) => alternatives)].flatMap(
+    constraintsOf,
+  );
   return models
     .filter(({ row }) => row.mode === 'check' || row.mode === 'liveness')
     .filter(({ row, closure }) => row.expect.verdict === 'ok' && includesModule(closure, module))
@@ -44,7 +55,8 @@ export function comparableModels(
       (['specification', 'init', 'next'] as const).every((key) => cfg[key] === base[key]),
     )
     .filter(({ cfg }) => cfg.checkDeadlock !== false || base.checkDeadlock === false)
-    .filter(({ cfg }) => checksAll(cfg, base));
+    .filter(({ cfg }) => checksAll(cfg, base))
+    .filter(({ cfg }) => constraintsOf(cfg).every((name) => named.includes(name)));
 }
 
 const isUnevaluable = (error: unknown): boolean =>
@@ -97,11 +109,11 @@ export async function matchesOf(
     [...constants].every(([name, each]) => valueOf(each) === valueOf(assignmentIn(cfg, name)));
   return dimensions.map(({ alternatives }) => {
     const hasConstraints = (alternative: Alternative): boolean =>
-      (['constraints', 'actionConstraints'] as const).every((list) =>
-        alternatives
-          .flatMap((each) => each[list])
-          .every((name) => cfg[list].includes(name) === alternative[list].includes(name)),
-      );
+      alternatives
+        .flatMap(constraintsOf)
+        .every(
+          (name) => constraintsOf(cfg).includes(name) === constraintsOf(alternative).includes(name),
+        );
     return alternatives.flatMap((each, at) =>
       hasConstants(each) && hasConstraints(each) && checksAll(cfg, each) ? [at] : [],
     );

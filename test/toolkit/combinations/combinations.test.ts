@@ -69,6 +69,14 @@ beforeAll(async () => {
     'specs/Payment-NoRetry.cfg': cfg('<- Never', '{s1, s2}', 'TRUE'),
     'specs/Payment-Unchecked.cfg': cfg('= 1', '{s1, s2}', 'TRUE', 'INVARIANT Early'),
     'specs/Payment-All.cfg': cfg('= 1', '{s1, s2}', 'TRUE'),
+    'specs/Payment-Bounded.cfg': cfg(
+      '= 1',
+      '{s1, s2}',
+      'TRUE',
+      'INVARIANT ChargedOnce CONSTRAINT Early',
+    ),
+    'specs/Misspelt.cfg': cfg('= 0', '{s1}', 'FALSE', 'INVARIANT Charged'),
+    'specs/Unset.cfg': cfg('= 0', '{s1}', 'FALSE').replace('Ticks = 0', ''),
     'specs/Deadlock.cfg': cfg('= 0', '{s1}', 'FALSE').replace('CHECK_DEADLOCK FALSE', ''),
     'specs/Nothing.cfg': cfg('= 0', '{s1}', 'FALSE', ''),
   });
@@ -146,9 +154,9 @@ describe.skipIf(!hasJava)('models by combination', () => {
     expect(stdout).toMatch(/complete +3 +2 +Servers = \{s1, s2\}/);
   });
 
-  it('do not count a listed model that omits a property, or that is expected to fail', async () => {
+  it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
     const failing = listed('All', { expect: { verdict: 'violation' } });
-    const report = await check({}, [...pairwise, listed('Unchecked'), failing]);
+    const report = await check({}, [...pairwise, listed('Unchecked'), listed('Bounded'), failing]);
     expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
     expect(report.verdict).toBe('violation');
   });
@@ -241,6 +249,8 @@ describe.skipIf(!hasJava)('models by combination', () => {
     [{ exclude: [{ Ticks: 0 }] }, 'exclude names Ticks'],
     [{ exclude: [{ Retries: 2 }] }, 'exclude names "Retries = 2"'],
     [{ exclude: [{ Retries: [0, 1] }] }, 'exclude leaves no model'],
+    [{ cfg: 'Misspelt.cfg' }, 'the spec does not define Charged'],
+    [{ cfg: 'Unset.cfg' }, 'gives the constant Ticks a value'],
     [{ cfg: 'Nothing.cfg' }, 'would check nothing'],
   ])('refuse %j', async (entry, message) => {
     const refusal = check(entry);
