@@ -75,8 +75,8 @@ export type {
 } from './validate/validateTraces.ts';
 export { replayBinding } from './replay/replayBinding.ts';
 export type { ReplayBindingOptions, ReplayOutcome } from './replay/replayBinding.ts';
-export { replayRunning } from './replay/running/replayRunning.ts';
-export { walkRunning } from './replay/running/walkRunning.ts';
+export { replayRunning } from './replay/tours.ts';
+export { walkRunning } from './replay/walks.ts';
 export type { TraceCoverage } from './validate/traceCoverage.ts';
 export { createOracle, StepRefused } from './validate/createOracle.ts';
 export type { Judged, JudgedStep, OracleOptions, StepOracle } from './validate/createOracle.ts';

@@ -38,16 +38,21 @@ export function isRunning(value: unknown): value is AnyRunningBinding {
 export async function loadAnyBinding(
   path: string,
   cacheFolder?: string,
+  timeoutMs?: number,
 ): Promise<AnyBinding | AnyRunningBinding> {
-  return (await loadExportedBinding(path, cacheFolder)).binding;
+  return (await loadExportedBinding(path, cacheFolder, timeoutMs)).binding;
 }
 
 /** The same, with the name under which it is exported. */
 export async function loadExportedBinding(
   path: string,
   cacheFolder?: string,
+  timeoutMs?: number,
 ): Promise<{ readonly name: string; readonly binding: AnyBinding | AnyRunningBinding }> {
-  const module = await loadModule(path, cacheFolder === undefined ? {} : { cacheFolder });
+  const module = await loadModule(path, {
+    timeoutMs,
+    ...(cacheFolder !== undefined && { cacheFolder }),
+  });
   const found = Object.values(module).filter((value) => isPure(value) || isRunning(value));
   const [binding] = found;
   if (binding !== undefined && found.every((other) => other === binding)) {

@@ -13,6 +13,7 @@ import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
+import { onEndSignal } from '../runtime/signals.ts';
 
 /** The process, as the body of a subcommand sees it. */
 export interface CommandContext {
@@ -74,25 +75,15 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
   return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);
 }
 
-const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-
-function untilSignal(): { signal: AbortSignal; release: () => void } {
-  const ending = new AbortController();
-  const end = (): void => ending.abort();
-  for (const name of endSignals) process.on(name, end);
-  const release = (): void => {
-    for (const name of endSignals) process.off(name, end);
-  };
-  return { signal: ending.signal, release };
-}
-
 /** Runs one subcommand and sets the exit code. Never throws. */
 async function runCommand(
   verb: string,
   { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
-  const { signal, release } = untilSignal();
+  const ending = new AbortController();
+  const { signal } = ending;
+  const release = onEndSignal(() => ending.abort());
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
   try {
     checkReporters(reporters);

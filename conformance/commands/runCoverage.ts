@@ -28,6 +28,7 @@ export async function runCoverage(
   try {
     for (const path of paths) {
       const bound = await bindingFiles({
+        timeout: flags.timeout,
         path,
         from,
         ...(config !== undefined && { cfg: config }),

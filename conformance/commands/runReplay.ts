@@ -9,7 +9,7 @@ import { warningText } from '../report/warningText.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { relativeTo } from '../replay/mergeResults.ts';
+import { relativeTo } from '../replay/replayReport.ts';
 import { byCause } from '../replay/causes.ts';
 import { replayBinding } from '../replay/replayBinding.ts';
 import { replayText } from '../replay/replayText.ts';
@@ -34,7 +34,11 @@ export async function runReplay(
   const given = { from, ...(config !== undefined && { cfg: config }) };
   if (exec === undefined) {
     refuseSpec(path);
-    return replayBound(await bindingFiles({ ...given, path }), flags, around);
+    return replayBound(
+      await bindingFiles({ ...given, path, timeout: flags.timeout }),
+      flags,
+      around,
+    );
   }
   refuseGuided(flags);
   const { withAdapter } = await import('../replay/exec/withAdapter.ts');

@@ -37,16 +37,23 @@ interface BindingGiven {
   /** A cfg other than the binding's own `model`. */
   readonly cfg?: string;
   readonly from: string;
+  /** Limits the loading of the file, in seconds. */
+  readonly timeout?: number | undefined;
 }
 
-export async function bindingFiles({ path: given, cfg, from }: BindingGiven): Promise<BoundModel> {
+export async function bindingFiles({
+  path: given,
+  cfg,
+  from,
+  timeout,
+}: BindingGiven): Promise<BoundModel> {
   const path = requireFile(
     resolve(from, given),
     'binding',
     'Give the file that exports what defineBinding returns.',
   );
   // Transpiling is most of what loading costs; what is kept is known by the source's own hash.
-  const binding = await loadAnyBinding(path, cacheFolder('transpiled'));
+  const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
   return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
 }
 

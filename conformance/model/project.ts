@@ -85,7 +85,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     const folder = resolve(root, room.specs);
     const bindings: BindingFile[] = [];
     for (const path of [room.binding ?? []].flat()) {
-      bindings.push(await readBinding(root, path, cacheFolder));
+      bindings.push(await readBinding(root, path, cacheFolder, config.timeoutMs));
     }
     const path = join(folder, 'models.json');
     const table = readModels(path);
@@ -94,7 +94,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     combinations.push(...table.combinations.map((row) => readCombinations(row, root, folder)));
     for (const row of table.models) {
       const context = { root, folder, libraries, bindings, exec: room.exec };
-      await addNearBinding(context, row, cacheFolder);
+      await addNearBinding(context, row, cacheFolder, config.timeoutMs);
       models.push(readModel(context, row));
     }
   }
@@ -124,12 +124,17 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
   };
 }
 
-async function readBinding(root: string, given: string, cache?: string): Promise<BindingFile> {
+async function readBinding(
+  root: string,
+  given: string,
+  cache?: string,
+  timeoutMs?: number,
+): Promise<BindingFile> {
   const path = resolve(root, given);
   if (!existsSync(path)) {
     throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
   }
-  const binding = await loadAnyBinding(path, cache);
+  const binding = await loadAnyBinding(path, cache, timeoutMs);
   const { spec } = binding;
   const closure = closureOf(binding, path);
   const absolute = isAbsolute(spec) ? spec : resolve(root, spec);
@@ -163,6 +168,7 @@ async function addNearBinding(
   { root, folder, libraries, bindings }: RoomContext & { readonly bindings: BindingFile[] },
   row: ModelRow,
   cache?: string,
+  timeoutMs?: number,
 ): Promise<void> {
   const module = rootModule(folder, row);
   if (!isReplayed(row) || !existsSync(module)) return;
@@ -171,7 +177,7 @@ async function addNearBinding(
   const named = bindings.map(({ path }) => path);
   for (const file of closure.files) {
     for (const path of nearBindings(named, basename(file)))
-      bindings.push(await readBinding(root, path, cache));
+      bindings.push(await readBinding(root, path, cache, timeoutMs));
   }
 }
 

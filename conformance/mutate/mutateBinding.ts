@@ -15,8 +15,7 @@ import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { compareWithTlc } from '../check/crossCheck.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { replayOptions } from '../replay/replayModel.ts';
-import { closing } from '../replay/running/closing.ts';
+import { closing } from '../replay/running/instance.ts';
 import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
 import { Cache } from '../sources/cache.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
@@ -109,7 +108,9 @@ async function mutateIn(
   });
   const code: OnCode = {
     binding,
-    replay: (graph) => replayOptions({ graph, facts: model.facts }),
+    path: bound.path,
+    limitsEachCall: !isRunning(binding),
+    reusesThread: !isRunning(binding),
     timeoutMs,
     signal,
     subjects: Math.floor(subjects / options.parallel),
@@ -171,7 +172,7 @@ async function judgeAll(chosen: readonly Mutant[], run: Run): Promise<MutantRow[
 /** A kill proves nothing if the unchanged code fails too. */
 async function replayOriginal({ bound, model, code }: Run): Promise<{ pairs: number; ms: number }> {
   const started = performance.now();
-  const { failure, pairs } = await firstFailure(model.graph, {
+  const { failure, pairs } = await firstFailure(model, {
     ...code,
     timeoutMs: baselineTimeoutMs,
   });
@@ -232,7 +233,15 @@ async function specJudge(mutants: readonly Mutant[], run: Run): Promise<Judge> {
   let compared: ReturnType<typeof compareWithTlc> | undefined;
   const engineAgrees = async (): Promise<boolean> =>
     (await (compared ??= compareWithTlc(graph.nodeCount, tlc))).opinion.status === 'agreed';
-  const baseline = { tlc, model, cfg: parseCfg(cfgText(cfg)), graph, code: run.code, engineAgrees };
+  const baseline = {
+    tlc,
+    model,
+    cfg: parseCfg(cfgText(cfg)),
+    graph,
+    facts: run.model.facts,
+    code: run.code,
+    engineAgrees,
+  };
   return (mutant) => {
     const engine = { variants, index: mutants.indexOf(mutant) };
     return judgeGeneratedSpec(mutatedFile(mutant, run), engine, baseline);

@@ -16,7 +16,7 @@ import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import { graphReader, hasLockfile } from '../model/surroundings.ts';
 import type { MutantRow } from '../model/tables.ts';
 import { taskError } from '../model/taskError.ts';
-import { runningDefaults } from '../replay/shards/shard.ts';
+import { replaySettings } from '../replay/shards/shard.ts';
 import { failedObligations, obligationTitle } from '../report/proofText.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { MutantReport } from '../report/schemas/verifyReport.ts';
@@ -286,7 +286,6 @@ async function targetOf(run: Parameters<typeof judgeCodeMutants>[1]): Promise<Co
     throw new Error(`the graph of ${model.name} is no longer in the cache`);
   const { constants, parameterNames, boundedLeaves } = explored.facts;
   // A running binding gets the same walks as in the replay of the unchanged code.
-  const { budgetMs, ...defaults } = runningDefaults;
   const { steps } = model.row;
   return codeTarget(graph, {
     facts: { constants, parameterNames, boundedLeaves },
@@ -294,7 +293,7 @@ async function targetOf(run: Parameters<typeof judgeCodeMutants>[1]): Promise<Co
     temporary,
     closure: model.binding!.closure,
     timeoutMs: limits.timeoutMs,
-    settings: { ...defaults, ...(steps === undefined ? { budgetMs } : { steps }), seed },
+    settings: replaySettings({ steps, seed }),
   });
 }
 

@@ -41,6 +41,11 @@ export class Thrown extends Error {
     this.during = during;
     this.choice = choice;
   }
+
+  summary(kind: 'threw' | 'mutated'): string {
+    const who = this.during === 'action' ? 'the action' : `${this.during} of the binding`;
+    return `${who} ${kind === 'threw' ? kind : 'mutated its input state'}: ${this.message}`;
+  }
 }
 
 interface Call<S> {
@@ -51,6 +56,7 @@ interface Call<S> {
 
 export class ActionInvoker<S> {
   private readonly calls: Call<S>[] = [];
+  private readonly numbers = new Map<EdgeLabel, number>();
   private readonly binding: Binding<S>;
   private readonly parameterNames: ParameterNames;
   private readonly constants: Constants;
@@ -69,8 +75,14 @@ export class ActionInvoker<S> {
     for (const label of o.labels) this.add(label);
   }
 
-  /** One more label; its number. */
-  add(label: EdgeLabel): number {
+  /** Adds a label when it is first seen. */
+  numberOf(label: EdgeLabel): number {
+    let number = this.numbers.get(label);
+    if (number === undefined) this.numbers.set(label, (number = this.add(label)));
+    return number;
+  }
+
+  private add(label: EdgeLabel): number {
     const ignored = this.binding.ignored?.includes(label.action) === true;
     return (
       this.calls.push({
@@ -116,6 +128,15 @@ export class ActionInvoker<S> {
     return (result as readonly (S | undefined)[]).some(
       (each) => each !== undefined && visit(each, choice) === true,
     );
+  }
+}
+
+/** Runs one function of a binding, and wraps what it throws. */
+export function attempt<T>(during: During, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw new Thrown(during, error);
   }
 }
 

@@ -29,19 +29,25 @@ export function labelText(graph: StateGraph, label: number): string {
   return callText(graph, graph.labels[label]!);
 }
 
-/** The same of a label that may be none of the graph's. */
-export function callText({ values }: Pick<StateGraph, 'values'>, label: EdgeLabel): string {
+/** The same for a label that need not belong to a graph. */
+export function callText(values: Pick<StateGraph, 'values'>, label: EdgeLabel): string {
   const { action, args } = label;
-  const texts = args.map((value) => values.format(values.intern(value)));
-  return args.length === 0 ? action : `${action}(${texts.join(', ')})`;
+  return args.length === 0 ? action : `${action}(${argumentTexts(values, label).join(', ')})`;
 }
 
-export function argumentTexts(graph: StateGraph, label: number): string[] {
-  const { args } = graph.labels[label]!;
-  return args.map((value) => graph.values.format(graph.values.intern(value)));
+export function argumentTexts({ values }: Pick<StateGraph, 'values'>, label: EdgeLabel): string[] {
+  return label.args.map((value) => values.format(values.intern(value)));
 }
 
-/** One bit of knowledge an edge, counted while it is gained. */
+export const neverEnabled = (action: string, scope = 'this model'): string =>
+  `${action}: never enabled in ${scope}, so its code was not tested`;
+
+/** By label: 1 if its action is ignored. */
+export function ignoredLabels({ labels }: StateGraph, ignored: readonly string[] = []): Uint8Array {
+  return Uint8Array.from(labels, ({ action }) => Number(ignored.includes(action)));
+}
+
+/** Records which edges the code has taken. */
 export class EdgeCoverage {
   private readonly graph: StateGraph;
   /** By edge: 1 where the code took it. */
@@ -75,9 +81,9 @@ export class EdgeCoverage {
       edges[label] = (edges[label] as number) + 1;
       replayed[label] = (replayed[label] as number) + (this.taken[edge] as number);
     }
-    return labels.map(({ action }, i) => ({
-      action,
-      args: argumentTexts(this.graph, i),
+    return labels.map((label, i) => ({
+      action: label.action,
+      args: argumentTexts(this.graph, label),
       edges: edges[i] as number,
       replayed: replayed[i] as number,
     }));

@@ -3,7 +3,7 @@
  * does allow. All values are TLA+ text, so a failure is plain JSON and survives the run.
  */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
-import { failureText } from './failureText.ts';
+import { withText } from './failureText.ts';
 import type { OverlapReport } from './overlap/overlapReport.ts';
 
 export type FailureKind =
@@ -82,6 +82,8 @@ export interface FailureReport {
   readonly refused?: readonly string[];
   /** Calls that were begun together, if the failure involves any. */
   readonly overlap?: OverlapReport;
+  /** The guards of the action that are false in that state. */
+  readonly falseGuards?: readonly string[];
   readonly failing?: FailingCase;
   readonly error?: { readonly message: string; readonly stack?: string };
 }
@@ -119,8 +121,7 @@ export class FailureLog {
     this.seen.set(key, entry);
     entry.count += 1;
     if (this.failures.length >= this.max || entry.count > sameMax) return;
-    const made = report();
-    this.failures.push({ ...made, text: failureText(made) });
+    this.failures.push(withText(report()));
   }
 
   counts(): FailureCount[] {

@@ -1,10 +1,9 @@
-/**
- * Where in a graph something happened, as text: the state, the path there, what the model allows.
- * Only reports use it; it may take its time.
- */
+/** Describes a place in a graph for a report: its state, the path there, and what the model allows. */
 import { inspect } from 'node:util';
-import { edgeSource, type StateGraph } from '../graph/graph.ts';
+import { type EdgeLabel, edgeSource, type StateGraph } from '../graph/graph.ts';
+import { pathTree } from '../graph/tour.ts';
 import type { TlaValue } from '../value/value.ts';
+import { edgesOf, type Nodes } from './compare.ts';
 import { argumentTexts, labelText } from './coverage.ts';
 import {
   nearest,
@@ -14,7 +13,6 @@ import {
 } from '../value/rowDifference.ts';
 import type { FailureReport, FailureStep, NamedArgument } from './failure.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
-import { breadthFirst, pathTo, type Reach } from './reach.ts';
 
 /** A step of a path: an edge, and the choice it was taken with where that is known. */
 export interface PathEdge {
@@ -22,37 +20,21 @@ export interface PathEdge {
   readonly choice?: unknown;
 }
 
-export function choiceText({ values }: Pick<StateGraph, 'values'>, choice: unknown): string {
-  try {
-    return values.format(values.intern(choice as TlaValue));
-  } catch {
-    return inspect(choice, { depth: 4, breakLength: Infinity, sorted: true });
-  }
-}
-
 export class FailureLocator {
-  readonly reach: Reach;
-  private readonly graph: StateGraph;
-  private readonly parameterNames: ParameterNames;
-  private readonly columns: Int32Array;
-  private readonly width: number;
-
-  constructor(graph: StateGraph, parameterNames: ParameterNames, columns: Int32Array) {
-    this.graph = graph;
-    this.parameterNames = parameterNames;
-    this.columns = columns;
-    this.width = graph.variables.length;
-    this.reach = breadthFirst(graph);
-  }
+  /** `columns` are the variables that the code shows. */
+  constructor(
+    readonly graph: StateGraph,
+    private readonly parameterNames: ParameterNames,
+    private readonly columns: Int32Array,
+  ) {}
 
   row(node: number): Int32Array {
-    return this.graph.states.subarray(node * this.width, (node + 1) * this.width);
+    const width = this.graph.variables.length;
+    return this.graph.states.subarray(node * width, (node + 1) * width);
   }
 
-  edges(node: number): number[] {
-    const { edgeOffset } = this.graph;
-    const first = edgeOffset[node] as number;
-    return Array.from({ length: (edgeOffset[node + 1] as number) - first }, (_, i) => first + i);
+  isSameView(a: Int32Array, b: Int32Array): boolean {
+    return this.columns.every((column) => a[column] === b[column]);
   }
 
   state(node: number): Record<string, string> {
@@ -69,19 +51,19 @@ export class FailureLocator {
   }
 
   /** The action and its arguments, for a report. */
-  label(label: number): { action: string; args: readonly NamedArgument[] } {
-    const { action } = this.graph.labels[label] as StateGraph['labels'][number];
-    const names = this.parameterNames[action] ?? [];
+  label(given: number | EdgeLabel): { action: string; args: readonly NamedArgument[] } {
+    const label = typeof given === 'number' ? this.graph.labels[given]! : given;
+    const names = this.parameterNames[label.action] ?? [];
     const args = argumentTexts(this.graph, label).map((value, i) => ({
       name: names[i] ?? '?',
       value,
     }));
-    return { action, args };
+    return { action: label.action, args };
   }
 
   /** Node, state, path and what is enabled there. Without `steps`, the path is a shortest one. */
   of(node: number, steps?: readonly PathEdge[]): Partial<FailureReport> {
-    const path = steps ?? pathTo(this.graph, this.reach, node)?.map((edge) => ({ edge }));
+    const path = steps ?? this.shortestPath(node);
     const first = path?.[0];
     const initial = first === undefined ? node : edgeSource(this.graph, first.edge);
     return {
@@ -90,17 +72,14 @@ export class FailureLocator {
       initial: this.state(initial),
       ...(path !== undefined && {
         path: path.map((step) => this.step(step)),
-        failing: {
-          start: first === undefined ? node : edgeSource(this.graph, first.edge),
-          edges: path.map(({ edge }) => edge),
-        },
+        failing: { start: initial, edges: path.map(({ edge }) => edge) },
       }),
-      enabled: this.enabled(node),
+      enabled: this.enabled([node]),
     };
   }
 
-  enabled(node: number): string[] {
-    const labels = new Set(this.edges(node).map((edge) => this.graph.edgeLabel[edge] as number));
+  enabled(nodes: Nodes): string[] {
+    const labels = new Set(edgesOf(this, nodes).map((edge) => this.graph.edgeLabel[edge]!));
     return [...labels].map((label) => labelText(this.graph, label));
   }
 
@@ -113,14 +92,26 @@ export class FailureLocator {
     return rowDifferences({ ...this.graph, columns: this.columns }, code, model);
   }
 
-  /** Which of the rows differs least from `row`; -1 where there is none. */
-  nearest(row: Int32Array, rows: readonly Int32Array[]): number {
-    return nearest({ ...this.graph, columns: this.columns }, row, rows);
+  /** The one of `rows` that differs least from `row`. */
+  nearest(row: Int32Array, rows: readonly Int32Array[]): Int32Array | undefined {
+    return rows[nearest({ ...this.graph, columns: this.columns }, row, rows)];
   }
 
   /** Choices are the binding's own; those that are TLA+ values are shown as such. */
   choice(choice: unknown): string {
-    return choiceText(this.graph, choice);
+    const { values } = this.graph;
+    try {
+      return values.format(values.intern(choice as TlaValue));
+    } catch {
+      return inspect(choice, { depth: 4, breakLength: Infinity, sorted: true });
+    }
+  }
+
+  /** Undefined if no initial state leads to the node. */
+  private shortestPath(node: number): PathEdge[] | undefined {
+    const tree = pathTree(this.graph);
+    if (tree.depth[node] === -1) return undefined;
+    return Array.from(tree.pathTo(node).edges, (edge) => ({ edge }));
   }
 
   private step({ edge, choice }: PathEdge): FailureStep {

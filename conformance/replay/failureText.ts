@@ -1,12 +1,13 @@
 /** A failure as a page of plain text. */
-import type { PartDifference } from '../value/rowDifference.ts';
-import type { FailureReport, FailureStep } from './failure.ts';
+import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
+import type { Failure, FailureReport, FailureStep } from './failure.ts';
 import { overlapLabel, overlapLines } from './overlap/overlapReport.ts';
-import { sideBySide } from './sideBySide.ts';
 
 const lineMax = 160;
 const partsMax = 20;
 const enabledMax = 30;
+/** Wider values are printed one below the other. */
+const columnMax = 44;
 
 function short(text: string, max = lineMax): string {
   const line = text.replaceAll(/\s+/g, ' ');
@@ -48,7 +49,40 @@ function pathLines(failure: FailureReport): string[] {
   ];
 }
 
-/** The step at which they part, as the last of the path where there is one. */
+/** The differences in two columns: the value of each part in the code, and in the model. */
+function sideBySide(differences: readonly VariableDifference[], model: string): string[] {
+  const parts = differences.flatMap((each) => each.parts);
+  if (parts.length === 0) return [];
+  const rows = parts
+    .slice(0, partsMax)
+    .map(({ at, code, model: other }): string[] => [
+      short(at),
+      short(code ?? '(nothing)'),
+      short(other ?? '(nothing)'),
+    ]);
+  const more = parts.length > partsMax ? [`and ${parts.length - partsMax} more`] : [];
+  const head = ['', 'code', `model: ${model}`];
+  const widths = [0, 1].map((column) =>
+    Math.max(...[head, ...rows].map((row) => row[column]!.length)),
+  );
+  if (widths.some((width) => width > columnMax)) {
+    const stacked = rows.flatMap(([at, code, other]) => [
+      at!,
+      `  code   ${code}`,
+      `  model  ${other}`,
+    ]);
+    return [`code and model (${model}):`, ...stacked, ...more];
+  }
+  const lines = [head, ...rows].map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+  return [...lines, ...more];
+}
+
+/** The step at which code and model diverge, as the last of the path where there is one. */
 function failingLines(failure: FailureReport): string[] {
   const { action, args = [], choice, path, initial, differences, comparedWith } = failure;
   const table = sideBySide(differences, comparedWith ?? 'its state');
@@ -63,7 +97,20 @@ function failingLines(failure: FailureReport): string[] {
   return [`${number}${what}  <- code and model diverge`, ...table.map((line) => `       ${line}`)];
 }
 
-export function failureText(failure: FailureReport): string {
+export function withText(report: FailureReport): Failure {
+  return { ...report, text: failureText(report) };
+}
+
+export function withHint(failure: Failure, hint: string): Failure {
+  return { ...failure, text: `${failure.text}\n${hint}` };
+}
+
+export function emptyFailure(reason: string): Failure {
+  const summary = `${reason}: nothing was replayed, so nothing was checked`;
+  return withText({ kind: 'empty', summary, differences: [] });
+}
+
+function failureText(failure: FailureReport): string {
   const { alike, enabled, error } = failure;
   const lines = [`${failure.kind}: ${failure.summary}`];
   lines.push(...pathLines(failure), ...failingLines(failure));

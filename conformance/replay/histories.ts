@@ -1,236 +1,129 @@
 /**
- * Behaviours run through the code, and what their clients saw checked for linearizability:
- * tours that take every edge of a graph, or TLC's random walks through larger models. What
- * must hold: no behaviour, or none with an operation, is a failure, and `unknown` is no pass.
+ * Runs behaviours through the code, and checks what their clients saw for linearizability. The
+ * behaviours are tours of a graph, or simulated traces of a larger model.
+ *
+ * Invariant: a run without any client operation fails, and `unknown` is not a pass.
  */
-import type { Trace } from '../graph/traces/simulation.ts';
+import { setImmediate } from 'node:timers/promises';
 import { edgeTours, pathTree } from '../graph/tour.ts';
-import { kv } from '../history/models/kv.ts';
-import type { HistoryResult } from '../history/linearizability.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
-import type { Operation } from '../history/operation.ts';
-import { historyOf } from '../history/operation.ts';
-import { BehaviourRunner, lineOf } from './pure/behaviours.ts';
-import type { BehaviourOptions } from './pure/behaviours.ts';
-import { closing } from './running/closing.ts';
-import { type PathResult, runPath } from './running/pathRun.ts';
-import { refuseSimulationIfRefining } from './running/refining.ts';
-import { RunningContext } from './running/runningContext.ts';
+import { kv } from '../history/models/kv.ts';
+import { historyOf, type Operation } from '../history/operation.ts';
 import type { ShownHistory } from '../report/reportPage.ts';
-import { UsageError } from '../sources/usageError.ts';
-import type { TlaValue } from '../value/value.ts';
-import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
-import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
-import { modelBehaviours, projectModel } from '../check/modelGraph.ts';
-import type { Model } from '../model/project.ts';
-import type { Setting } from './replayModel.ts';
-import { replayOptions } from './replayModel.ts';
-import type { NegativeControl } from './negativeControls.ts';
-import type { RunContext, TaskTools } from '../model/runContext.ts';
+import { driverFor, type PathResult } from './driver.ts';
+import { type NegativeControl, negativeControl } from './negativeControls.ts';
+import type { Awaitable } from './running/answerLimit.ts';
+import type { ShardResult } from './shards/shard.ts';
+import type { ReplayContext } from './strategies.ts';
 
 export interface Histories {
-  readonly verdict: 'ok' | 'violation' | 'unknown';
-  readonly behaviours: number;
-  /** Behaviours in which a client called. */
-  readonly histories: number;
-  readonly operations: number;
-  readonly seconds: number;
+  /** The number of behaviours in which a client called. */
+  readonly count: number;
   readonly problems: readonly string[];
-  readonly knownBad: readonly NegativeControl[];
   /** Timelines of the violations. */
   readonly shown: readonly ShownHistory[];
-  /** Of TLC and SANY, where TLC made the behaviours. */
-  readonly warnings?: readonly string[];
 }
 
-interface HistoriesOptions {
-  readonly seed: number;
-  readonly tools: TaskTools;
-  /** One problem is enough: the judging of a mutant. */
-  readonly stopAtFirst?: boolean;
-}
-
-/** Tours a little longer than the graph is deep: many, and each goes far. */
+/** Tours are a little longer than the graph is deep, so that there are many and each goes far. */
 const tourLengthMin = 30;
 const tourBeyondDepth = 10;
 const problemsMax = 5;
-/** Of one history; these are short, so reaching it is news. */
+/** For one history. These are short, so the limit should never be reached. */
 const historyStepsMax = 5_000_000;
+const yieldEvery = 500;
 
-export async function historiesOf(
-  model: string,
-  setting: Omit<Setting, 'binding'> & { readonly binding: AnyBinding | AnyRunningBinding },
-  options: HistoriesOptions,
-): Promise<Histories> {
-  const { graph, binding } = setting;
-  const deepest = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
-  const maxLength = Math.max(tourLengthMin, deepest + tourBeyondDepth);
-  const tours = edgeTours(graph, { maxLength, seed: options.seed });
-  const given = { ...replayOptions(setting), labels: graph.labels };
-  const checking = new Checking(model, options);
-  const begun = performance.now();
-  if (isRunning(binding)) {
-    const world = new RunningContext(graph, binding, { ...given, offers: false });
-    await closing(binding, () => checking.takeAll(tours, (path) => runPath(world, path)));
-  } else {
-    const runner = new BehaviourRunner(graph, binding, given);
-    await checking.takeAll(tours, (path) => runner.runTour(graph, path));
+export async function checkHistories(context: ReplayContext): Promise<ShardResult> {
+  const { graph, traces, binding, options, settings } = context;
+  const driver = driverFor(graph, binding, { ...options, offers: false, resumesTours: true });
+  const check = new HistoryCheck(context);
+  try {
+    if (traces !== undefined)
+      return await check.run(traces, (each) => driver.followTrace(each.trace));
+    const deepest = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
+    const maxLength = Math.max(tourLengthMin, deepest + tourBeyondDepth);
+    const tours = edgeTours(graph, { maxLength, seed: settings.seed });
+    return await check.run(tours, (path) => driver.follow(path));
+  } finally {
+    driver.release();
   }
-  return checking.result((performance.now() - begun) / 1_000);
 }
 
-/** Lets a message through that ends the run. */
-function pause(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}
+class HistoryCheck {
+  #behaviours = 0;
+  #count = 0;
+  #undecided = 0;
+  readonly #problems: string[] = [];
+  readonly #shown: ShownHistory[] = [];
+  /** A history with a read, for the negative control. */
+  #withRead: readonly Operation[] | undefined;
 
-export async function simulatedHistories(o: {
-  readonly model: Model;
-  readonly context: RunContext;
-  readonly tools: TaskTools;
-}): Promise<Histories> {
-  const { model, context, tools } = o;
-  const { simulate: walks } = model.row;
-  if (walks === undefined || model.binding === undefined) {
-    const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
-    throw new UsageError('no-simulation', `${model.name} does not say what to simulate`, next);
-  }
-  const binding = await loadAnyBinding(model.binding.path, context.transpiled);
-  refuseSimulationIfRefining(binding);
-  const { traces, facts } = await modelBehaviours(...projectModel(o), walks);
-  const { constants, parameterNames, seconds, warnings = [] } = facts;
-  const runner = runnerOf(traces[0]!, binding, { constants, parameterNames });
-  const checking = new Checking(model.name, { seed: context.seed, tools });
-  await closing(binding, () => checking.takeAll(traces, runner));
-  return { ...checking.result(seconds), warnings };
-}
+  constructor(private readonly context: ReplayContext) {}
 
-function runnerOf(
-  first: Trace,
-  binding: AnyBinding | AnyRunningBinding,
-  given: {
-    readonly constants: Readonly<Record<string, string>>;
-    readonly parameterNames: BehaviourOptions['parameterNames'];
-  },
-): Run<Trace> {
-  const { values } = first;
-  const constants: Record<string, TlaValue> = {};
-  for (const [name, text] of Object.entries(given.constants)) {
-    constants[name] = values.value(values.parse(text));
-  }
-  if (isRunning(binding)) {
-    const world = new RunningContext(lineOf(first), binding, { ...given, constants });
-    return (trace) => {
-      const edges = Int32Array.from({ length: trace.length - 1 }, (_, i) => i);
-      return runPath(world.onTrace(trace), { start: 0, edges });
-    };
-  }
-  const runner = new BehaviourRunner(first, binding, { ...given, constants });
-  return (trace) => runner.run(trace);
-}
-
-type Ran = Pick<PathResult, 'events'> & {
-  readonly verdict?: string;
-  readonly failure?: { readonly text: string } | undefined;
-};
-type Run<Behaviour> = (behaviour: Behaviour) => Ran | Promise<Ran>;
-
-/** Runs and checks one behaviour after the other, and keeps what is to be reported. */
-class Checking {
-  behaviours = 0;
-  private readonly model: string;
-  private readonly options: HistoriesOptions;
-  private histories = 0;
-  private operations = 0;
-  private violations = 0;
-  private unknowns = 0;
-  private readonly problems: string[] = [];
-  private readonly shown: ShownHistory[] = [];
-  private readable: readonly Operation[] | undefined;
-
-  constructor(model: string, options: HistoriesOptions) {
-    this.model = model;
-    this.options = options;
-  }
-
-  async takeAll<Behaviour>(behaviours: Iterable<Behaviour>, run: Run<Behaviour>): Promise<void> {
-    for (const behaviour of behaviours) {
-      if (!(await this.take(await run(behaviour)))) return;
-      if (this.behaviours % 500 === 0) await pause();
+  async run<B>(all: Iterable<B>, run: (one: B) => Awaitable<PathResult>): Promise<ShardResult> {
+    const { settings, options } = this.context;
+    const enough = Math.min(problemsMax, settings.maxFailures);
+    for (const behaviour of all) {
+      const { events, failure, verdict } = await run(behaviour);
+      this.#behaviours += 1;
+      if (verdict === 'unknown') this.#undecided += 1;
+      if (failure !== undefined) this.#violated(failure.text);
+      const operations = historyOf(events);
+      if (operations.length > 0) await this.#check(operations);
+      if (this.#problems.length >= enough || options.signal?.aborted === true) break;
+      if (this.#behaviours % yieldEvery !== 0) continue;
+      options.onProgress?.(this.#behaviours);
+      // Lets the message through that ends the run.
+      await setImmediate();
     }
+    return this.#result();
   }
 
-  /** False: enough was seen. */
-  private async take({ events, failure, verdict }: Ran): Promise<boolean> {
-    this.behaviours += 1;
-    if (verdict === 'unknown') this.unknowns += 1;
-    if (failure !== undefined) this.violated(failure.text);
-    const operations = historyOf(events);
-    if (operations.length > 0) await this.check(operations);
-    if (this.behaviours % 500 === 0) {
-      this.options.tools.detail(`${this.behaviours} behaviours, ${this.histories} histories`);
-    }
-    const enough = this.options.stopAtFirst === true ? 1 : problemsMax;
-    return this.violations < enough && !this.options.tools.signal.aborted;
-  }
-
-  private async check(operations: readonly Operation[]): Promise<void> {
-    this.histories += 1;
-    this.operations += operations.length;
-    this.readable ??= operations.some(isRead) ? operations : undefined;
+  async #check(operations: readonly Operation[]): Promise<void> {
+    this.#count += 1;
+    this.#withRead ??= operations.some(isRead) ? operations : undefined;
     const checked = checkLinearizable(operations, kv, { maxSteps: historyStepsMax });
-    if (checked.verdict === 'violation') {
-      const involved = checked.operationsInvolved ?? operations;
-      const shown = involved.map((operation) => JSON.stringify(operation));
-      await this.show(operations, checked);
-      this.violated(['history is not linearizable', checked.reason ?? '', ...shown].join('\n'));
-    }
-    if (checked.verdict === 'unknown') this.unknowns += 1;
-  }
-
-  private async show(operations: readonly Operation[], checked: HistoryResult): Promise<void> {
+    const { verdict, reason, operationsInvolved = operations } = checked;
+    if (verdict === 'unknown') this.#undecided += 1;
+    if (verdict !== 'violation') return;
     const { timelineHtml } = await import('../history/timeline/timelineHtml.tsx');
-    const title = `${this.model}, behaviour ${this.behaviours}`;
+    const title = `${this.context.settings.histories}, behaviour ${this.#behaviours}`;
     const timeline = timelineHtml(operations, checked, { title, model: kv });
-    const { verdict, reason } = checked;
-    this.shown.push({ title, verdict, ...(reason === undefined ? {} : { reason }), timeline });
+    this.#shown.push({ title, verdict, ...(reason !== undefined && { reason }), timeline });
+    const involved = operationsInvolved.map((operation) => JSON.stringify(operation));
+    this.#violated(['history is not linearizable', reason ?? '', ...involved].join('\n'));
   }
 
-  private violated(problem: string): void {
-    this.violations += 1;
-    this.problems.push(`behaviour ${this.behaviours} (seed ${this.options.seed}): ${problem}`);
+  #violated(problem: string): void {
+    const { seed } = this.context.settings;
+    this.#problems.push(`behaviour ${this.#behaviours} (seed ${seed}): ${problem}`);
   }
 
-  result(seconds: number): Histories {
-    const problems = [...this.problems];
-    if (this.unknowns > 0) problems.push(`${this.unknowns} histories could not be decided`);
-    const { behaviours, histories, operations } = this;
-    if (histories === 0) problems.push(`no history among ${behaviours} behaviours`);
-    const failed = this.violations > 0 || histories === 0;
-    const verdict = failed ? 'violation' : this.unknowns > 0 ? 'unknown' : 'ok';
-    const knownBad = failed ? [] : this.knownBad();
+  #result(): ShardResult {
+    const [paths, count, problems] = [this.#behaviours, this.#count, this.#problems];
+    const isStopped = this.context.options.signal?.aborted === true;
+    if (count === 0 && !isStopped) problems.push(`no history among ${paths} behaviours`);
+    const failed = problems.length > 0;
+    const reason = isStopped
+      ? `the run was stopped after ${paths} behaviours`
+      : this.#undecided > 0
+        ? `${this.#undecided} histories could not be decided`
+        : undefined;
     return {
-      verdict,
-      behaviours,
-      histories,
-      operations,
-      seconds,
-      problems,
-      knownBad,
-      shown: this.shown,
+      verdict: failed ? 'violation' : reason === undefined ? 'ok' : 'unknown',
+      ...{ reason, paths, steps: 0, failures: [] },
+      knownBad: failed ? [] : this.#controls(),
+      histories: { count, problems, shown: this.#shown },
     };
   }
 
-  // The first read of a real history, told to have seen what nobody wrote.
-  private knownBad(): NegativeControl[] {
-    if (this.readable === undefined) return [];
-    const at = this.readable.findIndex(isRead);
-    const spoilt = this.readable.map((operation, index) =>
-      index === at ? { ...operation, result: 'what nobody wrote' } : operation,
-    );
-    const rejected = checkLinearizable(spoilt, kv).verdict === 'violation';
-    const what = `${this.model} with a read of what nobody wrote`;
-    return [{ check: 'history', what, rejected }];
+  /** The first read of a real history is made to return a value that was never written. */
+  #controls(): NegativeControl[] {
+    const history = this.#withRead;
+    if (history === undefined) return [];
+    const at = history.findIndex(isRead);
+    const corrupted = history.with(at, { ...history[at]!, result: 'what nobody wrote' });
+    const what = `${this.context.settings.histories} with a read of what nobody wrote`;
+    return [negativeControl(what, checkLinearizable(corrupted, kv), 'history')];
   }
 }
 

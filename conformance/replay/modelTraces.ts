@@ -22,7 +22,7 @@ import {
 } from '../check/modelGraph.ts';
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { keyOf, packTraces, type PackedTraces } from './shards/packedTraces.ts';
-import type { PackedProbe } from './shards/shard.ts';
+import type { PackedProbe } from './shards/packedTraces.ts';
 import { readTraceFiles, type TraceSource } from './traceFiles.ts';
 
 export interface ModelTraces {

@@ -1,6 +1,233 @@
-/** A check that was shown something wrong, and whether it saw it. */
+/**
+ * Negative controls ("known-bad cases" in reports): after a replay has passed, it is repeated on
+ * corrupted copies of the model. A replay that accepts one of them checks nothing.
+ *
+ * Invariant: correct code fails every control, so what is corrupted is always run and always visible.
+ */
+import { isRunning } from '../binding/loadBinding.ts';
+import { edgeSource, type StateGraph } from '../graph/graph.ts';
+import { type Path, shortestPath } from '../graph/tour.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import { edgesOf } from './compare.ts';
+import { type CodeBinding, type Driver, driverFor, type PathResult } from './driver.ts';
+import { traceOf, tracePrefix } from './pure/behaviours.ts';
+import { replayGraph } from './pure/replayGraph.ts';
+import { RowReader } from './rows.ts';
+import { runPaths } from './runner.ts';
+import type { Awaitable } from './running/answerLimit.ts';
+import type { ReplayContext } from './strategies.ts';
+import { toursOf } from './tours.ts';
+
+/** A check that was given something wrong, and whether it noticed. */
 export interface NegativeControl {
   readonly check: string;
   readonly rejected: boolean;
   readonly what: string;
+}
+
+export function negativeControl(
+  what: string,
+  { verdict }: { readonly verdict: string },
+  check = 'replay',
+): NegativeControl {
+  return { check, what, rejected: verdict === 'violation' };
+}
+
+/** Code that chooses at random may need several tries to take the corrupted step. */
+const refiningTries = 20;
+const corruptedStepsMax = 10;
+
+/** Guided walks have no stored graph to corrupt, and run controls of their own. */
+export async function runNegativeControls(context: ReplayContext): Promise<NegativeControl[]> {
+  const { graph, traces, binding, settings } = context;
+  const { name, hidden, ignored } = binding;
+  // A control that was stopped early would seem to be accepted.
+  const { constants, parameterNames, boundedLeaves, labels = [] } = context.options;
+  const options = { constants, parameterNames, boundedLeaves, labels, seed: settings.seed };
+  const run = async (
+    what: string,
+    on: StateGraph,
+    follow: (driver: Driver) => Awaitable<PathResult>,
+    tries = 1,
+  ): Promise<NegativeControl[]> => {
+    const driver = driverFor(on, binding, options);
+    const drivers = Array.from({ length: tries }, () => driver);
+    const limits = { ...options, lanes: 1, maxFailures: 1 };
+    return [negativeControl(what, await runPaths(driver, limits, drivers, follow))];
+  };
+  const withCorruptedState = async (noun: string, trace: Trace): Promise<NegativeControl[]> => {
+    const prefix = tracePrefix(trace, corruptedStepsMax, ignored);
+    const corrupted = corruptStates(prefix, [prefix.length - 1], hidden);
+    const what = `a ${noun} of ${name} with a corrupted state`;
+    return corrupted ? run(what, graph, (driver) => driver.followTrace(corrupted)) : [];
+  };
+  if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
+  if (!isRunning(binding) && (settings.mode !== 'tours' || settings.allPhases === true)) {
+    // A graph that has lost its only edge must be rejected for what the code does, not as empty.
+    const limits = { ...options, stopAfter: 1, mayStandStill: true };
+    return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
+      negativeControl(`${name} ${what}`, replayGraph(corrupted, binding, limits)),
+    );
+  }
+  if (isRunning(binding) && binding.refines === true) {
+    const edge = edgesOf(context, [...graph.initial]).find((each) => context.coverage.has(each));
+    if (edge === undefined) return [];
+    const path = { start: edgeSource(graph, edge), edges: Int32Array.of(edge) };
+    // Whichever step the code takes instead, the model then has a value that no code shows.
+    const successors = edgesOf(context, [path.start]).map((each) => graph.edgeTarget[each]!);
+    const corrupted = corruptStates(graph, successors, hidden);
+    const what = `${name} on a model with corrupted states`;
+    return corrupted ? run(what, corrupted, (driver) => driver.follow(path), refiningTries) : [];
+  }
+  const [tour] = toursOf(graph, ignored, settings);
+  if (tour === undefined) return [];
+  const controls = await withCorruptedState('tour', traceOf(graph, tour));
+  const triesDisabled = isRunning(binding) && settings.offers && hidden === undefined;
+  const lacking = triesDisabled ? new VisibleGraph(graph, binding).withDisabledStep() : undefined;
+  if (lacking === undefined) return controls;
+  const what = `${name} on a model that lacks a step of ${lacking.action}`;
+  return [...controls, ...(await run(what, lacking.graph, (on) => on.follow(lacking.path)))];
+}
+
+/** A copy in which one visible variable of these states has a value that no code shows. */
+function corruptStates<T extends Pick<Trace, 'variables' | 'values' | 'states'>>(
+  given: T,
+  rows: readonly number[],
+  hidden: readonly string[] = [],
+): T | undefined {
+  const { variables, values } = given;
+  const column = variables.findIndex((name) => !hidden.includes(name));
+  if (column < 0) return undefined;
+  const states = given.states.slice();
+  for (const row of rows)
+    states[row * variables.length + column] = values.intern('bisim: corrupted');
+  return { ...given, states };
+}
+
+/**
+ * The graph without one step, so that the code does what the model forbids, and with that step
+ * redirected, so that the model does what the code cannot. Either is omitted if it cannot be built.
+ */
+export function corruptedGraphs(
+  graph: StateGraph,
+  binding: CodeBinding,
+  boundedLeaves: boolean,
+): { readonly what: string; readonly graph: StateGraph }[] {
+  const visible = new VisibleGraph(graph, binding);
+  const removable = visible.findEdge((edge) => visible.hasOtherSteps(edge));
+  const edge = removable ?? visible.findEdge(() => true);
+  if (edge === undefined) return [];
+  const action = visible.actionOf(edge);
+  // Under an action constraint, a state without edges is not expanded.
+  const without = (removable !== undefined || !boundedLeaves) && visible.without(edge);
+  const redirected = visible.redirected(edge);
+  return [
+    ...(without ? [{ what: `without one edge of ${action}`, graph: without }] : []),
+    ...(redirected ? [{ what: `with one edge of ${action} redirected`, graph: redirected }] : []),
+  ];
+}
+
+/** A graph as one binding runs and sees it. */
+class VisibleGraph {
+  readonly #reader: RowReader;
+  readonly #width: number;
+
+  constructor(
+    readonly graph: StateGraph,
+    private readonly binding: CodeBinding,
+  ) {
+    this.#reader = new RowReader(graph.values, graph.variables, binding.hidden);
+    this.#width = graph.variables.length;
+  }
+
+  /** The fitting edge nearest to the start, among those that the code must take. */
+  findEdge(fits: (edge: number) => boolean): number | undefined {
+    const { initial, edgeTarget } = this.graph;
+    const { binding } = this;
+    // With `decode`, the states behind ignored steps are replayed too.
+    const decodes = !isRunning(binding) && binding.decode !== undefined;
+    const nodes = new Set(initial);
+    for (const node of nodes) {
+      for (const edge of edgesOf(this, [node])) {
+        const isRun = binding.ignored?.includes(this.actionOf(edge)) !== true;
+        if (isRun || decodes) nodes.add(edgeTarget[edge]!);
+        if (isRun && !this.#isControlOnly(node, edgeTarget[edge]!) && fits(edge)) return edge;
+      }
+    }
+    return undefined;
+  }
+
+  /** Whether its source has an edge left when the step is removed. */
+  hasOtherSteps(edge: number): boolean {
+    return this.#twinsOf(edge).length < edgesOf(this, [edgeSource(this.graph, edge)]).length;
+  }
+
+  without(edge: number): StateGraph {
+    const { graph } = this;
+    const source = edgeSource(graph, edge);
+    const twins = this.#twinsOf(edge);
+    const { length } = twins;
+    const isKept = (_: number, each: number): boolean => !twins.includes(each);
+    return {
+      ...graph,
+      edgeOffset: graph.edgeOffset.map((offset, node) =>
+        node > source ? offset - length : offset,
+      ),
+      edgeTarget: graph.edgeTarget.filter(isKept),
+      edgeLabel: graph.edgeLabel.filter(isKept),
+      edgeCount: graph.edgeCount - length,
+      rawEdgeCount: graph.rawEdgeCount - length,
+    };
+  }
+
+  /** Disables one call in one state. Running code is offered only calls that have no edge at all. */
+  withDisabledStep(): { graph: StateGraph; path: Path; action: string } | undefined {
+    const isLoop = (edge: number): boolean =>
+      this.graph.edgeTarget[edge] === edgeSource(this.graph, edge);
+    const edge = this.findEdge(
+      (each) => this.hasOtherSteps(each) && this.#ofSameCall(each).length === 1 && !isLoop(each),
+    );
+    if (edge === undefined) return undefined;
+    const graph = this.without(edge);
+    const path = shortestPath(graph, edgeSource(this.graph, edge));
+    return { graph, path, action: this.actionOf(edge) };
+  }
+
+  /** Leads the edge to a node that looks like no result of the same call. */
+  redirected(edge: number): StateGraph | undefined {
+    const { graph } = this;
+    const source = edgeSource(graph, edge);
+    const targets = this.#ofSameCall(edge).map((other) => graph.edgeTarget[other]!);
+    for (let node = 0; node < graph.nodeCount; node += 1) {
+      if (targets.some((target) => this.#lookAlike(target, node))) continue;
+      if (this.#isControlOnly(source, node)) continue;
+      return { ...graph, edgeTarget: graph.edgeTarget.with(edge, node) };
+    }
+    return undefined;
+  }
+
+  actionOf(edge: number): string {
+    return this.graph.labels[this.graph.edgeLabel[edge]!]!.action;
+  }
+
+  /** The edges that are one step to the code, because they differ only in hidden variables. */
+  #twinsOf(edge: number): number[] {
+    const { edgeTarget } = this.graph;
+    return this.#ofSameCall(edge).filter((other) =>
+      this.#lookAlike(edgeTarget[other]!, edgeTarget[edge]!),
+    );
+  }
+
+  #ofSameCall(edge: number): number[] {
+    return edgesOf(this, [edgeSource(this.graph, edge)], this.graph.edgeLabel[edge]);
+  }
+
+  #lookAlike(a: number, b: number): boolean {
+    const { states } = this.graph;
+    return this.#reader.equal(states.subarray(a * this.#width), states, b * this.#width);
+  }
+
+  #isControlOnly(from: number, to: number): boolean {
+    return this.#reader.isControlOnly(this.graph.states, from * this.#width, to * this.#width);
+  }
 }

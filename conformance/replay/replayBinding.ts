@@ -1,13 +1,11 @@
 /**
- * The replay of one binding from its path to its report: the graph or the traces, the shares that run
- * them, what they add up to, kept for the next time where nothing changed. What must hold: a run of
- * nothing fails, and only what passed is taken from the cache.
+ * `replay` for a binding's file, as the command and the library run it: finds the graph or the
+ * traces, caches a pass, and makes the report.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
-import { encodeGraph } from '../graph/saved/savedGraph.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import { isRunning } from '../binding/loadBinding.ts';
@@ -16,18 +14,15 @@ import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { mergeResults, relativeTo } from './mergeResults.ts';
-import { withFalseGuards } from './falseGuards.ts';
+import { mergeResults, replay, type ReplayTarget } from './replay.ts';
+import { relativeTo, replayReport } from './replayReport.ts';
+import { refuseSimulationIfRefining } from './strategies.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
-import { type GuidedModel, guidedModel } from './guided/guidedModel.ts';
-import { timeoutBeyond, walkLimits } from './guided/walkLimits.ts';
-import { saveFailures } from './saveFailures.ts';
-import { refuseSimulationIfRefining } from './running/refining.ts';
-import { remoteOf, type Replayable } from './running/remote.ts';
-import { runShards, ShardsEnded, unfinished } from './shards/shardPool.ts';
-import type { ReplayMode, Shard, ShardResult, ShardJob, ReplaySettings } from './shards/shard.ts';
-import { runningDefaults } from './shards/shard.ts';
+import { guidedModel } from './guided/guidedModel.ts';
+import { walkLimits } from './guided/walkLimits.ts';
+import type { ReplayMode, Shard, ShardResult, ReplaySettings } from './shards/shard.ts';
+import { replaySettings, wholeRun } from './shards/shard.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
@@ -79,7 +74,7 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 2_048;
 const numDefault = 1_000;
 const simulationDepth = 100;
-const form = 'replay-1';
+const form = 'replay-2';
 
 /** Runs model-based tests of a pure or running binding, like `bisim replay`. */
 export async function replayBinding(
@@ -89,210 +84,113 @@ export async function replayBinding(
   const temporary =
     options.cache === false ? mkdtempSync(join(tmpdir(), 'bisim-replay-')) : undefined;
   try {
-    return await new Replay(bound, options, temporary ?? cacheFolder('results')).run();
+    return await replayWithCache(bound, options, temporary ?? cacheFolder('results'));
   } finally {
     if (temporary !== undefined) rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 
-/** What is replayed: a graph, traces, or a model that is evaluated during the walks. */
-interface Given extends Replayable {
-  readonly guided?: GuidedModel;
+async function replayWithCache(
+  bound: BoundModel,
+  options: ReplayBindingOptions,
+  folder: string,
+): Promise<ReplayOutcome> {
+  const begun = performance.now();
+  const { binding, files } = bound;
+  const { shard = wholeRun, jar, onDetail, onWarning, from = process.cwd() } = options;
+  const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
+  const settings = settingsOf(bound, options);
+  const { target, key, model } = await targetOf(files, settings.mode, options, {
+    ...{ jar, timeoutMs, signal, seed: settings.seed, cache: folder },
+    memoryMb: options.memoryMb ?? memoryMbDefault,
+    ...(onDetail && { onDetail }),
+    ...(onWarning && { onWarning }),
+  });
+  const cache = new Cache({ folder, warn: onWarning });
+  const code = [bound.hash, basename(bound.path), binding.name, surroundings(files.root)];
+  const entry =
+    key !== undefined && bound.closure.opaque === undefined && hasLockfile(files.root)
+      ? hashParts([form, key, ...code, JSON.stringify([settings, shard, target.facts])])
+      : undefined;
+  const known = entry === undefined ? undefined : unpacked(await cache.get(entry));
+  const run = known
+    ? mergeResults(known, target, { settings, shard, binding })
+    : await replay(target, {
+        ...{ binding, settings, shard, signal, onDetail },
+        ...threadsOf(binding, settings, options),
+        path: options.here === true ? undefined : bound.path,
+        timeoutMs,
+        spentMs: performance.now() - begun,
+        spec: { files, cache: folder, ...(jar !== undefined && { jar }) },
+      });
+  const isNewPass = entry !== undefined && known === undefined && run.verdict === 'ok';
+  if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
+    await cache.put(entry, packed(run.shards));
+  const report = replayReport(run, {
+    ...{ bound, settings, shard, source: model?.source ?? null, cached: known !== undefined },
+    traceFlags: traceFlags(settings.mode, options),
+    save: options.save === undefined ? undefined : resolve(from, options.save),
+    seconds: (performance.now() - begun) / 1000,
+  });
+  const { graph, facts } = run.target;
+  if (model === undefined) return { report };
+  return { report, taken: run.coverage!.taken, graph: { ...model, graph: graph!, facts } };
 }
 
-class Replay {
-  private readonly begun = performance.now();
-  private readonly signal: AbortSignal;
-  private readonly mode: ReplayMode;
-  private readonly settings: ReplaySettings;
-  private readonly shard: Shard;
-  private readonly timeoutMs: number;
-
-  constructor(
-    private readonly bound: BoundModel,
-    private readonly options: ReplayBindingOptions,
-    private readonly cache: string,
-  ) {
-    this.signal = options.signal ?? new AbortController().signal;
-    this.mode = modeOf(bound, options);
-    this.shard = options.shard ?? { index: 0, count: 1 };
-    const { steps, budgetMs, depth } = options;
-    const seconds = budgetMs === undefined ? undefined : budgetMs / 1000;
-    const limits = this.mode === 'guided' ? walkLimits({ steps, seconds, depth }) : {};
-    this.timeoutMs = timeoutBeyond(limits, options.timeoutMs ?? timeoutMsDefault);
-    const allPhases = options.mode === undefined && this.mode === 'tours';
-    this.settings = {
-      mode: this.mode,
-      coverage: options.coverage ?? 'edge',
-      inRow: options.inRow ?? 2,
-      seed: options.seed ?? 1,
-      steps: options.steps ?? runningDefaults.steps,
-      depth: options.depth ?? runningDefaults.depth,
-      offers: options.offers ?? true,
-      maxFailures: options.maxFailures ?? runningDefaults.maxFailures,
-      ...(allPhases && { allPhases }),
-      ...(allPhases && options.steps === undefined && { budgetMs: runningDefaults.budgetMs }),
-      ...limits,
-    };
-  }
-
-  async run(): Promise<ReplayOutcome> {
-    const { bound } = this;
-    const read = await this.given();
-    const given: Given = (await remoteOf(bound.binding)?.prepare(read, this.signal)) ?? read;
-    const cache = new Cache({ folder: this.cache, ...this.warning() });
-    const cachable = bound.closure.opaque === undefined && hasLockfile(bound.files.root);
-    // How far guided walks get can depend on the clock.
-    const key = cachable && this.mode !== 'guided' ? this.key(given) : undefined;
-    const known = key === undefined ? undefined : await this.known(cache, key);
-    const answers = known ?? (await this.answers(given));
-    const { report, taken } = mergeResults(answers, {
-      bound,
-      settings: this.settings,
-      shard: this.shard,
-      facts: given.facts,
-      ...(given.model && { model: given.model }),
-      kept: given.traces?.probes !== undefined,
-      traceFlags: traceFlags(this.mode, this.options),
-      cached: known !== undefined,
-      seconds: (performance.now() - this.begun) / 1000,
-    });
-    const isNews = known === undefined && report.verdict === 'ok';
-    if (key !== undefined && isNews && isUnchanged(projectRoot(dirname(bound.path)), bound))
-      await cache.put(key, packed(answers));
-    const { model } = given;
-    const { jar } = this.options;
-    const why = { cache: this.cache, signal: this.signal, ...(jar !== undefined && { jar }) };
-    const told = await withFalseGuards(report, bound.files, why);
-    return {
-      report: saveFailures(told, answers, { ...this.options, bound }),
-      ...(taken && { taken }),
-      ...(model && { graph: model }),
-    };
-  }
-
-  private warning(): { warn?: (text: string) => void } {
-    const { onWarning } = this.options;
-    return onWarning === undefined ? {} : { warn: onWarning };
-  }
-
-  private async given(): Promise<Given> {
-    const { bound, mode, options } = this;
-    const { files } = bound;
-    const common: GraphSettings = {
-      jar: options.jar,
-      timeoutMs: this.timeoutMs,
-      memoryMb: options.memoryMb ?? memoryMbDefault,
-      seed: this.settings.seed,
-      cache: this.cache,
-      signal: this.signal,
-      ...(options.onDetail && { onDetail: options.onDetail }),
-      ...(options.onWarning && { onWarning: options.onWarning }),
-    };
-    if (mode === 'trace') {
-      const from = options.from ?? process.cwd();
-      const traces = await fileTraces(files, options.traces ?? [], { ...common, from });
-      return { facts: traces.facts, key: traces.key, traces };
-    }
-    if (mode === 'simulation') {
-      const { num = numDefault, depth = simulationDepth } = options;
-      const traces = await simulatedTraces(files, { ...common, num, depth });
-      return { facts: traces.facts, key: traces.key, traces };
-    }
-    if (mode === 'guided') {
-      const guided = await guidedModel(files, common);
-      return { facts: guided.facts, key: '', guided };
-    }
-    const model = await modelGraph(files, common);
-    return { facts: model.facts, key: model.key, model };
-  }
-
-  /** Of all that can change what comes of it. */
-  private key({ key, facts }: Given): string {
-    const { bound, settings, shard } = this;
-    return hashParts([
-      form,
-      key,
-      bound.hash,
-      basename(bound.path),
-      bound.binding.name,
-      surroundings(bound.files.root),
-      JSON.stringify(settings),
-      JSON.stringify(shard),
-      JSON.stringify(facts),
-    ]);
-  }
-
-  private async known(cache: Cache, key: string): Promise<ShardResult[] | undefined> {
-    const bytes = await cache.get(key);
-    return bytes === undefined ? undefined : unpacked(bytes);
-  }
-
-  /** Without decode, states are explored from the start: nobody can take every second one. */
-  private get isOnePiece(): boolean {
-    const { binding } = this.bound;
-    return this.mode === 'edges' && !isRunning(binding) && binding.decode === undefined;
-  }
-
-  /** Threads share the subjects that a running binding allows at once. */
-  private threads(): { parallel: number; subjects?: number } {
-    const { binding } = this.bound;
-    const wanted = this.isOnePiece ? 1 : Math.max(1, this.options.parallel ?? 1);
-    if (!isRunning(binding)) return { parallel: wanted };
-    const { name, subjects = 1 } = binding;
-    const parallel = Math.min(wanted, subjects);
-    if (parallel < wanted) {
-      this.options.onWarning?.(
-        `--parallel ${wanted} is reduced to ${parallel}: raise \`subjects\` in binding ${name} if its instances are independent`,
-      );
-    }
-    return { parallel, subjects: Math.floor(subjects / parallel) };
-  }
-
-  private async answers({ facts, model, traces, guided }: Given): Promise<ShardResult[]> {
-    const { bound, settings, shard, options } = this;
-    const { parallel, subjects } = this.threads();
-    const graph = model === undefined ? undefined : encodeGraph(model.graph, { effort: 'fast' });
-    const jobs = Array.from({ length: parallel }, (_, i): ShardJob => ({
-      path: bound.path,
-      transpiled: cacheFolder('transpiled'),
-      settings,
-      // Share i of this shard: together the shares take each `count`th, as one alone would.
-      shard: { index: shard.index + i * shard.count, count: shard.count * parallel },
-      ...(subjects !== undefined && { subjects }),
-      facts,
-      ...(graph && { graph }),
-      ...(guided && { guided }),
-      ...(traces && { traces: traces.traces }),
-      ...(traces?.probes && { probes: traces.probes }),
-    }));
-    const { signal, timeoutMs } = this;
-    const left = Math.max(1, timeoutMs - (performance.now() - this.begun));
-    const done = jobs.map(() => 0);
-    const onProgress = (share: number, now: number, total: number | undefined): void => {
-      done[share] = now;
-      const all = done.reduce((a, b) => a + b, 0);
-      options.onDetail?.(
-        total === undefined ? `${all} ${guided ? 'steps' : 'paths'}` : `${all} of ${total}`,
-      );
-    };
-    try {
-      const pool = { signal, timeoutMs: left, onProgress, binding: bound.binding };
-      return await runShards(jobs, { ...pool, ...(options.here && { here: true }) });
-    } catch (error) {
-      if (!(error instanceof ShardsEnded)) throw error;
-      const reason = signal.aborted
-        ? 'interrupted'
-        : `the time limit of ${timeoutMs / 1000} s was exceeded, and ${error.message}`;
-      return [unfinished(reason)];
-    }
-  }
+function settingsOf(bound: BoundModel, options: ReplayBindingOptions): ReplaySettings {
+  const { coverage, inRow, seed, steps, depth, offers, maxFailures, budgetMs } = options;
+  const mode = modeOf(bound, options);
+  const seconds = budgetMs === undefined ? undefined : budgetMs / 1000;
+  const limits = mode === 'guided' ? walkLimits({ steps, seconds, depth }) : { steps, depth };
+  return replaySettings({ mode, coverage, inRow, seed, offers, maxFailures, ...limits });
 }
 
+/** `key` identifies the target in the cache. Guided walks have none, since they depend on the clock. */
+async function targetOf(
+  files: BoundModel['files'],
+  mode: ReplayMode,
+  options: ReplayBindingOptions,
+  common: GraphSettings,
+): Promise<{ target: ReplayTarget; key?: string; model?: ModelGraph }> {
+  if (mode === 'guided') {
+    const guided = await guidedModel(files, common);
+    return { target: { facts: guided.facts, guided } };
+  }
+  if (mode === 'trace' || mode === 'simulation') {
+    const { num = numDefault, depth = simulationDepth, from = process.cwd() } = options;
+    const traces = await (mode === 'trace'
+      ? fileTraces(files, options.traces ?? [], { ...common, from })
+      : simulatedTraces(files, { ...common, num, depth }));
+    return { target: { facts: traces.facts, traces }, key: traces.key };
+  }
+  const model = await modelGraph(files, common);
+  return { target: { facts: model.facts, graph: model.graph }, key: model.key, model };
+}
+
+function threadsOf(
+  binding: BoundModel['binding'],
+  { mode }: ReplaySettings,
+  options: ReplayBindingOptions,
+): { parallel: number; subjects?: number } {
+  const wanted = Math.max(1, options.parallel ?? 1);
+  // Without `decode`, states are explored from the initial ones, which cannot be split.
+  if (!isRunning(binding)) return { parallel: mode === 'edges' && !binding.decode ? 1 : wanted };
+  // The threads share the instances that a running binding allows at once.
+  const { name, subjects = 1 } = binding;
+  const parallel = Math.min(wanted, subjects);
+  if (parallel < wanted) {
+    options.onWarning?.(
+      `--parallel ${wanted} is reduced to ${parallel}: raise \`subjects\` in binding ${name} if its instances are independent`,
+    );
+  }
+  return { parallel, subjects: Math.floor(subjects / parallel) };
+}
+
+/** Undefined selects all default strategies of a running binding. */
 function modeOf(
   { binding }: BoundModel,
   { mode, traces, budgetMs }: ReplayBindingOptions,
-): ReplayMode {
+): ReplayMode | undefined {
   if (budgetMs !== undefined && mode !== 'guided')
     throw new UsageError(
       'budget-mode',
@@ -318,7 +216,7 @@ function modeOf(
       'Remove one of the two flags.',
     );
   }
-  return mode ?? (isRunning(binding) ? 'tours' : 'edges');
+  return mode ?? (isRunning(binding) ? undefined : 'edges');
 }
 
 function traceFlags(
@@ -332,16 +230,17 @@ function traceFlags(
   );
 }
 
-/** Answers that passed, with their coverage as base64. */
-function packed(answers: readonly ShardResult[]): Buffer {
-  const plain = answers.map(({ taken, ...rest }) => ({
+/** Results as JSON, with their coverage in base64. */
+function packed(results: readonly ShardResult[]): Buffer {
+  const plain = results.map(({ taken, ...rest }) => ({
     ...rest,
     ...(taken && { taken: Buffer.from(taken).toString('base64') }),
   }));
   return Buffer.from(JSON.stringify(plain));
 }
 
-function unpacked(bytes: Buffer): ShardResult[] | undefined {
+function unpacked(bytes: Buffer | undefined): ShardResult[] | undefined {
+  if (bytes === undefined) return undefined;
   try {
     const plain = JSON.parse(bytes.toString('utf8')) as (Omit<ShardResult, 'taken'> & {
       taken?: string;

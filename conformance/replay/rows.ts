@@ -20,6 +20,10 @@ export class ViewError extends Error {
     this.name = 'ViewError';
     this.variable = variable;
   }
+
+  get summary(): string {
+    return `the view of the code's state is not a TLA+ value: ${this.message}`;
+  }
 }
 
 export class RowReader {

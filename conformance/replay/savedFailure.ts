@@ -1,13 +1,14 @@
 /**
- * What a kept trace says of the failure it was kept for, beside its states: enough to ask the same
- * again without the graph. Where the code did what the model forbids, its last state is the one where
- * it was asked, and the facts say for what, and where it may lead.
+ * What a saved trace records about its failure, so that it can be replayed without the graph. If the
+ * code did what the model forbids, the trace ends before that call, and `probe` describes it.
  */
 import { z } from 'zod';
-import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
-import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
-import type { Failure, FailingCase } from './failure.ts';
-import { probeOf } from './shards/failingCase.ts';
+import { writeItf } from '../graph/traces/itf.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
+import { argumentTexts } from './coverage.ts';
+import type { Probe } from './driver.ts';
+import type { Failure } from './failure.ts';
 
 const factName = 'bisim';
 
@@ -25,41 +26,31 @@ const factSchema = z.object({
 
 export type KeptFacts = z.output<typeof factSchema>;
 
-export function failureFacts(o: {
-  readonly graph: StateGraph;
-  readonly binding: AnyBinding | AnyRunningBinding;
-  readonly failure: Failure;
-  readonly failing: FailingCase;
-}): Record<string, string> {
-  const { graph, binding, failure, failing } = o;
-  const probe = probeOf(graph, failing, binding);
-  const { kind, action, summary } = failure;
-  const facts: KeptFacts = {
-    binding: binding.name,
+/** The trace and its failure as ITF text. */
+export function savedTrace(
+  trace: Trace,
+  parameterNames: ParameterNames,
+  binding: string,
+  { kind, action, summary }: Failure,
+  probe?: Probe,
+): string {
+  const { variables, values } = trace;
+  const stateOf = (row: Int32Array): Record<string, string> =>
+    Object.fromEntries(variables.map((name, i) => [name, values.format(row[i]!)]));
+  const saved: KeptFacts = {
+    binding,
     kind,
-    ...(action !== undefined && { action }),
-    ...(probe !== undefined && {
-      probe: {
-        label: packed(graph, probe.label),
-        allowed: probe.allowed.map((row) => state(graph, row)),
-      },
-    }),
+    action,
+    probe: probe && {
+      label: { action: probe.label.action, args: argumentTexts(trace, probe.label) },
+      allowed: probe.allowed.map(stateOf),
+    },
   };
-  return { description: `${kind}: ${summary}`, [factName]: JSON.stringify(facts) };
+  const facts = { description: `${kind}: ${summary}`, [factName]: JSON.stringify(saved) };
+  return writeItf(trace, { parameterNames, facts });
 }
 
-function packed(
-  { values }: StateGraph,
-  { action, args }: EdgeLabel,
-): { action: string; args: string[] } {
-  return { action, args: args.map((arg) => values.format(values.intern(arg))) };
-}
-
-function state({ variables, values }: StateGraph, row: Int32Array): Record<string, string> {
-  return Object.fromEntries(variables.map((name, i) => [name, values.format(row[i]!)]));
-}
-
-/** What a trace file was kept for; undefined where it is no file of ours. */
+/** Undefined if the trace is not a saved failure. */
 export function keptFacts(facts: Readonly<Record<string, string>>): KeptFacts | undefined {
   const text = facts[factName];
   if (text === undefined) return undefined;

@@ -18,6 +18,11 @@ export class Random {
     return list[this.below(list.length)]!;
   }
 
+  /** The numbers below `count`, in random order. */
+  permutation(count: number): number[] {
+    return this.shuffled([...Array(count).keys()]);
+  }
+
   shuffled<T>(list: readonly T[]): T[] {
     const made = [...list];
     for (let i = made.length - 1; i > 0; i -= 1) {

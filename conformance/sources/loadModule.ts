@@ -7,6 +7,9 @@ import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
+import { withDefaultSignals } from '../runtime/signals.ts';
+import { TimeLimitError, withWatchdog } from '../runtime/watchdog.ts';
 import { isBundled, preferBundle } from './bundle.ts';
 import { unreadForm } from './savedText.ts';
 import { UsageError } from './usageError.ts';
@@ -16,7 +19,13 @@ export interface LoadOptions {
   readonly cacheFolder?: string;
   /** Also transpiles a JavaScript entry file, which Node would otherwise evaluate once per process. */
   readonly alwaysTranspile?: boolean;
+  /** The time limit of the run. Default: two minutes. */
+  readonly timeoutMs?: number | undefined;
 }
+
+const loadMsDefault = 120_000;
+/** A short limit is meant for the run itself, and must leave time for transpiling. */
+const loadMsMin = 10_000;
 
 /** All exports of a module. Syntax errors and failing top-level code end in a UsageError. */
 export async function loadModule(
@@ -34,13 +43,25 @@ export async function loadModule(
     nativeModules: ['bisim'],
     ...(isBundled && { alias: bundleAliases(path) }),
   });
+  const load = async (): Promise<unknown> =>
+    options.alwaysTranspile === true
+      ? jiti.evalModule(readFileSync(path, 'utf8'), {
+          filename: path,
+          async: true,
+          forceTranspile: true,
+        })
+      : jiti.import(path);
+  const timeoutMs = Math.max(loadMsMin, options.timeoutMs ?? loadMsDefault);
+  const watch = { timeoutMs, activities: [`while ${path} was loaded`] };
   try {
-    if (options.alwaysTranspile === true) {
-      const how = { filename: path, async: true, forceTranspile: true };
-      return (await jiti.evalModule(readFileSync(path, 'utf8'), how)) as Record<string, unknown>;
-    }
-    return await jiti.import<Record<string, unknown>>(path);
+    // A worker is stopped by the thread that started it.
+    const loading = isMainThread ? withDefaultSignals(() => withWatchdog(load, watch)) : load();
+    return (await loading) as Record<string, unknown>;
   } catch (cause) {
+    if (cause instanceof TimeLimitError)
+      throw new TimeLimitError(
+        `${cause.message} while ${path} was loaded: its top-level code must return`,
+      );
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new UsageError(
       'load-failed',

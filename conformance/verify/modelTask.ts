@@ -12,16 +12,17 @@ import { verifyOnly } from '../report/verifyOnly.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { emptyReport } from './emptyReport.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
-import { type AnyRunningBinding, isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import type { Exploration, ModelCheckResult } from '../check/modelGraph.ts';
 import { explore, isRepeatable, isUnedited } from '../check/modelGraph.ts';
-import { type Walked, walkedAnswer, walkModel } from './guidedTask.ts';
-import type { Histories } from '../replay/histories.ts';
-import { historiesOf, simulatedHistories } from '../replay/histories.ts';
 import type { Model } from '../model/project.ts';
-import type { Replayed } from '../replay/replayModel.ts';
-import { replay } from '../replay/replayModel.ts';
-import { replayAdapterModel, replayRunningModel } from './runningReplay.ts';
+import {
+  replayModel,
+  simulateModel,
+  walkModel,
+  type Replayed,
+  type ReplayWork,
+} from './replayTask.ts';
+import { guidedSummary } from '../report/guidedText.ts';
 import { hasLockfile } from '../model/surroundings.ts';
 import type { ModelTask, TaskResult } from './task.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
@@ -29,19 +30,14 @@ import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { noPictures, nothing } from './task.ts';
 
 /** What one model's task works with. */
-interface Work {
-  readonly model: Model;
-  readonly context: RunContext;
+interface Work extends ReplayWork {
   readonly cache: Cache;
-  readonly tools: TaskTools;
-  /** The started adapter of a model with `exec`. */
-  readonly adapter?: AnyRunningBinding;
 }
 
 /** Results computed from a graph and a binding. */
 interface OnCode {
   readonly replayed?: Replayed;
-  readonly histories?: Histories;
+  readonly histories?: Replayed;
 }
 
 export async function runModel(
@@ -51,8 +47,7 @@ export async function runModel(
 ): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const work: Work = { model: task.model, context, cache, tools };
-  if (task.model.row.mode === 'simulate') return simulated(work);
-  if (task.model.row.mode === 'guided') return guided(work);
+  if (task.model.row.mode === 'simulate' || task.model.row.mode === 'guided') return sampled(work);
   return task.model.exec === undefined ? checked(task, work) : executed(task, work);
 }
 
@@ -139,38 +134,20 @@ async function onCode(
   explored: Exploration,
   facts: ModelCheckResult,
 ): Promise<{ result: OnCode; cached: boolean } | undefined> {
-  const { model, context, tools, adapter } = work;
-  const { binding } = model;
-  if (adapter !== undefined && facts.verdict === 'ok') {
-    const setting = { graph: (await explored.graph())!, facts, binding: adapter };
-    const replayed = await replayAdapterModel(model.name, setting, work);
-    return { result: { replayed }, cached: false };
-  }
-  if (binding === undefined || facts.verdict !== 'ok') return undefined;
-  return kept(work, explored.key, async () => {
+  const { model, adapter } = work;
+  if (facts.verdict !== 'ok' || (adapter ?? model.binding) === undefined) return undefined;
+  const run = async (): Promise<OnCode> => {
     const graph = await explored.graph();
     if (graph === undefined) return {};
-    const { path } = binding;
-    const { transpiled } = context;
-    const code = await loadAnyBinding(path, transpiled);
-    const setting = { graph, facts, binding: code };
-    const replayed = !model.row.replay
-      ? undefined
-      : isRunning(code)
-        ? await replayRunningModel(
-            model.name,
-            { ...setting, binding: code, path, transpiled },
-            work,
-          )
-        : replay(model.name, { ...setting, binding: code }, tools.detail);
-    const histories = model.row.tours
-      ? await historiesOf(model.name, setting, { seed: context.seed, tools })
-      : undefined;
-    return {
-      ...(replayed === undefined ? {} : { replayed }),
-      ...(histories === undefined ? {} : { histories }),
-    };
-  });
+    const isReplayed = model.row.replay || adapter !== undefined;
+    const replayed = isReplayed ? await replayModel(work, { graph, facts }) : undefined;
+    // Code that has blocked once would only use up the time limit again.
+    const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
+    const histories =
+      hasTours && (await replayModel(work, { graph, facts }, { histories: model.name }));
+    return { ...(replayed && { replayed }), ...(histories && { histories }) };
+  };
+  return adapter ? { result: await run(), cached: false } : kept(work, explored.key, run);
 }
 
 /** Only passes are kept: a failure is worth the time to be seen again. */
@@ -216,8 +193,8 @@ async function picturesOf(
   const found = shown === undefined ? [] : [{ ...shown, title, repeat }];
   return {
     graphs: graph === undefined ? [] : [drawnGraph(model.name, graph)],
-    counterexamples: [...found, ...(done?.replayed?.shown ?? [])],
-    histories: done?.histories?.shown ?? [],
+    counterexamples: [...found, ...(done?.replayed?.counterexamples ?? [])],
+    histories: done?.histories?.timelines ?? [],
   };
 }
 
@@ -255,7 +232,7 @@ function reportOf(
     replayed: replayed?.replayed ?? 0,
     replaySeconds: replayed?.seconds ?? 0,
     actions: replayed?.actions ?? [],
-    behaviours: histories?.behaviours ?? 0,
+    behaviours: histories?.paths ?? 0,
     histories: histories?.histories ?? 0,
     problems: undecided ? [] : problems,
     ...((facts.warnings ?? replayed?.warnings) && { warnings }),
@@ -273,38 +250,34 @@ function lineOf(report: ModelReport): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
-async function guided(work: Work): Promise<TaskResult> {
+/** A model that is too large to explore is sampled, by guided walks or by TLC's simulation. */
+async function sampled(work: Work): Promise<TaskResult> {
   const { model, context } = work;
-  if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
-  const key = hashParts(['guided', model.hash, context.tlc.sha256]);
+  const { mode } = model.row;
+  const isGuided = mode === 'guided';
+  if (context.tlc === undefined)
+    return notExplored(
+      model,
+      `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC makes its behaviours'}`,
+    );
+  const key = hashParts([mode, model.hash, context.tlc.sha256]);
   const { result, cached } = await kept(work, key, async () => ({
-    replayed: await walkModel(work),
+    replayed: await (isGuided ? walkModel : simulateModel)(work),
   }));
-  return walkedAnswer(model, result.replayed as Walked, cached);
-}
-
-/** Behaviours of a model too large to be explored: TLC's random walks, on the code. */
-async function simulated(work: Work): Promise<TaskResult> {
-  const { model, context } = work;
-  if (context.tlc === undefined) return notExplored(model, 'no Java: TLC makes its behaviours');
-  const key = hashParts(['simulation', model.hash, context.tlc.sha256]);
-  const done = await kept(work, key, async () => ({ histories: await simulatedHistories(work) }));
-  const { histories } = done.result;
-  const failed = histories?.problems.length ?? 0;
-  const verdict = histories?.verdict ?? 'unknown';
+  const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
   const report: ModelReport = {
     ...emptyReport(model),
-    verdict: failed > 0 && verdict === 'ok' ? 'violation' : verdict,
-    source: 'tlc',
-    modelChecked: true,
-    cached: done.cached,
-    seconds: histories?.seconds ?? 0,
-    behaviours: histories?.behaviours ?? 0,
-    histories: histories?.histories ?? 0,
-    problems: [...(histories?.problems ?? [])],
-    warnings: [...(histories?.warnings ?? [])],
+    ...{ verdict, cached, behaviours: paths, histories, ...(guided && { guided }) },
+    ...(isGuided ? { replaySeconds: seconds } : { source: 'tlc', modelChecked: true, seconds }),
+    problems: [...rest.problems],
+    warnings: [...rest.warnings],
   };
-  const pictures = { ...noPictures, histories: histories?.shown ?? [] };
-  const knownBad = casesOf(done.result);
-  return { ...nothing, models: [report], knownBad, pictures, line: lineOf(report) };
+  const pictures = {
+    ...noPictures,
+    counterexamples: rest.counterexamples,
+    histories: rest.timelines,
+  };
+  const walked = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(Boolean);
+  const line = isGuided ? walked.join(', ') : lineOf(report);
+  return { ...nothing, models: [report], knownBad, pictures, line };
 }

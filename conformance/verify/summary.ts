@@ -14,6 +14,7 @@ import type {
 import type { Project } from '../model/project.ts';
 import type { TaskResult } from './task.ts';
 import type { TaskError } from '../model/runContext.ts';
+import { neverEnabled } from '../replay/coverage.ts';
 
 const noBasis = 'nothing was verified: there is no Java, and no recorded graph fits the specs';
 const noBasisNext =
@@ -181,7 +182,7 @@ function unreached(models: readonly ModelReport[]): string[] {
   const reached = new Map<string, number>();
   for (const { room, actions } of models) {
     for (const { action, edges } of actions) {
-      const key = `${room}: no model that was replayed reaches ${action}`;
+      const key = `${room}: no model that was replayed reaches ${neverEnabled(action, 'any of them')}`;
       reached.set(key, (reached.get(key) ?? 0) + edges);
     }
   }

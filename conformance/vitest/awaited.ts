@@ -16,7 +16,7 @@ function atEnd({ task }: MatcherState, check: () => void): void {
 
 export function awaited<A extends unknown[], R>(
   name: string,
-  matcher: (...args: A) => Promise<R>,
+  matcher: (this: MatcherState, ...args: A) => Promise<R>,
 ): (this: MatcherState, ...args: A) => Promise<R> {
   return function (...args) {
     let isAnswered = false;
@@ -24,6 +24,6 @@ export function awaited<A extends unknown[], R>(
       if (!isAnswered)
         throw new ConformanceError(`the test ended before ${name} completed: await it`);
     });
-    return matcher(...args).finally(() => (isAnswered = true));
+    return matcher.apply(this, args).finally(() => (isAnswered = true));
   };
 }

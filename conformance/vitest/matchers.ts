@@ -3,19 +3,17 @@
  * find the cause (the step, what was allowed, what differs), never a diff of objects; and a check that
  * could not be made is a failure, also under `.not`.
  */
-import { expect } from 'vitest';
+import { expect, type MatcherState } from 'vitest';
 import { checkLinearizable } from '../history/linearizability.ts';
 import type { Model as HistoryModel } from '../history/model.ts';
 import type { Operation } from '../history/operation.ts';
-import { isRunning, type AnyBinding, type AnyRunningBinding } from '../binding/loadBinding.ts';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { awaited } from './awaited.ts';
-import { pureRunner, toursOf } from './behaviourChecks.ts';
 import { ConformanceError } from './conformanceError.ts';
-import { actionsWithFailures, failuresOf, replayEdges } from './edgeChecks.ts';
 import { historyModelOf } from './historyModelOf.ts';
 import { historyText } from './historyText.ts';
-import { modelGraph, replayFacts, type ModelGraph } from './modelGraph.ts';
-import { runningFailureText } from './runningTests.ts';
+import { modelGraph, type ModelGraph } from './modelGraph.ts';
+import { assertPassed, failureText, replayHere, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
 import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
 import { traceSteps, type GivenTrace } from './traceSteps.ts';
@@ -38,46 +36,33 @@ interface Answer {
 
 type Any = AnyBinding | AnyRunningBinding;
 
+/** A matcher runs inside the user's test, whose timeout is five seconds unless they raise it. */
+const matcherWalksMs = 3_000;
+const matcherMsDefault = 120_000;
+
 const answer = (failure: string | undefined, passed: string): Answer => ({
   pass: failure === undefined,
   message: () => failure ?? passed,
 });
 
-async function toConform(received: unknown, options: ConformOptions = {}): Promise<Answer> {
+async function toConform(
+  this: MatcherState,
+  received: unknown,
+  { model, ...options }: ConformOptions = {},
+): Promise<Answer> {
   const binding = asBinding(received, 'toConform');
-  const model = await explored(binding, options.model);
-  const passed = `${binding.name} conforms to ${model.name}, and should not`;
-  return answer(await firstFailure(binding, model, options), passed);
-}
-
-async function firstFailure(
-  binding: Any,
-  { graph, facts, name, missing }: ModelGraph,
-  { mode, seed }: ConformOptions,
-): Promise<string | undefined> {
+  const { graph, facts, files, name, missing } = await explored(binding, model);
   if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
     throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
-  const replay = replayFacts(graph, facts);
-  if (isRunning(binding)) return runningFailureText({ graph, replay }, binding, { mode, seed });
-  if (mode !== 'tours') {
-    const result = replayEdges(graph, binding, replay);
-    if (result.verdict === 'ok') return undefined;
-    const groups = [undefined, ...actionsWithFailures(result)];
-    const texts = groups.flatMap((action) => failuresOf(result, action) ?? []);
-    const text = [...texts, ...(result.reason === undefined ? [] : [result.reason])].join('\n\n');
-    if (result.verdict !== 'violation') throw new ConformanceError(text);
-    return text;
-  }
-  const run = pureRunner(graph, binding, replay);
-  const shown: (string | undefined)[] = [];
-  for (const path of toursOf(graph, binding.ignored ?? [], seed)) {
-    const { failure, undecided } = await run(path);
-    if (failure !== undefined) return failure;
-    shown.push(undecided);
-  }
-  if (shown.includes(undefined)) return undefined;
-  throw new ConformanceError(`no tour was conclusive: ${shown[0] ?? 'there are none'}`);
+  const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
+  // A test without a time limit has 0. Under `.not`, the failure is not shown and needs no guard.
+  const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? matcherMsDefault);
+  const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
+  const run = await replayHere({ graph, facts }, suite, { settings });
+  if (run.failures.every(({ failure }) => failure.kind === 'empty')) assertPassed(run);
+  const passed = `${binding.name} conforms to ${name}, and should not`;
+  return answer(run.verdict === 'ok' ? undefined : failureText(run), passed);
 }
 
 async function toBeBehaviorOf(

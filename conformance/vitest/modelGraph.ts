@@ -11,8 +11,6 @@ import { configSchema, findConfig, loadConfig, type Config } from '../config.ts'
 import type { StateGraph } from '../graph/graph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
-import type { ReplayOptions } from '../replay/pure/replayGraph.ts';
-import { constantsOf } from '../replay/replayModel.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
 import { ConformanceError } from './conformanceError.ts';
@@ -83,12 +81,6 @@ async function settings(root: string): Promise<Config> {
   const named = configNames.some((name) => existsSync(join(root, name)));
   if (named) return (await loadConfig(findConfig(root))).config;
   return configSchema.parse({ rooms: [{ specs: '.' }] });
-}
-
-/** What replay needs to know of the model beside its graph. */
-export function replayFacts(graph: StateGraph, facts: ModelCheckResult): ReplayOptions {
-  const { parameterNames, boundedLeaves } = facts;
-  return { constants: constantsOf(graph, facts), parameterNames, boundedLeaves };
 }
 
 /** The title of the test that reports the verdict on the model itself. */

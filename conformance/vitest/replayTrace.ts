@@ -4,7 +4,7 @@ import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import { type BoundModel, boundModel } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
-import { closing } from '../replay/running/closing.ts';
+import { closing } from '../replay/running/instance.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
 import { checkTraceFile } from './traceChecks.ts';
@@ -46,7 +46,7 @@ export async function replayTrace<S>(
   const source = typeof trace === 'string' ? trace : { itf: JSON.stringify(trace) };
   const replay = async ({ binding, files }: BoundModel): Promise<void> => {
     const check = { binding, files, from: path, seed, timeoutMs };
-    const { dropped = 0 } = await checkTraceFile(source, check);
+    const { dropped } = await checkTraceFile(source, check);
     if (dropped > 0)
       throw new ConformanceError('the trace was not run to its end: it has an ignored action');
   };

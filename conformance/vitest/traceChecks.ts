@@ -4,13 +4,12 @@ import { dirname, join, resolve } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { fileTraces } from '../replay/modelTraces.ts';
-import { remoteOf } from '../replay/running/remote.ts';
 import type { TraceSource } from '../replay/traceFiles.ts';
-import { runShard } from '../replay/shards/runShard.ts';
-import type { ShardResult, ReplaySettings } from '../replay/shards/shard.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
-import { ConformanceError } from './conformanceError.ts';
+import type { ReplayRun } from '../replay/replay.ts';
+import { replaySettings } from '../replay/shards/shard.ts';
+import { assertPassed, replayHere } from './replayTests.ts';
 
 export interface TraceCheck {
   readonly binding: AnyBinding | AnyRunningBinding;
@@ -22,16 +21,6 @@ export interface TraceCheck {
   readonly timeoutMs: number;
 }
 
-const settings: ReplaySettings = {
-  mode: 'trace',
-  coverage: 'edge',
-  inRow: 2,
-  seed: 1,
-  steps: 0,
-  depth: 0,
-  offers: true,
-  maxFailures: 1,
-};
 const memoryMb = 1024;
 
 /** The files named, and those in the folders named; a folder without a trace is refused. */
@@ -46,26 +35,14 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
   });
 }
 
-export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ShardResult> {
-  const { binding, files, from, seed = settings.seed, timeoutMs } = o;
+export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ReplayRun> {
+  const { files, from, seed = 1, timeoutMs } = o;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
   const given = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
-  const read = await fileTraces(files, [path], given);
-  const prepared = await remoteOf(binding)?.prepare({ ...read, traces: read }, signal);
-  const { traces, facts, probes } = prepared?.traces ?? read;
-  const job = {
-    path: from,
-    transpiled: '',
-    settings: { ...settings, seed },
-    shard: { index: 0, count: 1 },
-    facts,
-    traces,
-  };
-  const tools = { signal, onProgress: () => undefined };
-  const answer = await runShard({ ...job, ...(probes && { probes }) }, tools, binding);
-  const [failed] = answer.failures;
-  if (failed !== undefined) throw new ConformanceError(failed.failure.text);
-  if (answer.verdict !== 'ok') throw new ConformanceError(answer.reason ?? 'undecided');
-  return answer;
+  const traces = await fileTraces(files, [path], given);
+  const settings = replaySettings({ mode: 'trace', seed });
+  const run = await replayHere({ facts: traces.facts, traces }, o, { settings, keepsOpen: true });
+  assertPassed(run);
+  return run;
 }

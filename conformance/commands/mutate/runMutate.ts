@@ -24,7 +24,12 @@ export async function runMutate(
   { signal, cwd: from, environment, progress: sink }: Around,
 ): Promise<Outcome> {
   const { config, jar, max, only = [], seed, cache } = flags;
-  const bound = await bindingFiles({ path, from, ...(config !== undefined && { cfg: config }) });
+  const bound = await bindingFiles({
+    path,
+    from,
+    timeout: flags.timeout,
+    ...(config !== undefined && { cfg: config }),
+  });
   let progress: Progress | undefined;
   // Neither named means both.
   const both = flags.spec === flags.code;

@@ -12,7 +12,7 @@ import {
 import { boundModel } from '../../model/bindingFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { errorOf } from '../../replay/failure.ts';
-import { closeBinding } from '../../replay/running/closing.ts';
+import { closeBinding } from '../../replay/running/instance.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import type { Call, CodeStep, PathNode } from '../model/codeSide.ts';
 import { Comparison } from './comparison.ts';

@@ -1,4 +1,4 @@
-// Compares views of the code with the explorer's states, using replay's rows of interned values.
+// Runs code along the explorer's paths, and compares its views with the model's states.
 
 import { checkBinding, checkView, type CodeView, type Constants } from '../../binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
@@ -10,15 +10,18 @@ import { nearest } from '../../value/rowDifference.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
 import type { StateText } from '../api.ts';
-import type { Call, CodeResult, ModelSignature, PathNode } from '../model/codeSide.ts';
+import type {
+  Call,
+  CodeResult,
+  CodeSide,
+  CodeStep,
+  ModelSignature,
+  PathNode,
+} from '../model/codeSide.ts';
 
 export const leftEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
 
 const unboundNote = 'the binding does not run';
-
-/** Why the code is not compared after a step that it did not follow. */
-export const resultAfter = (before: CodeResult): CodeResult =>
-  before.note?.startsWith(unboundNote) ? before : leftEarlier;
 
 /** The steps up to `node` that come after the last known one, in order. */
 export function stepsAfter(isKnown: (node: PathNode) => boolean, node: PathNode): PathNode[] {
@@ -109,15 +112,89 @@ export class Comparison {
     return this.#labels.get(key);
   }
 
-  unbound({ action = 'this step' }: PathNode): CodeResult {
-    return { note: `${unboundNote} ${action}` };
-  }
-
-  notEnabled(label: EdgeLabel): string {
-    return `${callText(this, label)} is not enabled in the code`;
-  }
-
   #parse(text: string): TlaValue {
     return this.values.value(this.values.parse(text));
+  }
+}
+
+/** A state of the code, and the action that led to it. */
+export interface Position {
+  readonly row: Int32Array;
+  readonly action?: string;
+}
+
+export interface Reached<P> {
+  readonly result: CodeResult;
+  /** Present while the code agrees with the path. */
+  readonly position?: P;
+}
+
+/** The code's state is carried along a path, and the first result that matches continues it. */
+export abstract class PathFollower<P extends Position> implements CodeSide {
+  readonly running: CodeSide['running'];
+  readonly #reached = new WeakMap<PathNode, Reached<P>>();
+
+  constructor(protected readonly comparison: Comparison) {}
+
+  abstract steps(node: PathNode, calls: readonly Call[]): Promise<readonly CodeStep[]>;
+  protected abstract start(node: PathNode): Reached<P> | Promise<Reached<P>>;
+  /** The results of the calls that may be the step to `node`. */
+  protected abstract moves(
+    from: P,
+    label: EdgeLabel,
+    node: PathNode,
+  ): Iterable<P> | AsyncIterable<P>;
+  protected abstract summaryOf(error: unknown): string;
+
+  /** For a step whose action the binding does not implement. */
+  protected skip({ action = 'this step' }: PathNode): Reached<P> {
+    return { result: { note: `${unboundNote} ${action}` } };
+  }
+
+  async at(node: PathNode): Promise<CodeResult> {
+    return (await this.reach(node)).result;
+  }
+
+  protected async reach(node: PathNode): Promise<Reached<P>> {
+    for (const step of stepsAfter((at) => this.#reached.has(at), node)) {
+      try {
+        this.#reached.set(step, await (step.parent ? this.#step(step) : this.start(step)));
+      } catch (error) {
+        this.#reached.set(step, { result: { error: this.summaryOf(error) } });
+      }
+    }
+    return this.#reached.get(node)!;
+  }
+
+  async #step(node: PathNode): Promise<Reached<P>> {
+    const { comparison, running } = this;
+    const before = this.#reached.get(node.parent!)!;
+    if (before.position === undefined)
+      return before.result.note?.startsWith(unboundNote) ? before : { result: leftEarlier };
+    if (comparison.isStuttering(node)) return before;
+    const label = comparison.label(node);
+    if (label === undefined) return this.skip(node);
+    const wanted = comparison.modelRow(node);
+    const others: P[] = [];
+    for await (const move of this.moves(before.position, label, node)) {
+      if (move.action === label.action && comparison.equal(move.row, wanted))
+        return { result: { state: comparison.text(move.row) }, position: move };
+      others.push(move);
+    }
+    const nearest = comparison.nearest(wanted, others);
+    // Running code cannot take back a step that it has made instead.
+    if (!(nearest && running) && comparison.isControlOnly(node)) return before;
+    const call = callText(comparison, label);
+    if (nearest === undefined) {
+      const error = `${call} is not enabled in the code`;
+      return { result: { ...before.result, error, instead: false } };
+    }
+    const { row, action = '' } = nearest;
+    const error = action !== label.action && {
+      error: `the outcome of ${call} in the code is ${action}`,
+    };
+    return {
+      result: { state: comparison.text(row), ...error, ...(running && { instead: action }) },
+    };
   }
 }

@@ -1,25 +1,19 @@
-// A running binding beside the model, under replay's time limits and runtime.
+// A running binding beside the model, under replay's time limits and runtime. An instance cannot be
+// copied or undone, so going back restarts it and repeats the calls.
 
+import { setImmediate } from 'node:timers/promises';
+import type { ModelState } from '../../binding/binding.ts';
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
-import { callText } from '../../replay/coverage.ts';
 import { Thrown } from '../../replay/actionInvoker.ts';
-import { AnswerLimit, NoAnswer } from '../../replay/running/answerLimit.ts';
-import { Calls } from '../../replay/running/calls.ts';
-import { closing } from '../../replay/running/closing.ts';
-import { rejectionOf } from '../../replay/running/rejected.ts';
+import { argumentTexts } from '../../replay/coverage.ts';
+import { NoAnswer } from '../../replay/running/answerLimit.ts';
+import { choiceKey, closing, Instances } from '../../replay/running/instance.ts';
+import type { Call as BoundCall, Instance } from '../../replay/running/instance.ts';
+import { rejectionOf } from '../../replay/running/session.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
-import type {
-  Call,
-  CodeResult,
-  CodeSide,
-  CodeStep,
-  OfferedCall,
-  RunningTraits,
-  PathNode,
-} from '../model/codeSide.ts';
-import { type Comparison, resultAfter, stepsAfter } from './comparison.ts';
-import { LiveCode, type Move, type Position } from './liveCode.ts';
+import type { Call, CodeStep, OfferedCall, RunningTraits, PathNode } from '../model/codeSide.ts';
+import { type Comparison, PathFollower, type Position, type Reached } from './comparison.ts';
 
 export interface Offer {
   readonly label: EdgeLabel;
@@ -34,11 +28,18 @@ export interface Picker {
   offers(offer: Offer, node: PathNode): readonly Offer[];
 }
 
-interface Reached {
-  readonly result: CodeResult;
-  /** Present while the code agrees with the path. */
-  readonly position?: Position;
+/** A state of the code, and how to reach it. */
+type Place = (Position & { readonly initial: ModelState }) | Move;
+
+interface Move extends Required<Position> {
+  readonly from: Place;
+  readonly call: BoundCall<unknown>;
+  /** The key of the choice. */
+  readonly choice: string;
 }
+
+/** Nondeterministic code may need several attempts to take the same path again. */
+const restartsMax = 10;
 
 interface RunningCodeOptions {
   readonly seed?: number;
@@ -47,51 +48,55 @@ interface RunningCodeOptions {
   readonly onOffer?: (call: Call) => void;
 }
 
-export class RunningCode implements CodeSide {
-  readonly running: RunningTraits;
-  readonly #live: LiveCode;
-  readonly #calls: Calls<unknown>;
-  readonly #reached = new WeakMap<PathNode, Reached>();
+export class RunningCode extends PathFollower<Place> {
+  override readonly running: RunningTraits;
+  readonly #instances: Instances<unknown>;
+  #instance: Instance<unknown> | undefined;
+  /** Undefined after a call has failed. */
+  #place: Place | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly binding: AnyRunningBinding,
-    private readonly comparison: Comparison,
+    comparison: Comparison,
     private readonly options: RunningCodeOptions,
   ) {
+    super(comparison);
     const { constants, signature } = comparison;
-    const limit = new AnswerLimit(binding.stepMs);
     const { parameterNames } = options.picker ?? signature;
     const { hidden = [], refines = false } = binding;
     this.running = { hidden, refines, parameterNames };
-    this.#live = new LiveCode({ binding, constants, limit, seed: options.seed }, comparison);
-    this.#calls = new Calls({ binding, constants, parameterNames });
-  }
-
-  async at(node: PathNode): Promise<CodeResult> {
-    return (await this.#reach(node)).result;
+    this.#instances = new Instances(binding, {
+      constants,
+      parameterNames,
+      seed: options.seed ?? 1,
+    });
   }
 
   async steps(node: PathNode, calls: readonly OfferedCall[]): Promise<CodeStep[]> {
-    const { position } = await this.#reach(node);
+    const { position } = await this.reach(node);
     if (position === undefined) return [];
     const steps: CodeStep[] = [];
     for (const label of this.#offered(node, calls)) {
       const call = this.#named(label);
       this.options.onOffer?.(call);
       try {
-        for await (const { action, row } of this.#live.moves(position, this.#calls.of(label)))
+        for await (const { action, row } of this.#moves(position, this.#instances.call(label)))
           steps.push({ ...call, action, state: this.comparison.text(row) });
       } catch (error) {
         // Each further offer might take as long to time out.
         const state = this.comparison.text(position.row);
-        return [...steps, { ...call, state, error: summaryOf(error) }];
+        return [...steps, { ...call, state, error: this.summaryOf(error) }];
       }
     }
     return steps;
   }
 
+  /** Also ends a path that is under way. */
   close(): Promise<void> {
-    return closing(this.binding, () => this.#live.close());
+    this.#isClosed = true;
+    this.#instances.limit.end();
+    return closing(this.binding, () => this.#stop());
   }
 
   /**
@@ -112,7 +117,8 @@ export class RunningCode implements CodeSide {
     const enabled = new Set(
       offers.flatMap(({ label, isEnabled }) => (isEnabled ? keyOf(label) : [])),
     );
-    const hasChoices = (label: EdgeLabel): boolean => this.#calls.of(label).choices !== undefined;
+    const hasChoices = (label: EdgeLabel): boolean =>
+      this.#instances.call(label).choices !== undefined;
     return offers
       .filter(({ label, isEnabled }) =>
         isEnabled ? hasChoices(label) : !enabled.has(keyOf(label)),
@@ -120,64 +126,111 @@ export class RunningCode implements CodeSide {
       .map(({ label }) => label);
   }
 
-  #named({ action, args }: EdgeLabel): Call {
-    const { values } = this.comparison;
-    const texts = args.map((arg) => values.format(values.intern(arg)));
+  #named(label: EdgeLabel): Call {
+    const { action } = label;
+    const texts = argumentTexts(this.comparison, label);
     return {
       action,
       args: this.running.parameterNames[action]!.map((name, i) => ({ name, value: texts[i]! })),
     };
   }
 
-  async #reach(node: PathNode): Promise<Reached> {
-    for (const step of stepsAfter((at) => this.#reached.has(at), node)) {
-      try {
-        this.#reached.set(step, await (step.parent ? this.#step(step) : this.#start(step)));
-      } catch (error) {
-        this.#reached.set(step, { result: { error: summaryOf(error) } });
-      }
-    }
-    return this.#reached.get(node)!;
-  }
-
-  async #start(node: PathNode): Promise<Reached> {
+  protected async start(node: PathNode): Promise<Reached<Place>> {
     const { comparison } = this;
-    const position = await this.#live.start(comparison.parsed(node.state));
+    const position = await this.#restart(comparison.parsed(node.state));
     const agrees = comparison.equal(position.row, comparison.modelRow(node));
     const state = comparison.text(position.row);
     return agrees ? { result: { state }, position } : { result: { state, instead: 'Init' } };
   }
 
-  async #step(node: PathNode): Promise<Reached> {
-    const { comparison } = this;
-    const before = this.#reached.get(node.parent!)!;
-    if (before.position === undefined) return { result: resultAfter(before.result) };
-    if (comparison.isStuttering(node)) return before;
-    const label = comparison.label(node);
-    if (label === undefined) return { result: comparison.unbound(node) };
-    const wanted = comparison.modelRow(node);
-    const others: Move[] = [];
-    for (const each of this.options.picker?.labels(label, node) ?? [label]) {
-      for await (const move of this.#live.moves(before.position, this.#calls.of(each))) {
-        if (move.action === label.action && comparison.equal(move.row, wanted))
-          return { result: { state: comparison.text(move.row) }, position: move };
-        others.push(move);
-      }
-    }
-    const nearest = comparison.nearest(wanted, others);
-    if (nearest === undefined) {
-      if (comparison.isControlOnly(node)) return before;
-      return { result: { ...before.result, error: comparison.notEnabled(label), instead: false } };
-    }
-    const state = comparison.text(nearest.row);
-    if (nearest.action === label.action) return { result: { state, instead: label.action } };
-    const error = `the outcome of ${callText(comparison, label)} in the code is ${nearest.action}`;
-    return { result: { state, error, instead: nearest.action } };
+  protected async *moves(from: Place, label: EdgeLabel, node: PathNode): AsyncGenerator<Move> {
+    for (const each of this.options.picker?.labels(label, node) ?? [label])
+      yield* this.#moves(from, this.#instances.call(each));
   }
-}
 
-function summaryOf(thrown: unknown): string {
-  if (!(thrown instanceof Thrown || thrown instanceof NoAnswer)) return (thrown as Error).message;
-  const { summary, error } = rejectionOf(thrown);
-  return error && !summary.includes(error.message) ? `${summary}\n${error.message}` : summary;
+  protected summaryOf(thrown: unknown): string {
+    if (!(thrown instanceof Thrown || thrown instanceof NoAnswer)) return (thrown as Error).message;
+    const { summary, error } = rejectionOf(thrown);
+    return error && !summary.includes(error.message) ? `${summary}\n${error.message}` : summary;
+  }
+
+  async #restart(initial: ModelState): Promise<Place> {
+    await this.#stop();
+    this.#requireOpen();
+    this.#instance = await this.#instances.start(initial);
+    const view = await this.#instance.observe();
+    this.comparison.checkView(view);
+    return (this.#place = { initial, row: this.comparison.codeRow(view) });
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new Error('the code was stopped');
+  }
+
+  async #stop(): Promise<void> {
+    const [instance, hasFailed] = [this.#instance, this.#place === undefined];
+    this.#instance = this.#place = undefined;
+    try {
+      await instance?.stop();
+    } catch (error) {
+      // The failure has been reported at its own step, and must not affect the next path.
+      if (!hasFailed) throw error;
+    }
+  }
+
+  /** The result of each choice that the code accepts. The instance stays at the last one read. */
+  async *#moves(from: Place, call: BoundCall<unknown>): AsyncGenerator<Move> {
+    await this.#goTo(from);
+    for (const choice of (await this.#choices(call)).keys()) {
+      await this.#goTo(from);
+      const move = await this.#perform(from, call, choice);
+      if (move !== undefined) yield move;
+    }
+  }
+
+  async #goTo(target: Place): Promise<void> {
+    for (let restarts = 0; this.#place !== target; restarts += 1) {
+      if (restarts === restartsMax)
+        throw new Error('the code reached another state when the same steps were repeated');
+      await this.#repeat(target);
+    }
+  }
+
+  async #repeat(target: Place): Promise<void> {
+    const moves: Move[] = [];
+    let first = target;
+    for (; 'from' in first; first = first.from) moves.push(first);
+    if (!this.comparison.equal((await this.#restart(first.initial)).row, first.row)) return;
+    for (const { from, call, choice, row } of moves.reverse()) {
+      const move = await this.#perform(from, call, choice);
+      if (move === undefined || !this.comparison.equal(move.row, row)) return;
+    }
+    this.#place = target;
+  }
+
+  /** Undefined if the code refuses. */
+  async #perform(from: Place, call: BoundCall<unknown>, choice: string): Promise<Move | undefined> {
+    const instance = this.#instance!;
+    // Lets timers and signals through on a long path.
+    await setImmediate();
+    this.#requireOpen();
+    const choices = await this.#choices(call);
+    if (!choices.has(choice)) return undefined;
+    this.#place = undefined;
+    const answer = await instance.perform(call, choices.get(choice));
+    const row = this.comparison.codeRow(await instance.observe());
+    if (answer !== false) {
+      const action = answer === true ? call.label.action : answer;
+      return (this.#place = { row, from, call, choice, action });
+    }
+    if (!this.comparison.equal(row, from.row))
+      throw new Error(`the code refused ${call.label.action}, but its state changed`);
+    this.#place = from;
+    return undefined;
+  }
+
+  async #choices(call: BoundCall<unknown>): Promise<Map<string, unknown>> {
+    const choices = await this.#instance!.choices(call);
+    return new Map(choices.map((each, i) => [choiceKey(this.comparison.values, each, i), each]));
+  }
 }

@@ -15,9 +15,7 @@ import { decodeGraph } from '../../graph/saved/savedGraph.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
 import { answering } from '../../model/workerJob.ts';
 import type { FailureReport } from '../../replay/failure.ts';
-import { historiesOf } from '../../replay/histories.ts';
-import { replayOptions } from '../../replay/replayModel.ts';
-import { closing } from '../../replay/running/closing.ts';
+import { closing } from '../../replay/running/instance.ts';
 import type { CodeClosure } from '../../sources/codeClosure.ts';
 import { withStagedCode } from '../../sources/stageCode.ts';
 import type { MutatedFile } from '../edit.ts';
@@ -120,19 +118,22 @@ async function check(job: CodeJob, binding: Binding): Promise<CodeResult | undef
   const { target, histories } = job;
   const { facts, pairsMax } = target;
   const graph = graphOf(target);
-  if (histories !== undefined) {
-    const tools = { signal, detail: () => {}, warn: () => {} };
-    const options = { seed: histories.seed, tools, stopAtFirst: true };
-    const { problems } = await historiesOf(histories.model, { graph, facts, binding }, options);
-    return problems[0] === undefined ? undefined : killed('history', firstLine(problems[0]));
-  }
-  const options = { ...replayOptions({ graph, facts }), ...(pairsMax && { pairsMax }) };
+  const { timeoutMs, subjects, settings } = target;
+  const code = {
+    binding,
+    signal,
+    timeoutMs,
+    subjects,
+    isSupervised: true,
+    ...(settings && { settings }),
+  };
+  const more = { pairsMax, ...(histories && { histories: histories.model, seed: histories.seed }) };
   const { failure, first, unfinished } = await closing(binding, () =>
-    firstFailure(graph, { ...target, binding, signal, replay: () => options }),
+    firstFailure({ graph, facts }, code, more),
   );
   if (failure === undefined)
     return unfinished === undefined ? undefined : killed('limit', unfinished);
-  const kill = killed('replay', firstLine(failure));
+  const kill = killed(histories ? 'history' : 'replay', firstLine(failure));
   if (first === undefined) return kill;
   // The rest of a failure may hold values of the code, which cannot leave the thread.
   const { kind, action, args, state, after } = first;

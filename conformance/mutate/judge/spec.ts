@@ -29,6 +29,7 @@ import type { MutatedFile } from '../edit.ts';
 import { firstFailure, type OnCode } from '../firstFailure.ts';
 import { firstLine, killed, survived } from './verdict.ts';
 import type { GeneratedVerdict, SeededVerdict } from './verdict.ts';
+import type { ModelFacts } from '../../check/modelGraph.ts';
 
 /** One mutant among those that SANY reads together. */
 export interface EngineMutant {
@@ -187,6 +188,7 @@ export interface SpecBaseline {
   readonly model: PreparedModel;
   readonly cfg: Cfg;
   readonly graph: StateGraph;
+  readonly facts: ModelFacts;
   readonly code: OnCode;
   readonly engineAgrees: () => Promise<boolean>;
 }
@@ -217,7 +219,7 @@ export async function judgeGeneratedSpec(
 
 async function judgeByGraph(
   { file, mutated, probed }: MutatedFile,
-  { tlc: given, model, graph: original, code }: SpecBaseline,
+  { tlc: given, model, graph: original, facts, code }: SpecBaseline,
 ): Promise<GeneratedVerdict> {
   const options = {
     ...given,
@@ -234,7 +236,7 @@ async function judgeByGraph(
       ? survived('outside', 'no state of this model evaluates it')
       : survived('equivalent', 'the graph is the same, state by state and step by step');
   }
-  const { failure } = await firstFailure(graph, { ...code, mayStandStill: true });
+  const { failure } = await firstFailure({ graph, facts }, code, { mayStandStill: true });
   if (failure !== undefined) return killed('replay', firstLine(failure));
   const change = `${original.nodeCount} states and ${original.edgeCount} edges become ${graph.nodeCount} and ${graph.edgeCount}`;
   return survived('hole', `${change}; no property and no replay sees it`);

@@ -3,9 +3,10 @@ import type { ActionArguments, Constants, ModelState } from '../../binding/bindi
 import type { RunningAction, RunningBinding } from '../../binding/runningBinding.ts';
 import type { Picks } from '../../engine/picks.ts';
 import type { Failure } from '../failure.ts';
-import { failureText } from '../failureText.ts';
-import type { Call } from '../running/calls.ts';
-import { remote, type Remote, type Replayable } from '../running/remote.ts';
+import { withText } from '../failureText.ts';
+import type { Call } from '../running/instance.ts';
+import type { ReplayTarget } from '../replay.ts';
+import { adapterKey } from './adapterDriver.ts';
 import { AdapterError } from './adapterError.ts';
 import type { AdapterPool } from './adapterPool.ts';
 import { type ExecStep, ExecSubject } from './execSubject.ts';
@@ -27,14 +28,14 @@ export interface AdapterOptions {
 const unlimitedMs = 2 ** 31 - 1;
 const nameMax = 60;
 
-export class Adapter implements Remote<ExecSubject> {
+export class Adapter {
   readonly command: string;
   readonly binding: RunningBinding<ExecSubject>;
   /** By action: the outcomes of its call, of which the first is sent. */
   private readonly outcomes = new Map<string, readonly string[]>();
   /** Replay uses one object of arguments for each label. */
   private readonly steps = new WeakMap<ActionArguments, ExecStep>();
-  private prepared: Omit<Prepared, 'replayable'> | undefined;
+  private prepared: Omit<Prepared, 'target'> | undefined;
 
   constructor(private readonly o: AdapterOptions) {
     const { command, spec, greeting } = o;
@@ -62,18 +63,19 @@ export class Adapter implements Remote<ExecSubject> {
       stop: (subject) => subject.stop(),
       close: () => this.restart(),
     };
-    this.binding = Object.assign(binding, { [remote]: this, overlap: false });
+    this.binding = Object.assign(binding, { [adapterKey]: this, overlap: false });
   }
 
   get isBroken(): boolean {
     return this.o.pool.isBroken;
   }
 
-  async prepare(given: Replayable, signal: AbortSignal): Promise<Replayable> {
+  /** Returns the target with the arguments that the adapter needs. */
+  async prepare(given: ReplayTarget, signal: AbortSignal): Promise<ReplayTarget> {
     const { picks } = this.o;
     const prepared = await prepare(given, { picks, hidden: this.binding.hidden ?? [], signal });
     this.prepared = prepared;
-    return prepared.replayable;
+    return prepared.target;
   }
 
   get picks(): Picks | undefined {
@@ -85,29 +87,27 @@ export class Adapter implements Remote<ExecSubject> {
     this.prepared = { replies };
   }
 
+  /** The labels whose arguments exist at a node; undefined if all do. */
   offerable(node: number): Int32Array | undefined {
     return this.prepared?.offerable?.[node];
   }
 
-  announce(
-    subject: ExecSubject,
-    offers: readonly Call<ExecSubject>[],
-    step?: Call<ExecSubject>,
-  ): void {
-    const add = ({ label, args }: Call<ExecSubject>, isBrief: boolean): void =>
+  /** Queues the disabled calls that will be offered next, and then the step, if there is one. */
+  announce<S>(subject: ExecSubject, offers: readonly Call<S>[], step?: Call<S>): void {
+    const add = ({ label, args }: Call<S>, isBrief: boolean): void =>
       subject.announce(this.stepOf(this.outcomes.get(label.action)!, args), isBrief);
     offers.forEach((call, i) => add(call, i < offers.length - 1));
     if (step !== undefined) add(step, false);
   }
 
+  /** Ends all processes, so the next path gets a new one. Returns a failure at their exit. */
   async restart(): Promise<Failure | undefined> {
     try {
       await this.o.pool.close();
       return undefined;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
-      const report = { ...error.report, differences: [] };
-      return { ...report, text: failureText(report) };
+      return withText({ ...error.report, differences: [] });
     }
   }
 

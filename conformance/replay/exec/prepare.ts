@@ -6,14 +6,14 @@ import { UsageError } from '../../sources/usageError.ts';
 import { withPicked } from '../../spec/parameterNames.ts';
 import type { ValueTable } from '../../value/table.ts';
 import { modelValuesIn } from '../modelTraces.ts';
-import type { Replayable } from '../running/remote.ts';
-import { packTraces, unpackTraces } from '../shards/packedTraces.ts';
+import type { ReplayTarget } from '../replay.ts';
+import { packTraces, unpackProbe, unpackTraces } from '../shards/packedTraces.ts';
 import { choosesAdvice, PickedLabels } from './pickedLabels.ts';
 import { Replies } from './replies.ts';
 import { StateShape } from './stateShape.ts';
 
 export interface Prepared {
-  readonly replayable: Replayable;
+  readonly target: ReplayTarget;
   readonly replies: Replies;
   readonly offerable?: readonly Int32Array[];
 }
@@ -32,11 +32,11 @@ interface States {
   readonly rows: readonly Int32Array[];
 }
 
-export async function prepare(given: Replayable, o: Options): Promise<Prepared> {
+export async function prepare(given: ReplayTarget, o: Options): Promise<Prepared> {
   const parameterNames = withPicked(given.facts.parameterNames, o.picks?.names);
   const named = { ...given, facts: { ...given.facts, parameterNames } };
   try {
-    return given.model === undefined ? prepareTraces(named, o) : await prepareGraph(named, o);
+    return given.graph === undefined ? prepareTraces(named, o) : await prepareGraph(named, o);
   } catch (error) {
     throw explained(error);
   }
@@ -49,25 +49,25 @@ export function explained(error: unknown): unknown {
   return new UsageError('exec-picks', message, choosesAdvice, error);
 }
 
-async function prepareGraph(given: Replayable, o: Options): Promise<Prepared> {
+async function prepareGraph(given: ReplayTarget, o: Options): Promise<Prepared> {
   const { facts } = given;
-  const model = given.model!;
-  const replies = repliesFor(given, { ...model.graph, rows: [model.graph.states] }, o);
-  if (o.picks === undefined) return { replayable: given, replies };
-  const labels = new PickedLabels(o.picks, model.graph.values, model.graph.variables);
-  const { graph, offerable } = await labels.graph(model.graph, facts.boundedLeaves, o.signal);
-  return { replayable: { ...given, model: { ...model, graph, facts } }, replies, offerable };
+  const model = given.graph!;
+  const replies = repliesFor(given, { ...model, rows: [model.states] }, o);
+  if (o.picks === undefined) return { target: given, replies };
+  const labels = new PickedLabels(o.picks, model.values, model.variables);
+  const { graph, offerable } = await labels.graph(model, facts.boundedLeaves, o.signal);
+  return { target: { ...given, graph }, replies, offerable };
 }
 
-function prepareTraces(given: Replayable, o: Options): Prepared {
+function prepareTraces(given: ReplayTarget, o: Options): Prepared {
   const { facts } = given;
   const { traces, values, variables, labels } = unpackTraces(given.traces!.traces);
-  const allowed = (given.traces!.probes ?? [])
-    .flatMap((probe) => probe?.allowed ?? [])
-    .map((state) => Int32Array.from(variables, (name) => values.parse(state[name] ?? '""')));
+  const allowed = (given.traces!.probes ?? []).flatMap((probe) =>
+    probe ? unpackProbe({ variables, values }, probe).allowed : [],
+  );
   const rows = [...traces.map(({ states }) => states), ...allowed];
   const replies = repliesFor(given, { variables, values, labels, rows }, o);
-  if (o.picks === undefined) return { replayable: given, replies };
+  if (o.picks === undefined) return { target: given, replies };
   const picked = new PickedLabels(o.picks, values, variables);
   const arity = (action: string): number => facts.parameterNames[action]?.length ?? 0;
   const packed = packTraces(
@@ -75,10 +75,10 @@ function prepareTraces(given: Replayable, o: Options): Prepared {
     traces.map((trace) => picked.trace(trace, labels, arity)),
     { variables, labels: labels.filter((label) => !picked.isPicking(label)) },
   );
-  return { replayable: { ...given, traces: { ...given.traces!, facts, traces: packed } }, replies };
+  return { target: { ...given, traces: { ...given.traces!, traces: packed } }, replies };
 }
 
-function repliesFor({ facts }: Replayable, states: States, { hidden }: Options): Replies {
+function repliesFor({ facts }: ReplayTarget, states: States, { hidden }: Options): Replies {
   const { variables, values, labels, rows } = states;
   const shape = new StateShape(new Set(modelValuesIn({ facts, values, labels })));
   for (const [column, name] of variables.entries()) {

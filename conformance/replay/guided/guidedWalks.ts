@@ -1,28 +1,27 @@
 /** One run of guided walks, from a model and a binding to an answer: walk, then shrink a failure or run the negative controls. */
-import { performance } from 'node:perf_hooks';
-import { type AnyBinding, type AnyRunningBinding, isRunning } from '../../binding/loadBinding.ts';
+import { isRunning } from '../../binding/loadBinding.ts';
+import { model as modelValue } from '../../engine/value/value.ts';
 import { LimitReached, NoValue, Refused } from '../../engine/refused.ts';
-import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { ReplayOptions } from '../pure/subject.ts';
 import { Random } from '../../runtime/random.ts';
-import { constantsOf } from '../replayModel.ts';
-import { emptyFailure } from '../running/replayRunning.ts';
+import { type CodeBinding, modelOptions } from '../driver.ts';
+import { emptyFailure } from '../failureText.ts';
 import type { ShardResult, ShardFailure } from '../shards/shard.ts';
-import { negativeControls } from './controls.ts';
+import type { NegativeControl } from '../negativeControls.ts';
+import { type Strategy, uniformStrategy } from './strategy.ts';
 import type { GuidedModel } from './guidedModel.ts';
 import { NoveltyStrategy } from './novelty.ts';
 import { PureWalker } from './pureWalker.ts';
 import { RunningWalker } from './runningWalker.ts';
 import { shrinkMismatch, shrinkViolation } from './shrinkWalk.ts';
-import { loadSteppedModel, type SteppedModel, type Visit } from './steppedModel.ts';
+import { fingerprintOf, loadSteppedModel } from './steppedModel.ts';
+import type { SteppedModel, StepSource, Visit } from './steppedModel.ts';
 import type { WalkLimits } from './walkLimits.ts';
 import { type Finding, type Walker, WalkRun } from './walkRun.ts';
 
-type CodeBinding = AnyBinding | AnyRunningBinding;
-
-export interface GuidedOptions extends WalkLimits {
+interface GuidedOptions extends WalkLimits {
   readonly seed: number;
   /** Runs with the same seed and different streams take different walks. */
   readonly stream: number;
@@ -32,13 +31,11 @@ export interface GuidedOptions extends WalkLimits {
   readonly onProgress?: (steps: number) => void;
 }
 
-export type GuidedAnswer = ShardResult & { readonly guided: GuidedCoverage };
-
 export async function guidedWalks(
   given: GuidedModel,
   binding: CodeBinding,
   o: GuidedOptions,
-): Promise<GuidedAnswer> {
+): Promise<ShardResult> {
   try {
     return await walkModel(await loadSteppedModel(given), given, binding, o);
   } catch (error) {
@@ -73,22 +70,15 @@ export function startsOf(model: SteppedModel): Visit[] {
   throw new UsageError('model-fails', what, 'Correct the constants in the cfg.');
 }
 
-export function replayOptionsOf({ facts }: GuidedModel): ReplayOptions {
-  const { parameterNames, boundedLeaves } = facts;
-  return {
-    constants: constantsOf({ values: new ValueTable() }, facts),
-    parameterNames,
-    boundedLeaves,
-  };
-}
+export const replayOptionsOf = ({ facts }: GuidedModel): ReplayOptions =>
+  modelOptions({ values: new ValueTable() }, facts);
 
 async function walkModel(
   model: SteppedModel,
   given: GuidedModel,
   binding: CodeBinding,
   o: GuidedOptions,
-): Promise<GuidedAnswer> {
-  const begun = performance.now();
+): Promise<ShardResult> {
   const { offers, signal, onProgress } = o;
   const options = { ...replayOptionsOf(given), seed: o.seed };
   const starts = startsOf(model);
@@ -131,11 +121,61 @@ async function walkModel(
     ...(isStopped && { reason: 'the walks were stopped before their budget was spent' }),
     paths: run.walks,
     steps: run.steps,
-    diverged: 0,
     failures,
-    failureCount: failures.length,
     knownBad: isStopped ? [] : knownBad,
-    seconds: (performance.now() - begun) / 1000,
     guided: { ...run.coverage.report(binding.ignored), endedBy },
   };
+}
+
+/** Nondeterministic code may need several attempts to take the step again. */
+const attemptsMax = 200;
+
+/** Repeats walks on a model in which a step that the code took is corrupted or missing. */
+async function negativeControls(
+  { setting, witness }: WalkRun,
+  binding: CodeBinding,
+  o: { readonly offers: boolean; readonly walkerFor: (run: WalkRun) => Walker },
+): Promise<NegativeControl[]> {
+  if (witness === undefined) return [];
+  const { model, random } = setting;
+  const { action } = model.labels[witness.label]!;
+  const rejects = async (
+    what: string,
+    change: (step: Visit) => Visit[],
+  ): Promise<NegativeControl> => {
+    const source: StepSource = (from) => {
+      const successors = model.successors(from);
+      const steps = successors.steps.flatMap((step) =>
+        step.label === witness.label ? change(step) : [step],
+      );
+      return { ...successors, steps };
+    };
+    const strategy: Strategy = {
+      resume: () => undefined,
+      next: (at, successors, options) =>
+        options.find(({ label }) => label === witness.label) ??
+        uniformStrategy(random).next(at, successors, options),
+    };
+    const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
+    const { starts, signal } = setting;
+    const walker = o.walkerFor(
+      new WalkRun({ model, starts, random, signal, strategy, limits, source }),
+    );
+    let rejected = false;
+    for (let attempt = 0; attempt < attemptsMax && !rejected && !signal.aborted; attempt++)
+      rejected = 'failure' in ((await walker.walk(witness.parent)) ?? {});
+    return { check: 'replay', what: `guided walks of ${binding.name} ${what}`, rejected };
+  };
+  const visible = model.variables.findIndex((name) => binding.hidden?.includes(name) !== true);
+  const corrupted = (step: Visit): Visit[] => {
+    const state = step.state.with(visible, modelValue('bisimCorrupted'));
+    return [{ ...step, state, fingerprint: fingerprintOf(state), isInside: true }];
+  };
+  const cases = [await rejects(`with a corrupted result of ${action}`, corrupted)];
+  // A call with several outcomes is not asked for one of them while another is enabled.
+  const { actions } = binding;
+  const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
+  if (!isRunning(binding) || (o.offers && isOwnCall))
+    cases.push(await rejects(`without a step of ${action}`, () => []));
+  return cases;
 }

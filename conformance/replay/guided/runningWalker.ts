@@ -4,14 +4,10 @@
  * so a walk resumes an earlier one by repeating its steps.
  */
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { callText } from '../coverage.ts';
-import { RunEnded } from '../running/answerLimit.ts';
-import { edgesOf } from '../running/possible.ts';
-import { Rejected, rejectionOf, type Rejection } from '../running/rejected.ts';
-import { runningFailure } from '../running/runningFailure.ts';
-import { Session } from '../running/session.ts';
-import { stays } from '../running/stays.ts';
-import { type RunningOptions, RunningContext } from '../running/runningContext.ts';
+import { edgesOf } from '../compare.ts';
+import type { DriverOptions } from '../driver.ts';
+import { RunningDriver } from '../running/runningDriver.ts';
+import type { Session } from '../running/session.ts';
 import { GrowingGraph } from './growingGraph.ts';
 import { isSameState, pathOf, type Successors, type Visit } from './steppedModel.ts';
 import {
@@ -27,55 +23,26 @@ import {
 const possibleStatesMax = 1_000;
 
 export class RunningWalker implements Walker {
-  readonly #run: WalkRun;
-  readonly #binding: AnyRunningBinding;
-  readonly #options: RunningOptions;
-  #context: RunningContext<unknown>;
+  #driver: RunningDriver<unknown> | undefined;
 
-  constructor(run: WalkRun, binding: AnyRunningBinding, options: RunningOptions) {
-    this.#run = run;
-    this.#binding = binding;
-    this.#options = options;
-    this.#context = this.#newContext();
-  }
+  constructor(
+    private readonly run: WalkRun,
+    private readonly binding: AnyRunningBinding,
+    private readonly options: DriverOptions,
+  ) {}
 
   async walk(resume: Visit | undefined): Promise<Finding | undefined> {
-    if (this.#context.graph.values.size > valuesMax) this.#context = this.#newContext();
-    const context = this.#context;
-    const graph = context.graph as GrowingGraph;
-    const { random, starts, signal } = this.#run.setting;
+    const { model, random, starts } = this.run.setting;
+    if (this.#driver === undefined || this.#driver.graph.values.size > valuesMax)
+      this.#driver = new RunningDriver(new GrowingGraph(model, starts), this.binding, this.options);
+    const graph = this.#driver.graph as GrowingGraph;
     const [first = random.pick(starts), ...script] = resume === undefined ? [] : pathOf(resume);
-    const end = (): void => context.instances.limit.end();
-    let session: Session<unknown> | undefined;
     let violation: ModelViolation | undefined;
-    let rejection: Rejection | undefined;
     graph.reset();
-    signal.addEventListener('abort', end);
-    try {
-      session = await Session.start(context, starts.indexOf(first));
-      violation = await new Walk(this.#run, session, script).run();
-    } catch (error) {
-      if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.asked);
-    } finally {
-      const stopped = await stop(session);
-      rejection ??= stopped;
-      signal.removeEventListener('abort', end);
-    }
-    return rejection ? mismatchIn(graph, runningFailure(context, session, rejection)) : violation;
-  }
-
-  #newContext(): RunningContext<unknown> {
-    const { model, starts } = this.#run.setting;
-    return new RunningContext(new GrowingGraph(model, starts), this.#binding, this.#options);
-  }
-}
-
-async function stop(session: Session<unknown> | undefined): Promise<Rejection | undefined> {
-  try {
-    await session?.stop();
-    return undefined;
-  } catch (error) {
-    return error instanceof RunEnded ? undefined : rejectionOf(error);
+    const { failure } = await this.#driver.execute(starts.indexOf(first), async (session) => {
+      violation = await new Walk(this.run, session, script).run();
+    });
+    return failure ? mismatchIn(graph, failure) : violation;
   }
 }
 
@@ -91,16 +58,17 @@ class Walk {
   constructor(run: WalkRun, session: Session<unknown>, script: Visit[]) {
     this.#run = run;
     this.#session = session;
-    this.#graph = session.context.graph as GrowingGraph;
+    this.#graph = session.driver.graph as GrowingGraph;
     this.#script = script;
   }
 
   async run(): Promise<ModelViolation | undefined> {
     const [run, session] = [this.#run, this.#session];
-    await session.begin();
+    await session.checkInitial();
+    session.checkRequestedStart();
     let violation = this.#begin();
     while (violation === undefined && this.#isWithinBounds()) {
-      if (this.#script.length === 0 && session.context.offers) await session.offer(true);
+      if (this.#script.length === 0 && session.driver.offers) await session.checkDisabled();
       if (run.isOver || !(await this.#step())) break;
       run.steps += 1;
       violation = this.#arrive();
@@ -111,16 +79,7 @@ class Walk {
 
   #begin(): ModelViolation | undefined {
     const graph = this.#graph;
-    const { first, nodes } = this.#session;
-    // Graph replay asks for every initial state too.
-    if (!nodes.includes(first) && !this.#session.mayDecline) {
-      throw new Rejected({
-        kind: 'init',
-        summary: 'the model has an initial state in which the code does not start',
-        rows: [this.#session.row.slice()],
-        expected: first,
-      });
-    }
+    const { nodes } = this.#session;
     return this.#enter(
       nodes.map((start) => [graph.starts[start]!, (steps) => graph.begin(start, steps)]),
     );
@@ -160,12 +119,12 @@ class Walk {
 
   /** False where the walk ends. */
   async #step(): Promise<boolean> {
-    const { context } = this.#session;
+    const { driver } = this.#session;
     const refused = new Set<number>();
     for (;;) {
-      const edges = edgesOf(context, this.#session.nodes, undefined).filter((edge) => {
+      const edges = edgesOf(driver, this.#session.nodes).filter((edge) => {
         const label = this.#graph.edgeLabel[edge]!;
-        return context.call(label).action !== undefined && !refused.has(label);
+        return driver.call(label).action !== undefined && !refused.has(label);
       });
       const scripted = this.#script.shift();
       const edge = this.#like(scripted, edges) ?? this.#chosen(edges);
@@ -192,55 +151,18 @@ class Walk {
 
   /** Asks for the action of `edge`. False if the subject refuses it, and is allowed to. */
   async #take(edge: number, firstChoice: number | undefined): Promise<boolean> {
-    const [session, graph] = [this.#session, this.#graph];
-    const label = graph.edgeLabel[edge]!;
-    const call = session.context.call(label);
-    const choices = await session.choices(call);
-    const order = this.#run.setting.random.shuffled([...choices.keys()]);
-    order.sort((a, b) => Number(b === firstChoice) - Number(a === firstChoice));
-    for (const choiceIndex of order) {
-      const choice = choices[choiceIndex];
-      if (!(await session.perform(call, choice))) continue;
-      await session.look();
-      const done = session.done ?? call;
-      const doneLabel = done === call ? label : graph.labels.indexOf(done.label);
-      const edges = session.reached(doneLabel);
-      if (edges.length === 0) session.forbid(done.label, choice, true);
-      if (!session.isUnchanged()) this.#run.witness ??= graph.stepOf(edges[0]!);
+    const [run, session, graph] = [this.#run, this.#session, this.#graph];
+    const from = session.nodes[0]!;
+    const isFirst = (index: number): number => Number(index === firstChoice);
+    const step = await session.take(edge, (count) =>
+      run.setting.random.permutation(count).sort((a, b) => isFirst(b) - isFirst(a)),
+    );
+    if (typeof step === 'string') return false;
+    const { edges, choiceIndex } = step;
+    if (!session.driver.shows(session.row, from)) run.witness ??= graph.stepOf(edges[0]!);
+    if (choiceIndex !== undefined)
       for (const each of edges) graph.stepOf(each).taken = { choiceIndex };
-      this.#run.coverage.took(doneLabel);
-      session.moved(edges, done, choice);
-      return true;
-    }
-    if (await stays(session, edge)) {
-      this.#run.coverage.took(label);
-      return true;
-    }
-    if (!session.mayDecline) this.#refused(edge);
-    await session.declined(call.label);
-    return false;
-  }
-
-  /** Throws unless the refusal only shows that hidden variables have other values. */
-  #refused(edge: number): void {
-    const [session, graph] = [this.#session, this.#graph];
-    const { context } = session;
-    const label = graph.edgeLabel[edge]!;
-    const unable = session.nodes.filter((node) => edgesOf(context, [node], label).length === 0);
-    if (unable.length > 0) {
-      session.nodes = unable;
-      return;
-    }
-    const name = callText(graph, graph.labels[label]!);
-    // The report follows the path to the first node, which the edge must continue.
-    const [own = edge] = edgesOf(context, session.nodes.slice(0, 1), label);
-    throw new Rejected({
-      kind: 'missing',
-      summary: `the model can do ${name} here, but it is not enabled in the code`,
-      label: graph.labels[label]!,
-      edge: own,
-      expected: graph.edgeTarget[own]!,
-      refused: [name],
-    });
+    run.coverage.took(graph.edgeLabel[edges[0]!]!);
+    return true;
   }
 }

@@ -2,17 +2,15 @@
  * Shrinks what a walk found, by dropping steps and letting the model take the rest from wherever it
  * then is. Every result is a behaviour of the model, and did fail when it was run on its own.
  */
-import { performance } from 'node:perf_hooks';
 import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
 import { isRunning } from '../../binding/loadBinding.ts';
 import { hashOf } from '../../engine/value/value.ts';
-import { writeItf } from '../../graph/traces/itf.ts';
 import type { Failure, FailingCase } from '../failure.ts';
-import { failureText } from '../failureText.ts';
-import { failureFacts } from '../savedFailure.ts';
+import { withText } from '../failureText.ts';
 import type { ReplayOptions } from '../pure/subject.ts';
 import { RowReader } from '../rows.ts';
-import { caseRunner, traceOfCase } from '../shards/failingCase.ts';
+import { caseRunner, savedCase } from '../failingCase.ts';
+import { notReproduced, Shrinker } from '../shrink.ts';
 import type { ShardFailure } from '../shards/shard.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { GrowingGraph } from './growingGraph.ts';
@@ -32,9 +30,6 @@ type Path = readonly Visit[];
 /** Runs a path. If it fails like the original, returns the part of it that is needed for that. */
 type Fails = (path: Path) => Promise<Path | undefined> | Path | undefined;
 
-const runsMax = 2_000;
-const millisecondsMax = 10_000;
-
 const likeness = (a: Visit, b: Visit): number =>
   a.state.filter((value, i) => hashOf(value) === hashOf(b.state[i]!)).length;
 
@@ -52,24 +47,14 @@ function continued(model: SteppedModel, prefix: Path, steps: Path): Path {
   return path;
 }
 
-/** Delta debugging: drops runs of steps, from half of the path down to single ones. */
 async function shortest(o: ShrinkSetting, found: Path, fails: Fails): Promise<Path> {
-  const deadline = performance.now() + millisecondsMax;
-  let [best, runs, before] = [found, 0, Infinity];
-  while (best.length < before) {
-    before = best.length;
-    for (let size = best.length >> 1; size >= 1; size = size > 4 ? size >> 1 : size - 1) {
-      for (let from = 1; from < best.length;) {
-        if (++runs > runsMax || performance.now() > deadline || o.signal.aborted) return best;
-        const shorter = await fails(
-          continued(o.model, best.slice(0, from), best.slice(from + size)),
-        );
-        if (shorter !== undefined) best = shorter;
-        else from += size > 4 ? size : 1;
-      }
-    }
-  }
-  return best;
+  const shrinker = new Shrinker(found, { runsMax: 2_000, signal: o.signal }, fails);
+  await shrinker.dropSteps(
+    (path) => path.length - 1,
+    (path, from, count) =>
+      continued(o.model, path.slice(0, from + 1), path.slice(from + 1 + count)),
+  );
+  return shrinker.best;
 }
 
 interface PathGraph {
@@ -118,17 +103,6 @@ function graphOf(o: ShrinkSetting, path: Path, isWide: boolean): PathGraph {
   return { graph, failing: { start, edges } };
 }
 
-const notReproduced =
-  'the failure did not reproduce in isolation: it depends on timing, randomness or other instances';
-const reproducible: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
-
-/** A probe of pure code that throws does not name its action. */
-function withCall(failure: Failure, { action, args }: Failure): Failure {
-  if (failure.action !== undefined || action === undefined) return failure;
-  const named = { ...failure, action, args: args ?? [] };
-  return { ...named, text: failureText(named) };
-}
-
 export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise<ShardFailure> {
   const { failure: original, path, probe } = found;
   if (path === undefined || o.signal.aborted) return { failure: original };
@@ -139,33 +113,18 @@ export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise
     if (probe !== undefined && (!end.isInside || o.model.successors(end).isBound)) return undefined;
     const made = graphOf(o, candidate, isRunning(binding));
     const failing = { ...made.failing, ...(probe !== undefined && { probe }) };
-    const result = await caseRunner(made.graph, binding, options)(failing);
-    if (result?.kind !== original.kind) return undefined;
-    const { step = Infinity } = result;
+    const failure = await caseRunner({ graph: made.graph, binding, options })(failing);
+    if (failure?.kind !== original.kind || failure.action !== original.action) return undefined;
+    const { step = Infinity } = failure;
     if (probe !== undefined && step < candidate.length) return undefined;
-    const failure = probe === undefined ? result : withCall(result, original);
-    if (failure.action !== original.action) return undefined;
     if (step < failing.edges.length) return fails(candidate.slice(0, step + 1));
     last = { graph: made.graph, failing, failure };
     return candidate;
   };
   const confirmed = await fails(path);
-  if (confirmed === undefined) {
-    const text = reproducible.has(original.kind)
-      ? `${original.text}\n${notReproduced}`
-      : original.text;
-    return { failure: { ...original, text } };
-  }
+  if (confirmed === undefined) return { failure: notReproduced(original) };
   await shortest(o, confirmed, fails);
-  const { graph, failing, failure } = last!;
-  const facts = failureFacts({ graph, binding, failure, failing });
-  const { parameterNames } = options;
-  return {
-    failure,
-    trace: writeItf(traceOfCase(graph, failing), { parameterNames, facts }),
-    steps: failing.edges.length,
-    foundSteps: path.length - 1,
-  };
+  return savedCase({ graph: last!.graph, binding, options }, last!, path.length - 1);
 }
 
 /** The code plays no part here, so the report shows hidden variables too. */
@@ -199,7 +158,7 @@ export async function shrinkViolation(
       : `the model violates ${property}`;
   const report = { kind: 'model' as const, summary, differences: [], ...place };
   return {
-    failure: { ...report, text: failureText(report) },
+    failure: withText(report),
     steps: steps.length,
     foundSteps: visit.depth,
   };

@@ -1,4 +1,5 @@
 /** When guided walks end. */
+import { timerMsMax } from '../../runtime/watchdog.ts';
 
 /** The walks end at whichever of `steps` and `seconds` comes first. With neither, they take 10 seconds. */
 export interface GuidedBudget {
@@ -23,9 +24,6 @@ export function walkLimits({ steps, seconds, depth = depthDefault }: GuidedBudge
   const budgetMs = 1000 * (seconds ?? (steps === undefined ? secondsDefault : Infinity));
   return { steps: steps ?? Infinity, budgetMs, depth };
 }
-
-/** The longest delay that `setTimeout` accepts. */
-const timerMsMax = 2 ** 31 - 1;
 
 /** A time limit is there for code that hangs, so it starts counting once the time budget is spent. */
 export function timeoutBeyond(

@@ -1,7 +1,7 @@
 /** The orders in which the model can perform a group of overlapping calls. */
 import { edgeSource } from '../../graph/graph.ts';
-import { edgesOf, type Nodes } from '../running/possible.ts';
-import type { RunningContext } from '../running/runningContext.ts';
+import { edgesOf, type Nodes } from '../compare.ts';
+import type { RunningDriver } from '../running/runningDriver.ts';
 
 /** What one call of a group reported. */
 export interface Answer {
@@ -35,7 +35,7 @@ type Moves = (
   before: Order['steps'],
 ) => readonly (number | undefined)[];
 
-function search<S>(context: RunningContext<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
+function search<S>(driver: RunningDriver<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
   let orders: Order[] = nodes.map((end) => ({ steps: [], end }));
   const calls = Array.from({ length: size }, (_, call) => call);
   for (let length = 0; length < size; length += 1) {
@@ -45,7 +45,7 @@ function search<S>(context: RunningContext<S>, nodes: Nodes, size: number, moves
         .flatMap((call) =>
           moves(call, end, steps).map((edge): Order => {
             if (edge === undefined) return { steps: [...steps, { call }], end };
-            return { steps: [...steps, { call, edge }], end: context.graph.edgeTarget[edge]! };
+            return { steps: [...steps, { call, edge }], end: driver.graph.edgeTarget[edge]! };
           }),
         ),
     );
@@ -55,28 +55,28 @@ function search<S>(context: RunningContext<S>, nodes: Nodes, size: number, moves
 
 /** Every order of the labels, in which a call is refused exactly where it is disabled. */
 export function modelOrders<S>(
-  context: RunningContext<S>,
+  driver: RunningDriver<S>,
   nodes: Nodes,
   labels: readonly number[],
 ): Order[] {
-  return search(context, nodes, labels.length, (call, node) => {
-    const edges = edgesOf(context, [node], labels[call]);
+  return search(driver, nodes, labels.length, (call, node) => {
+    const edges = edgesOf(driver, [node], labels[call]);
     return edges.length === 0 ? [undefined] : edges;
   });
 }
 
 /** The orders that explain the results of the calls. */
 export function explainingOrders<S>(
-  context: RunningContext<S>,
+  driver: RunningDriver<S>,
   nodes: Nodes,
   answers: readonly Answer[],
 ): Order[] {
-  const actionOf = (call: number): string => context.graph.labels[answers[call]!.label]!.action;
+  const actionOf = (call: number): string => driver.graph.labels[answers[call]!.label]!.action;
   const anyTaken = answers.some(({ taken }) => taken);
-  return search(context, nodes, answers.length, (call, node, before) => {
+  return search(driver, nodes, answers.length, (call, node, before) => {
     const { label, taken, trust, after } = answers[call]!;
     if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
-    const edges = edgesOf(context, [node], label);
+    const edges = edgesOf(driver, [node], label);
     if (taken) {
       // Two calls of one action that both succeed are the classic race, so they get no such excuse.
       const wasPreempted = before.some(
@@ -87,21 +87,21 @@ export function explainingOrders<S>(
     }
     const mayRefuse =
       edges.length === 0 ||
-      context.binding.refines === true ||
+      driver.binding.refines === true ||
       // Labels do not say which choices are enabled.
-      context.call(label).choices !== undefined ||
+      driver.call(label).choices !== undefined ||
       trust === 'unconfirmed' ||
       (trust !== 'strict' && anyTaken);
-    const silent = edges.filter((edge) => isControlOnly(context, edge));
+    const silent = edges.filter((edge) => isControlOnly(driver, edge));
     return mayRefuse ? [undefined, ...silent] : silent;
   });
 }
 
 /** Whether some order passes through a state on the model's bound, whose steps are unknown. */
-export function leavesTheBound<S>(context: RunningContext<S>, orders: readonly Order[]): boolean {
-  const { edgeTarget } = context.graph;
+export function leavesTheBound<S>(driver: RunningDriver<S>, orders: readonly Order[]): boolean {
+  const { edgeTarget } = driver.graph;
   return orders.some(({ steps }) =>
-    steps.slice(0, -1).some(({ edge }) => edge !== undefined && context.isLeaf(edgeTarget[edge]!)),
+    steps.slice(0, -1).some(({ edge }) => edge !== undefined && driver.isLeaf(edgeTarget[edge]!)),
   );
 }
 
@@ -112,7 +112,7 @@ export function isContested(orders: readonly Order[], call: number): boolean {
   );
 }
 
-function isControlOnly<S>({ graph, reader, width }: RunningContext<S>, edge: number): boolean {
+function isControlOnly<S>({ graph, reader, width }: RunningDriver<S>, edge: number): boolean {
   const [from, to] = [edgeSource(graph, edge), graph.edgeTarget[edge]!];
   return reader.isControlOnly(graph.states, from * width, to * width);
 }

@@ -2,12 +2,10 @@
 import { edgeSource } from '../../graph/graph.ts';
 import { labelText } from '../coverage.ts';
 import type { Failure, FailureReport } from '../failure.ts';
-import { failureText } from '../failureText.ts';
+import { withText } from '../failureText.ts';
 import { NoAnswer } from '../running/answerLimit.ts';
-import type { Nodes } from '../running/possible.ts';
-import type { Rejection } from '../running/rejected.ts';
-import { runningFailure } from '../running/runningFailure.ts';
-import type { Session } from '../running/session.ts';
+import type { Nodes, Rejection } from '../compare.ts';
+import { Session } from '../running/session.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { modelOrders, type Order } from './orders.ts';
 import type { OverlapReport } from './overlapReport.ts';
@@ -34,13 +32,13 @@ const ordersMax = 6;
 /** The group itself failed. `failing` is omitted, since no sequential path reproduces it. */
 export function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
   const { session, node, nodes, path, calls } = group;
-  const { context } = session;
-  const { failing: _, enabled: __, ...place } = context.where.of(node, path);
+  const { driver } = session;
+  const { failing: _, enabled: __, ...place } = driver.where.of(node, path);
   const labels = calls.map(({ label }) => label);
-  const orders = modelOrders(context, nodes, labels);
+  const orders = modelOrders(driver, nodes, labels);
   const report: FailureReport = {
     ...('row' in problem ? mismatch(group, problem, orders) : thrown(group, problem.rejection)),
-    ...context.where.label(labels[0]!),
+    ...driver.where.label(labels[0]!),
     ...place,
     step: path.length + 1,
     overlap: {
@@ -48,7 +46,7 @@ export function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
       orders: [...new Set(orders.map((order) => orderText(group, order)))].slice(0, ordersMax),
     },
   };
-  return { ...report, text: failureText(report) };
+  return withText(report);
 }
 
 /** A later step failed. The path shows the group in an order that matched. */
@@ -58,23 +56,23 @@ export function followUpFailure<S>(
   rejection: Rejection,
 ): Failure {
   const { session, calls, path: before } = group;
-  const { context } = session;
+  const { driver } = session;
   const node = session.nodes[0]!;
   const after = session.pathTo(node);
-  const resumed = after[0] === undefined ? node : edgeSource(context.graph, after[0].edge);
+  const resumed = after[0] === undefined ? node : edgeSource(driver.graph, after[0].edge);
   const during = (orders.find(({ end }) => end === resumed) ?? orders[0]!).steps.flatMap(
     ({ call, edge }) => (edge === undefined ? [] : [{ edge, choice: calls[call]!.choice }]),
   );
   const path = [...before, ...during, ...after];
-  const { text: _, ...plain } = runningFailure(context, session, rejection);
+  const { text: _, ...plain } = Session.failure(driver, session, rejection);
   const { failing: __, ...report }: FailureReport = {
     ...plain,
-    ...context.where.of(node, path),
+    ...driver.where.of(node, path),
     summary: `after ${namesOf(group)} overlapped, ${plain.summary}`,
     step: path.length + 1,
     overlap: overlapOf(group, before.length + 1),
   };
-  return { ...report, text: failureText(report) };
+  return withText(report);
 }
 
 type Verdict = Pick<
@@ -87,14 +85,14 @@ function mismatch<S>(
   { row, explaining }: Extract<Problem, { row: Int32Array }>,
   all: readonly Order[],
 ): Verdict {
-  const { where } = group.session.context;
+  const { where } = group.session.driver;
   const ends = (explaining.length > 0 ? explaining : all).map(({ end }) => where.row(end));
   const what = explaining.length > 0 ? 'reaches this state' : 'gives these results';
   return {
     kind: 'forbidden',
     summary: `${namesOf(group)} overlapped, and no order of them in the model ${what}`,
     after: where.view(row),
-    differences: where.differences(row, ends[where.nearest(row, ends)]!),
+    differences: where.differences(row, where.nearest(row, ends)!),
     comparedWith: 'the closest order',
   };
 }
@@ -109,12 +107,12 @@ function thrown<S>(group: Group<S>, { kind, summary, error }: Rejection): Verdic
 }
 
 function namesOf<S>({ session, calls }: Group<S>): string {
-  const names = calls.map(({ label }) => labelText(session.context.graph, label));
+  const names = calls.map(({ label }) => labelText(session.driver.graph, label));
   return new Intl.ListFormat('en-GB').format(names);
 }
 
 function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapReport {
-  const { graph, where } = session.context;
+  const { graph, where } = session.driver;
   return {
     step,
     calls: calls.map(({ label, choice, result, after }) => ({
@@ -135,7 +133,7 @@ function resultText(result: BegunCall['result']): string {
 }
 
 function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
-  const { graph, where } = session.context;
+  const { graph, where } = session.driver;
   const texts = steps.map(({ call, edge }) => {
     const { label, choice } = calls[call]!;
     const name =

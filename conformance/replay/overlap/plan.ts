@@ -4,8 +4,8 @@
  */
 import { pathTree } from '../../graph/tour.ts';
 import { Random } from '../../runtime/random.ts';
-import { edgesOf } from '../running/possible.ts';
-import type { RunningContext } from '../running/runningContext.ts';
+import { edgesOf } from '../compare.ts';
+import type { RunningDriver } from '../running/runningDriver.ts';
 import { isContested, modelOrders } from './orders.ts';
 import type { Policy } from './policy.ts';
 
@@ -45,7 +45,7 @@ export class Plan<S> {
   private readonly random: Random;
 
   constructor(
-    private readonly context: RunningContext<S>,
+    private readonly driver: RunningDriver<S>,
     private readonly policy: Policy<S>,
     seed: number,
   ) {
@@ -65,7 +65,7 @@ export class Plan<S> {
 
   *cases(): Generator<OverlapCase, void, void> {
     const { random } = this;
-    const isSeeded = (this.context.binding.deterministic ?? false) !== false;
+    const isSeeded = (this.driver.binding.deterministic ?? false) !== false;
     const seen = new Set<string>();
     for (let round = 0; round < roundsMax; round += 1) {
       for (const pairs of random.shuffled(this.classes)) {
@@ -82,7 +82,7 @@ export class Plan<S> {
 
   /** Pairs of the same actions in states nearer to the start, nearest first. */
   shallower({ node, edges }: Pair): Pair[] {
-    const { depth } = pathTree(this.context.graph);
+    const { depth } = pathTree(this.driver.graph);
     const wanted = this.actionsOf(edges);
     return this.classes
       .filter(([first]) => this.actionsOf(first!.edges) === wanted)
@@ -92,18 +92,18 @@ export class Plan<S> {
 
   /** Whether one of the calls can disable another. */
   isContested({ node, edges }: Pair): boolean {
-    const labels = edges.map((edge) => this.context.graph.edgeLabel[edge]!);
-    const orders = modelOrders(this.context, [node], labels);
+    const labels = edges.map((edge) => this.driver.graph.edgeLabel[edge]!);
+    const orders = modelOrders(this.driver, [node], labels);
     return labels.some((_, call) => isContested(orders, call));
   }
 
   actionsOf(edges: readonly number[]): string {
-    const { labels, edgeLabel } = this.context.graph;
+    const { labels, edgeLabel } = this.driver.graph;
     return edges.map((edge) => labels[edgeLabel[edge]!]!.action).join();
   }
 
   private nodes(): number[] {
-    const { order } = pathTree(this.context.graph);
+    const { order } = pathTree(this.driver.graph);
     const all = order.length <= shallowNodes + sampledNodes;
     const deep = (): number => shallowNodes + this.random.below(order.length - shallowNodes);
     const places = all
@@ -114,21 +114,21 @@ export class Plan<S> {
 
   /** One edge for each call that can be made: edges of one label differ only by their choice. */
   private startable(node: number): number[] {
-    const { context } = this;
-    const { edgeLabel } = context.graph;
-    return edgesOf(context, [node], undefined).filter((edge, i, edges) => {
+    const { driver } = this;
+    const { edgeLabel } = driver.graph;
+    return edgesOf(driver, [node]).filter((edge, i, edges) => {
       const label = edgeLabel[edge]!;
       if (!this.policy.admits(label)) return false;
       const isFirst = edges.findIndex((other) => edgeLabel[other] === label) === i;
-      return isFirst || context.call(label).choices !== undefined;
+      return isFirst || driver.call(label).choices !== undefined;
     });
   }
 
   private allows({ node, edges }: Pair): boolean {
-    const { context } = this;
-    const labels = edges.map((edge) => context.graph.edgeLabel[edge]!);
+    const { driver } = this;
+    const labels = edges.map((edge) => driver.graph.edgeLabel[edge]!);
     const repeatsChoice = edges.some(
-      (edge, i) => edges.indexOf(edge) < i && context.call(labels[i]!).choices !== undefined,
+      (edge, i) => edges.indexOf(edge) < i && driver.call(labels[i]!).choices !== undefined,
     );
     return !repeatsChoice && this.policy.allows([node], labels);
   }
@@ -140,18 +140,17 @@ export class Plan<S> {
   }
 
   private classOf({ node, edges }: Pair): string {
-    const { context, policy } = this;
-    const { edgeLabel, edgeTarget, labels, values, states } = context.graph;
+    const { driver, policy } = this;
+    const { edgeLabel, edgeTarget, labels, values, states } = driver.graph;
     const [a, b] = edges.map((edge) => edgeLabel[edge]!) as [number, number];
     const others = new Set(labels[b]!.args.map((arg) => values.intern(arg)));
     const shared = labels[a]!.args.map((arg) => others.has(values.intern(arg)));
     const changed = edges.map((edge) =>
-      context.graph.variables.map(
-        (_, i) =>
-          states[node * context.width + i] !== states[edgeTarget[edge]! * context.width + i],
+      driver.graph.variables.map(
+        (_, i) => states[node * driver.width + i] !== states[edgeTarget[edge]! * driver.width + i],
       ),
     );
-    const disables = edgesOf(context, [edgeTarget[edges[0]!]!], b).length === 0;
+    const disables = edgesOf(driver, [edgeTarget[edges[0]!]!], b).length === 0;
     const sameCaller = policy.callerOf(a) === policy.callerOf(b);
     return [this.actionsOf(edges), shared, changed, disables, sameCaller].join(';');
   }

@@ -3,8 +3,8 @@
  * the overlaps that would expose a race in the binding rather than in the code.
  */
 import { BindingError } from '../../binding/binding.ts';
-import type { Nodes } from '../running/possible.ts';
-import type { RunningContext } from '../running/runningContext.ts';
+import type { Nodes } from '../compare.ts';
+import type { RunningDriver } from '../running/runningDriver.ts';
 import { isContested, leavesTheBound, modelOrders } from './orders.ts';
 
 /** Two sleeps that overlap last only as long as one. */
@@ -24,10 +24,10 @@ export class Policy<S> {
   readonly guessed: readonly string[];
   private readonly excluded: ReadonlySet<string>;
 
-  constructor(private readonly context: RunningContext<S>) {
-    const { overlap, deterministic = false, ignored = [], name } = context.binding;
+  constructor(private readonly driver: RunningDriver<S>) {
+    const { overlap, deterministic = false, ignored = [], name } = driver.binding;
     const { strict = false, except } = typeof overlap === 'object' ? overlap : {};
-    const actions = Object.keys(context.options.parameterNames);
+    const actions = Object.keys(driver.options.parameterNames);
     const unknown = except?.find((action) => !actions.includes(action));
     if (unknown !== undefined) {
       throw new BindingError(
@@ -48,29 +48,29 @@ export class Policy<S> {
   }
 
   admits(label: number): boolean {
-    return !this.excluded.has(this.context.graph.labels[label]!.action);
+    return !this.excluded.has(this.driver.graph.labels[label]!.action);
   }
 
   /** Whether the labels may be begun together where the model is in one of `nodes`. */
   allows(nodes: Nodes, labels: readonly number[]): boolean {
-    const { context } = this;
-    const orders = modelOrders(context, nodes, labels);
-    if (leavesTheBound(context, orders)) return false;
-    const timed = labels.filter((label) => passesTime(context.graph.labels[label]!.action));
+    const { driver } = this;
+    const orders = modelOrders(driver, nodes, labels);
+    if (leavesTheBound(driver, orders)) return false;
+    const timed = labels.filter((label) => passesTime(driver.graph.labels[label]!.action));
     if (timed.length > 1 && !this.strict) return false;
     if (!labels.some((_, call) => isContested(orders, call))) return true;
     // Without offers, the code is never asked for a step that may be disabled.
-    if (!context.offers) return false;
+    if (!driver.offers) return false;
     // A binding often checks on the caller's behalf that a call is legal, and then awaits it.
     const callers = labels
-      .filter((label) => context.call(label).choices === undefined)
+      .filter((label) => driver.call(label).choices === undefined)
       .map((label) => this.callerOf(label));
     return this.strict || new Set(callers).size === callers.length;
   }
 
   /** By convention, the first argument. Actions without arguments share one caller. */
   callerOf(label: number): number {
-    const { labels, values } = this.context.graph;
+    const { labels, values } = this.driver.graph;
     const [first] = labels[label]!.args;
     return first === undefined ? -1 : values.intern(first);
   }

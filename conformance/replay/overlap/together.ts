@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { real } from '../../runtime/realTimers.ts';
 import { isPromise } from '../running/answerLimit.ts';
-import type { Call } from '../running/calls.ts';
+import type { OpenCall } from '../driver.ts';
 import type { Session } from '../running/session.ts';
 import type { Gap } from './plan.ts';
 
@@ -14,18 +14,12 @@ export interface PlannedCall {
   readonly contested: boolean;
 }
 
-export interface BegunCall {
+export interface BegunCall extends OpenCall {
   readonly label: number;
   readonly choice: unknown;
   readonly contested: boolean;
   /** The calls that had returned an awaited result before this one began. */
   readonly after: readonly number[];
-  /** The result was decided before the action awaited anything. */
-  immediate: boolean;
-  /** The action's promise resolved to `undefined`. */
-  isVoid?: boolean;
-  /** Absent while the call is blocked. A string is the name of an outcome. */
-  result?: { readonly answer: boolean | string } | { readonly error: unknown };
 }
 
 /** How long a contested call may outlast the others before it counts as blocked. */
@@ -45,30 +39,23 @@ export async function beginTogether<S>(
   { gap, virtualMs }: { readonly gap: Gap; readonly virtualMs: number },
 ): Promise<BegunCall[]> {
   const startedAt = performance.now();
-  const { runtime } = session.live;
+  const { runtime } = session.instance;
   const horizon = (runtime?.now ?? 0) + virtualMs;
   const begun: BegunCall[] = [];
-  const ends: Promise<void>[] = [];
   for (const { label, find, contested } of planned) {
     for (let i = 0; begun.length > 0 && i < gap.count; i += 1)
       await (gap.unit === 'microtask' ? undefined : new Promise((done) => real.setImmediate(done)));
-    const call = session.context.call(label);
+    const call = session.driver.call(label);
     // An earlier call may have consumed the choice or changed its position.
-    const offered = session.choices(call);
+    const offered = session.instance.choices(call);
     const choices = isPromise(offered) ? await offered : offered;
     const position = find(choices);
     if (position < 0) continue;
     const after = begun.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
-    const entry: BegunCall = {
-      label,
-      choice: choices[position],
-      contested,
-      after,
-      immediate: true,
-    };
-    begun.push(entry);
-    ends.push(perform(session, call, entry));
+    const choice = choices[position];
+    begun.push(Object.assign(session.begin(label, choice), { label, choice, contested, after }));
   }
+  const ends = begun.map(({ ended }) => ended);
   // Until some call has taken a step, none can have been disabled.
   while (!begun.some(isTaken) && begun.some(({ result }) => result === undefined))
     await Promise.race(ends.filter((_, i) => begun[i]!.result === undefined));
@@ -88,27 +75,4 @@ export async function beginTogether<S>(
   real.clearTimeout(timer);
   if (runtime !== undefined) runtime.horizon = Infinity;
   return begun;
-}
-
-async function perform<S>(session: Session<S>, call: Call<S>, entry: BegunCall): Promise<void> {
-  const action: Call<S>['action'] = (...args) => {
-    const answer = call.action!(...args);
-    if (isPromise(answer)) entry.immediate = false;
-    if (answer instanceof Promise) {
-      // The callback of a promise that is already resolved is queued ahead of the marker.
-      let isLate = false;
-      const note = (value: unknown): void => {
-        entry.immediate = !isLate;
-        entry.isVoid = value === undefined;
-      };
-      answer.then(note, note);
-      void Promise.resolve().then(() => (isLate = true));
-    }
-    return answer;
-  };
-  try {
-    entry.result = { answer: await session.live.perform({ ...call, action }, entry.choice) };
-  } catch (error) {
-    entry.result = { error };
-  }
 }

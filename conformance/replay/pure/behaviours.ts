@@ -15,47 +15,20 @@ import {
   BindingError,
   checkBinding,
   checkView,
-  type Constants,
   type CodeView,
 } from '../../binding/binding.ts';
-import { isChange } from './changed.ts';
-import { callText } from '../coverage.ts';
-import {
-  errorOf,
-  type Failure,
-  FailureLog,
-  type FailureKind,
-  type FailureReport,
-} from '../failure.ts';
-import { ActionInvoker, Thrown } from '../actionInvoker.ts';
-import type { ParameterNames } from '../../spec/parameterNames.ts';
+import { ActionInvoker, attempt, Thrown } from '../actionInvoker.ts';
+import { forbiddenStep, missingStep, Rejected, type Rejection, reportOf } from '../compare.ts';
+import type { DriverOptions, PathResult, Probe } from '../driver.ts';
+import { errorOf, type Failure } from '../failure.ts';
+import { FailureLocator } from '../failureLocator.ts';
+import { withText } from '../failureText.ts';
 import { RowReader, ViewError } from '../rows.ts';
-import { seal } from './seal.ts';
-import { choiceText, FailureLocator } from '../failureLocator.ts';
+import { seal, thrownKind } from './seal.ts';
 
-export interface BehaviourOptions {
-  readonly constants: Constants;
-  /** Keys: all actions of the spec. Values: the names of their parameters, in order. */
-  readonly parameterNames: ParameterNames;
-  /** All labels there are: needed where a trace does not tell the action, or not its arguments. */
-  readonly labels?: readonly EdgeLabel[];
-}
+export type BehaviourOptions = Pick<DriverOptions, 'constants' | 'parameterNames' | 'labels'>;
 
-/** Asked of the code after the last step: it must refuse, or lead to one of the states allowed. */
-export interface Probe {
-  readonly label: EdgeLabel;
-  /** Rows of the trace's values. */
-  readonly allowed: readonly Int32Array[];
-}
-
-interface BehaviourResult {
-  readonly verdict: 'ok' | 'violation';
-  /** Steps the code took. */
-  readonly steps: number;
-  /** What clients saw, in order; up to the failing step where there is one. */
-  readonly events: readonly HistoryEvent[];
-  readonly failure?: Failure;
-}
+type BehaviourResult = PathResult & { readonly verdict: 'ok' | 'violation' };
 
 /** Converts a path through a state graph to a trace. */
 export function traceOf(graph: StateGraph, path: Path): Trace {
@@ -69,6 +42,15 @@ export function traceOf(graph: StateGraph, path: Path): Trace {
   const labels = Array.from(path.edges, (edge) => graph.labels[graph.edgeLabel[edge]!]);
   const { variables, values } = graph;
   return { variables, values, length: path.edges.length + 1, states, labels };
+}
+
+/** The first `steps` steps of a trace, but none from the first ignored action on. */
+export function tracePrefix(trace: Trace, steps: number, ignored: readonly string[] = []): Trace {
+  const at = trace.labels.findIndex((label) => label && ignored.includes(label.action));
+  const length = Math.min(trace.length, steps + 1, at < 0 ? Infinity : at + 1);
+  if (length === trace.length) return trace;
+  const states = trace.states.slice(0, length * trace.variables.length);
+  return { ...trace, length, states, labels: trace.labels.slice(0, length - 1) };
 }
 
 /** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
@@ -95,29 +77,11 @@ interface Checkpoint<S> {
 
 const checkpointsMax = 50_000;
 
-interface Report extends FailureReport {
-  /** What the code led to. */
-  readonly rows?: readonly Int32Array[];
-  /** Where the model lets the step lead. */
-  readonly allowed?: readonly Int32Array[];
-}
-
-/** Ends a run: what went wrong in the step under way. */
-class Rejected extends Error {
-  readonly report: Report;
-
-  constructor(report: Report) {
-    super(report.summary);
-    this.report = report;
-  }
-}
-
 /** Replays traces of one model against a pure binding, reusing its setup between traces. */
 export class BehaviourRunner<S> {
   private readonly binding: Binding<S>;
   private readonly options: BehaviourOptions;
-  private readonly offers: ActionInvoker<S>;
-  private readonly numbers = new Map<EdgeLabel, number>();
+  private readonly invoker: ActionInvoker<S>;
   private readonly values: ValueTable;
   private readonly variables: readonly string[];
   private readonly reader: RowReader;
@@ -137,7 +101,7 @@ export class BehaviourRunner<S> {
     this.options = options;
     this.values = like.values;
     this.variables = like.variables;
-    this.offers = new ActionInvoker({ ...options, binding, labels: [] });
+    this.invoker = new ActionInvoker({ ...options, binding, labels: [] });
     this.reader = new RowReader(like.values, like.variables, binding.hidden);
     this.row = new Int32Array(like.variables.length).fill(-1);
   }
@@ -184,58 +148,49 @@ export class BehaviourRunner<S> {
       if (probe !== undefined) this.probe(state, probe);
       return { verdict: 'ok', steps: at, events };
     } catch (error) {
-      if (!(error instanceof Rejected)) throw error;
-      const failure = this.failure(trace, at, error.report);
+      const label = at === trace.length - 1 ? probe?.label : trace.labels[at];
+      const failure = this.failure(trace, at, { label, ...rejectionOf(error) });
       return { verdict: 'violation', steps: Math.max(at, 0), events, failure };
     }
   }
 
   private start(trace: Trace): S {
-    if (trace.length === 0) throw new Rejected(report('empty', 'the behaviour has no states'));
-    const states = this.attempt('init', () => {
-      const made = this.binding.init(this.options.constants);
-      return Array.isArray(made) ? (made as readonly S[]) : [made as S];
-    });
-    for (const state of states) {
+    const { binding } = this;
+    if (trace.length === 0)
+      throw new Rejected({ kind: 'empty', summary: 'the behaviour has no states' });
+    const made = attempt('init', () => binding.init(this.options.constants));
+    for (const state of Array.isArray(made) ? (made as readonly S[]) : [made as S]) {
       checkView(
-        this.binding,
+        binding,
         this.variables,
-        this.attempt('view', () => this.binding.view(state)),
+        attempt('view', () => binding.view(state)),
       );
       if (!this.shows(state, trace, 0)) continue;
       this.reader.useBase(this.view, this.row);
       return state;
     }
-    throw new Rejected(report('init', "the code never starts in the behaviour's first state"));
+    const summary = "the code never starts in the behaviour's first state";
+    throw new Rejected({ kind: 'init', summary });
   }
 
   /** The code's step from state `at` of the trace to the next. */
   private step(trace: Trace, at: number, state: S): Step<S> {
     seal(state);
-    const told = trace.labels[at];
+    const given = trace.labels[at];
     let found: Step<S> | undefined;
-    let offered = 0;
-    for (const label of this.candidates(told)) {
-      const number = this.numberOf(label);
-      this.attempt('action', () =>
-        this.offers.visit(state, number, (result, choice) => {
-          offered += 1;
-          if (!this.shows(result, trace, at + 1)) return false;
-          found = { label, number, state: result, choice };
-          return true;
-        }),
-      );
+    const others: Int32Array[] = [];
+    for (const label of this.candidates(given)) {
+      const number = this.invoker.numberOf(label);
+      this.invoker.visit(state, number, (result, choice) => {
+        if (this.shows(result, trace, at + 1)) found = { label, number, state: result, choice };
+        else others.push(this.row.slice());
+        return found !== undefined;
+      });
       if (found !== undefined) break;
     }
     found ??= this.stay(trace, at, state);
-    if (found === undefined) {
-      const name = told === undefined ? 'a step' : callText({ values: this.values }, told);
-      const reason =
-        offered === 0
-          ? `the model does ${name} here, but it is not enabled in the code`
-          : `the model's ${name} reaches a state that the code's does not`;
-      throw new Rejected(report('missing', reason, this.offered(trace, at, state)));
-    }
+    if (found === undefined)
+      throw new Rejected({ ...missingStep(trace, given, others), expected: at + 1 });
     this.reader.useBase(this.view, this.row);
     return found;
   }
@@ -246,156 +201,85 @@ export class BehaviourRunner<S> {
     const [label] = this.candidates(trace.labels[at]);
     const isStep = this.reader.isControlOnly(trace.states, at * width, (at + 1) * width);
     if (label === undefined || !isStep || !this.shows(state, trace, at + 1)) return undefined;
-    return { label, number: this.numberOf(label), state, choice: undefined };
+    return { label, number: this.invoker.numberOf(label), state, choice: undefined };
   }
 
   private probe(state: S, { label, allowed }: Probe): void {
+    const { reader, row, values } = this;
     seal(state);
-    this.attempt('action', () =>
-      this.offers.visit(state, this.numberOf(label), (result, choice) => {
-        this.view = this.attempt('view', () => this.binding.view(result));
-        this.reader.read(this.view, this.row);
-        if (allowed.some((row) => this.reader.equal(this.row, row, 0))) return;
-        const name = callText({ values: this.values }, label);
-        throw new Rejected({
-          ...report(
-            'forbidden',
-            allowed.length === 0
-              ? `the code can do ${name} here, the model cannot`
-              : `the code's ${name} reaches a state that the model's does not`,
-            [this.row.slice()],
-          ),
-          allowed,
-          action: label.action,
-          args: label.args.map((arg, i) => ({
-            name: this.options.parameterNames[label.action]?.[i] ?? '?',
-            value: this.values.format(this.values.intern(arg)),
-          })),
-          ...(choice !== undefined && { choice: choiceText({ values: this.values }, choice) }),
-        });
-      }),
-    );
+    this.invoker.visit(state, this.invoker.numberOf(label), (result, choice) => {
+      this.read(result);
+      if (allowed.some((each) => reader.equal(row, each, 0))) return;
+      const step = { choice, row, isEnabled: allowed.length > 0 };
+      throw new Rejected({ ...forbiddenStep({ values }, label, step), allowed });
+    });
   }
 
-  /** The labels a step may have: one, where the trace tells. */
-  private candidates(told: EdgeLabel | undefined): readonly EdgeLabel[] {
+  /** The labels a step may have: one, if the trace specifies it. */
+  private candidates(given: EdgeLabel | undefined): readonly EdgeLabel[] {
     const { parameterNames, labels } = this.options;
-    if (told !== undefined && (parameterNames[told.action]?.length ?? 0) === told.args.length)
-      return [told];
+    if (given !== undefined && (parameterNames[given.action]?.length ?? 0) === given.args.length)
+      return [given];
     if (labels === undefined) {
       throw new BindingError(
         'unlabelled-step',
-        `the trace does not specify ${told === undefined ? 'the action' : `the arguments of ${told.action}`} of a step`,
+        `the trace does not specify ${given === undefined ? 'the action' : `the arguments of ${given.action}`} of a step`,
         'pass all labels of the model, or include actions and their arguments in the trace',
       );
     }
-    return told === undefined ? labels : labels.filter(({ action }) => action === told.action);
+    return given === undefined ? labels : labels.filter(({ action }) => action === given.action);
   }
 
-  private numberOf(label: EdgeLabel): number {
-    let number = this.numbers.get(label);
-    if (number === undefined) {
-      number = this.offers.add(label);
-      this.numbers.set(label, number);
-    }
-    return number;
-  }
-
-  /** Whether the view of `state` is state `at` of the trace; leaves view and row behind. */
+  /** Whether the view of `state` is state `at` of the trace. */
   private shows(state: S, trace: Trace, at: number): boolean {
-    this.view = this.attempt('view', () => this.binding.view(state));
-    try {
-      this.reader.read(this.view, this.row);
-    } catch (error) {
-      if (!(error instanceof ViewError)) throw error;
-      throw new Rejected(
-        report('view', `the view of the code's state is not a TLA+ value: ${error.message}`),
-      );
-    }
+    this.read(state);
     return this.reader.equal(this.row, trace.states, at * this.variables.length);
   }
 
-  private record(step: Step<S>, before: S, events: HistoryEvent[]): void {
-    const { history } = this.binding;
-    if (history === undefined) return;
-    const args = this.offers.argsOf(step.number);
-    const seen = this.attempt('history', () =>
-      this.binding.history?.(step.label.action, args, before, step.state, step.choice),
+  /** Sets `view` and `row`. */
+  private read(state: S): void {
+    this.view = attempt('view', () => this.binding.view(state));
+    this.reader.read(this.view, this.row);
+  }
+
+  private record({ label, number, state, choice }: Step<S>, before: S, into: HistoryEvent[]): void {
+    if (this.binding.history === undefined) return;
+    const args = this.invoker.argsOf(number);
+    const seen = attempt('history', () =>
+      this.binding.history?.(label.action, args, before, state, choice),
     );
-    if (seen === undefined) return;
-    if (Array.isArray(seen)) events.push(...(seen as readonly HistoryEvent[]));
-    else events.push(seen as HistoryEvent);
+    if (Array.isArray(seen)) into.push(...(seen as readonly HistoryEvent[]));
+    else if (seen !== undefined) into.push(seen as HistoryEvent);
   }
 
-  private attempt<T>(during: Thrown['during'], work: () => T): T {
-    try {
-      return work();
-    } catch (thrown) {
-      if (thrown instanceof Rejected || thrown instanceof BindingError) throw thrown;
-      const cause = thrown instanceof Thrown ? thrown.cause : thrown;
-      const error = errorOf(cause);
-      const kind = isChange(cause) ? 'mutated' : 'threw';
-      throw new Rejected({
-        ...report(kind, `${during} of the binding threw: ${error.message}`),
-        error,
-      });
-    }
-  }
-
-  /** Rows of what the code offers instead, the model's successor being state at + 1. */
-  private offered(trace: Trace, at: number, state: S): Int32Array[] {
-    const rows: Int32Array[] = [];
-    for (const label of this.candidates(trace.labels[at])) {
-      this.offers.visit(state, this.numberOf(label), (result) => {
-        this.shows(result, trace, at + 1);
-        rows.push(this.row.slice());
-      });
-    }
-    return rows;
-  }
-
-  private failure(trace: Trace, at: number, { rows = [], allowed = [], ...made }: Report): Failure {
-    const graph = lineOf(trace);
-    const where = new FailureLocator(graph, this.options.parameterNames, this.reader.columns);
+  /** `at` is the state before the failed step, or -1 if the first state does not match. */
+  private failure(trace: Trace, at: number, rejection: Rejection): Failure {
+    const where = new FailureLocator(
+      lineOf(trace),
+      this.options.parameterNames,
+      this.reader.columns,
+    );
+    const node = Math.max(at, 0);
     const {
       enabled: _,
       node: __,
       failing: ___,
-      ...place
-    } = trace.length === 0 ? {} : where.of(Math.max(at, 0));
-    const target = at + 1 < trace.length ? where.row(at + 1) : undefined;
-    const near = target === undefined ? undefined : rows[where.nearest(target, rows)];
-    const log = new FailureLog(1);
-    const told = trace.labels[at];
-    log.add(made.kind, undefined, () => ({
-      ...made,
-      step: at + 1,
-      ...place,
-      ...(told !== undefined && where.label(graph.edgeLabel[at]!)),
-      ...(made.kind === 'forbidden' && {
-        ...(rows[0] !== undefined && { after: where.view(rows[0]) }),
-        differences: rows.flatMap((row) =>
-          where.differences(
-            row,
-            allowed[where.nearest(row, allowed)] ?? where.row(Math.max(at, 0)),
-          ),
-        ),
-        comparedWith:
-          allowed.length === 0 ? 'the state before the step' : 'the nearest of its successors',
-      }),
-      ...(target !== undefined &&
-        made.kind === 'missing' && {
-          ...(near !== undefined && { after: where.view(near) }),
-          differences: where.differences(near ?? where.row(at), target),
-          comparedWith: 'its state after the step',
-        }),
-    }));
-    return log.failures[0]!;
+      ...path
+    } = trace.length === 0 ? {} : where.of(node);
+    const position = { place: { step: at + 1, ...path }, nodes: [], row: where.row(node) };
+    return withText(reportOf(where, position, rejection));
   }
 }
 
-function report(kind: FailureKind, summary: string, rows?: readonly Int32Array[]): Report {
-  return { kind, summary, differences: [], ...(rows !== undefined && { rows }) };
+/** Converts an error of the code. Rethrows any other. */
+function rejectionOf(error: unknown): Rejection {
+  if (error instanceof Rejected) return error.rejection;
+  if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
+  if (!(error instanceof Thrown)) throw error;
+  const { cause, choice } = error;
+  if (cause instanceof BindingError) throw cause;
+  const kind = thrownKind(cause);
+  return { kind, summary: error.summary(kind), choice, error: errorOf(cause) };
 }
 
 /** A trace as a graph of one line, a node a state, so that reports can walk it. */

@@ -7,7 +7,7 @@
 import { serialize } from 'node:v8';
 import type { StateGraph } from '../../graph/graph.ts';
 import { labelText } from '../coverage.ts';
-import { asking } from '../failure.ts';
+import { forbiddenStep, missingEdge, type Rejection, reportOf } from '../compare.ts';
 import { Thrown, type Visit } from '../actionInvoker.ts';
 import { seal } from './seal.ts';
 import type { Place, Subject } from './subject.ts';
@@ -177,37 +177,21 @@ export class Expansion<S> {
   }
 
   private forbidden(choice: unknown): void {
-    const { subject, row, node, label } = this;
+    const { graph, row, label } = this;
+    const step = { choice, row, isEnabled: this.head[label]! >= 0 };
+    this.reject('forbidden', label, () => forbiddenStep(graph, graph.labels[label]!, step));
+  }
+
+  private reject(kind: 'missing' | 'forbidden', label: number, rejection: () => Rejection): void {
+    const { subject, node } = this;
     const { where, log } = subject;
-    log.add('forbidden', this.graph.labels[label]!.action, () => {
-      const { edgeLabel, edgeTarget } = this.graph;
-      const edges = where.edges(node);
-      const same = edges.filter((edge) => edgeLabel[edge] === label);
-      const rows = same.map((edge) => where.row(edgeTarget[edge]!));
-      const best = rows[where.nearest(row, rows)];
-      const alike = edges.filter((edge) => subject.isNode(row, edgeTarget[edge]!));
-      const name = labelText(this.graph, label);
-      return {
-        kind: 'forbidden',
-        summary:
-          best === undefined
-            ? `the code can do ${name} here, the model cannot`
-            : `the code's ${name} reaches a state that the model's does not`,
-        ...where.label(label),
-        ...(choice !== undefined && { choice: where.choice(choice) }),
-        after: where.view(row),
-        differences: where.differences(row, best ?? where.row(node)),
-        comparedWith:
-          best === undefined ? 'the state before the step' : 'the nearest of its successors',
-        alike: [...new Set(alike.map((edge) => labelText(this.graph, edgeLabel[edge]!)))],
-        ...asking(this.place(), { probe: label }),
-      };
-    });
+    log.add(kind, this.graph.labels[label]!.action, () =>
+      reportOf(where, { place: this.place(), nodes: [node], row: where.row(node) }, rejection()),
+    );
   }
 
   private missing(state: S, edge: number): void {
-    const { subject, graph, node } = this;
-    const { where, log } = subject;
+    const { subject, graph } = this;
     const label = graph.edgeLabel[edge]!;
     const offered = this.offered(state, label);
     // Now it leads there: before, it did not.
@@ -216,23 +200,7 @@ export class Expansion<S> {
       this.unstable();
       return;
     }
-    log.add('missing', graph.labels[label]!.action, () => {
-      const target = where.row(graph.edgeTarget[edge]!);
-      const best = offered[where.nearest(target, offered)];
-      const name = labelText(graph, label);
-      return {
-        kind: 'missing',
-        summary:
-          best === undefined
-            ? `the model can do ${name} here, but it is not enabled in the code`
-            : `the model's ${name} reaches a state that the code's does not`,
-        ...where.label(label),
-        ...(best !== undefined && { after: where.view(best) }),
-        differences: where.differences(best ?? where.row(node), target),
-        comparedWith: 'its state after the step',
-        ...asking(this.place(), { edge }),
-      };
-    });
+    this.reject('missing', label, () => missingEdge(graph, edge, offered));
   }
 
   /** The rows of all results of a label; what throws, or is no TLA+ value, was noted before. */

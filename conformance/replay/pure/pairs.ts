@@ -9,7 +9,6 @@ import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
 import { Expansion } from './expansion.ts';
 import { Thrown } from '../actionInvoker.ts';
-import { hasPrivateFields } from './privateFields.ts';
 import type { Place, Subject } from './subject.ts';
 import type { PathEdge } from '../failureLocator.ts';
 
@@ -145,4 +144,36 @@ function contentKey(state: unknown): string {
     });
   }
   return createHash('sha256').update(bytes).digest('base64');
+}
+
+const byPrototype = new WeakMap<object, boolean>();
+
+/** Whether a state has `#private` fields, which its serialized form does not show. */
+function hasPrivateFields(state: unknown): boolean {
+  const parts = new Set<object>();
+  const add = (part: unknown): void => {
+    if (typeof part === 'object' && part !== null) parts.add(part);
+  };
+  add(state);
+  for (const part of parts) {
+    if (keepsPrivate(Object.getPrototypeOf(part) as object | null)) return true;
+    if (part instanceof Map) for (const key of part.keys()) add(key);
+    if (part instanceof Map || part instanceof Set) part.forEach(add);
+    else if (!ArrayBuffer.isView(part)) Object.values(part).forEach(add);
+  }
+  return false;
+}
+
+/** Only the source text of a class reveals them. */
+function keepsPrivate(prototype: object | null): boolean {
+  if (prototype === null || prototype === Object.prototype || prototype === Array.prototype)
+    return false;
+  let known = byPrototype.get(prototype);
+  if (known === undefined) {
+    known =
+      /\.#[\p{L}_$]/u.test(String(prototype.constructor)) ||
+      keepsPrivate(Object.getPrototypeOf(prototype) as object | null);
+    byPrototype.set(prototype, known);
+  }
+  return known;
 }

@@ -13,6 +13,8 @@ import { type Failure, type FailureCount } from '../failure.ts';
 import { Thrown } from '../actionInvoker.ts';
 import { type Explored, exploreOfPairs } from './pairs.ts';
 import { type ReplayOptions, Subject } from './subject.ts';
+import { pathTree } from '../../graph/tour.ts';
+import { emptyFailure } from '../failureText.ts';
 
 export type { ReplayOptions } from './subject.ts';
 export type { Failure, FailureKind } from '../failure.ts';
@@ -93,11 +95,14 @@ function isEmpty<S>(subject: Subject<S>): boolean {
 }
 
 function noteEmpty<S>({ log }: Subject<S>, why: string): void {
-  log.add('empty', undefined, () => ({
-    kind: 'empty',
-    summary: `${why}: nothing was replayed, so nothing was checked`,
-    differences: [],
-  }));
+  log.add('empty', undefined, () => emptyFailure(why));
+}
+
+/** All nodes in breadth-first order, so that the first failure has a shortest path. */
+function nearestFirst(graph: StateGraph): Int32Array {
+  const { order, depth } = pathTree(graph);
+  if (order.length === graph.nodeCount) return order;
+  return Int32Array.from([...order, ...[...depth.keys()].filter((node) => depth[node] === -1)]);
 }
 
 function replayNodes<S>(subject: Subject<S>): number {
@@ -106,7 +111,7 @@ function replayNodes<S>(subject: Subject<S>): number {
   subject.compareInitial();
   const expansion = new Expansion(subject);
   const row = new Int32Array(subject.width).fill(-1);
-  const { order } = where.reach;
+  const order = nearestFirst(graph);
   let mine = 0;
   let done = 0;
   for (; done < order.length && !subject.stopped; done += 1) {

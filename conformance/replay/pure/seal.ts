@@ -3,7 +3,7 @@
  * input throws at once, instead of spoiling the states after it.
  */
 
-export class SealError extends Error {
+class SealError extends Error {
   override readonly name = 'SealError';
 }
 
@@ -65,4 +65,17 @@ function sealCollection(state: Set<unknown> | Map<unknown, unknown>, depth: numb
   for (const element of state.values()) whole = seal(element, depth + 1) && whole;
   if (state instanceof Map) for (const key of state.keys()) whole = seal(key, depth + 1) && whole;
   return whole;
+}
+
+const engineTexts =
+  /read only property|object is not extensible|Cannot delete property|Cannot redefine property|which has only a getter/;
+
+/** `mutated` if the error says that an action tried to write to its sealed input state. */
+export function thrownKind(error: unknown): 'mutated' | 'threw' {
+  const isWrite =
+    error instanceof SealError ||
+    (error instanceof Error && error.name === 'ValueError' && 'code' in error
+      ? error.code === 'frozen'
+      : error instanceof TypeError && engineTexts.test(error.message));
+  return isWrite ? 'mutated' : 'threw';
 }

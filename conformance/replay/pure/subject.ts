@@ -11,8 +11,8 @@ import {
   type CodeView,
   refuseArrayState,
 } from '../../binding/binding.ts';
-import { isChange } from './changed.ts';
-import { EdgeCoverage } from '../coverage.ts';
+import { thrownKind } from './seal.ts';
+import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
 import { extraInitialState, asking, errorOf, FailureLog, type FailureReport } from '../failure.ts';
 import { ActionInvoker, Thrown } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
@@ -54,8 +54,8 @@ export class Subject<S> {
   readonly options: ReplayOptions;
   readonly offers: ActionInvoker<S>;
   readonly reader: RowReader;
-  readonly coverage: EdgeCoverage;
-  readonly log: FailureLog;
+  coverage: EdgeCoverage;
+  log: FailureLog;
   readonly where: FailureLocator;
   readonly width: number;
   /** By label: 1 where the binding ignores its action. */
@@ -71,8 +71,7 @@ export class Subject<S> {
     this.binding = binding;
     this.options = options;
     this.width = graph.variables.length;
-    const ignored = new Set(binding.ignored);
-    this.ignored = Uint8Array.from(graph.labels, ({ action }) => Number(ignored.has(action)));
+    this.ignored = ignoredLabels(graph, binding.ignored);
     this.offers = new ActionInvoker({ binding, labels: graph.labels, parameterNames, constants });
     this.reader = new RowReader(graph.values, graph.variables, binding.hidden);
     this.coverage = new EdgeCoverage(graph, binding.ignored, options.taken);
@@ -133,14 +132,12 @@ export class Subject<S> {
   }
 
   threw(error: Thrown, label: number | undefined, place: Place): void {
-    const { cause, during, choice, message } = error;
+    const { cause, choice } = error;
     const named = label === undefined ? undefined : this.where.label(label);
-    const kind = isChange(cause) ? 'mutated' : 'threw';
-    const who = during === 'action' ? 'the action' : `${during} of the binding`;
-    const did = kind === 'mutated' ? 'mutated its input state' : 'threw';
+    const kind = thrownKind(cause);
     this.log.add(kind, named?.action, () => ({
       kind,
-      summary: `${who} ${did}: ${message}`,
+      summary: error.summary(kind),
       ...named,
       ...(choice !== undefined && { choice: this.where.choice(choice) }),
       differences: [],
@@ -152,7 +149,7 @@ export class Subject<S> {
   private badView(error: ViewError, place: Place): void {
     this.log.add('view', undefined, () => ({
       kind: 'view',
-      summary: `the view of the code's state is not a TLA+ value: ${error.message}`,
+      summary: error.summary,
       differences: [],
       ...place(),
     }));
@@ -183,7 +180,7 @@ export class Subject<S> {
   private extraInitial(row: Int32Array): void {
     this.log.add('init', undefined, () => {
       const rows = [...this.graph.initial].map((node) => this.where.row(node));
-      const best = rows[this.where.nearest(row, rows)];
+      const best = this.where.nearest(row, rows);
       return {
         kind: 'init',
         summary: extraInitialState,
@@ -197,7 +194,7 @@ export class Subject<S> {
   private missingInitial(node: number, offered: readonly Int32Array[]): void {
     this.log.add('init', undefined, () => {
       const row = this.where.row(node);
-      const best = offered[this.where.nearest(row, offered)];
+      const best = this.where.nearest(row, offered);
       return {
         kind: 'init',
         summary: 'the model has an initial state in which the code never starts',

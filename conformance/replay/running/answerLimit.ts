@@ -37,23 +37,25 @@ interface Waiting {
 }
 
 export class AnswerLimit {
-  private readonly ms: number;
   private readonly waiting = new Set<Waiting>();
   private timer: NodeJS.Timeout | undefined;
   private tick = 0;
   private ended = false;
 
-  constructor(ms: number = defaultStepMs) {
-    this.ms = ms;
-  }
+  /** `signal` ends the run. */
+  constructor(
+    private readonly ms: number = defaultStepMs,
+    private readonly signal?: AbortSignal,
+  ) {}
 
   /** The answer, at once where it is no promise; rejects by NoAnswer where none comes in time. */
   within<T>(during: During, answer: Awaitable<T>): Awaitable<T> {
     if (!isPromise(answer)) return answer;
-    if (this.ended && during !== 'stop') return refuse(answer);
+    if ((this.ended || this.signal?.aborted === true) && during !== 'stop') return refuse(answer);
     return new Promise<T>((resolve, reject) => {
       const entry: Waiting = { since: this.tick, during, reject };
       this.waiting.add(entry);
+      if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
       this.timer ??= setInterval(() => this.ticked(), Math.max(1, this.ms / ticksALimit));
       this.timer.ref();
       answer.then(
@@ -68,7 +70,7 @@ export class AnswerLimit {
   }
 
   /** Gives up all waiting, now and later: the run is over. Subjects still get their time to stop. */
-  end(): void {
+  readonly end = (): void => {
     this.ended = true;
     for (const entry of this.waiting) {
       if (entry.during === 'stop') continue;
@@ -76,7 +78,7 @@ export class AnswerLimit {
       entry.reject(new RunEnded('the run has ended'));
     }
     if (this.waiting.size === 0) this.rest();
-  }
+  };
 
   /** False if the answer came too late. */
   private answered(entry: Waiting): boolean {
@@ -97,6 +99,7 @@ export class AnswerLimit {
   }
 
   private rest(): void {
+    this.signal?.removeEventListener('abort', this.end);
     clearInterval(this.timer);
     this.timer = undefined;
   }

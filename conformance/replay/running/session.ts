@@ -1,220 +1,289 @@
 /**
- * One subject on its way through a graph: it is asked for steps, observed after each, and held to the
- * nodes where the model can be. Paths and walks are both made of it.
+ * One instance of running code on its way through a graph. It is asked for steps, observed after each
+ * one, and checked against the nodes at which the model can be.
  */
-import { type EdgeLabel, edgeSource } from '../../graph/graph.ts';
+import { checkView, type CodeView } from '../../binding/binding.ts';
+import { type EdgeLabel, edgeSource, stateOf } from '../../graph/graph.ts';
 import type { HistoryEvent } from '../../history/operation.ts';
-import { checkView } from '../../binding/binding.ts';
-import { callText } from '../coverage.ts';
 import { Thrown } from '../actionInvoker.ts';
-import { ViewError } from '../rows.ts';
+import { edgesOf, forbiddenStep, missingEdge, Rejected, reportOf, targets } from '../compare.ts';
+import type { Nodes, Rejection } from '../compare.ts';
+import { callText } from '../coverage.ts';
+import type { Execution, OpenCall, PlannedStep, Step } from '../driver.ts';
+import { AdapterError } from '../exec/adapterError.ts';
+import { errorOf, extraInitialState, type Failure } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
-import { type Awaitable, isPromise } from './answerLimit.ts';
-import type { Call } from './calls.ts';
-import { LiveSubject } from './liveSubject.ts';
+import { withText } from '../failureText.ts';
+import { ViewError } from '../rows.ts';
+import { type Awaitable, isPromise, NoAnswer } from './answerLimit.ts';
+import type { Call, Instance } from './instance.ts';
 import { currentOrigin } from './origins.ts';
-import { disabledCalls, edgesOf, initialNodes, matching, type Nodes, targets } from './possible.ts';
-import { Rejected } from './rejected.ts';
-import type { RunningContext } from './runningContext.ts';
-import { extraInitialState } from '../failure.ts';
+import type { RunningDriver } from './runningDriver.ts';
 
-export class Session<S> {
-  readonly context: RunningContext<S>;
-  /** Per step: the edges it can have been, and its choice. */
+type Asked = Pick<Rejection, 'label' | 'choice'>;
+
+/** Converts an exception or a timeout of the code. Rethrows any other error. */
+export function rejectionOf(error: unknown, asked: Asked = {}): Rejection {
+  if (error instanceof Rejected) return error.rejection;
+  if (error instanceof NoAnswer)
+    return { kind: 'no-answer', summary: `the binding's ${error.message}`, ...asked };
+  if (!(error instanceof Thrown)) throw error;
+  if (error.cause instanceof AdapterError) return { ...error.cause.report, ...asked };
+  return { kind: 'threw', summary: error.summary('threw'), ...asked, error: errorOf(error.cause) };
+}
+
+export class Session<S> implements Execution {
+  /** Per step: the edges that it can have been, and its choice. */
   readonly steps: { readonly edges: readonly number[]; readonly choice: unknown }[] = [];
   readonly events: HistoryEvent[] = [];
-  /** What the subject shows; hidden columns stay -1. */
+  /** The state after the last step. Hidden columns stay -1. */
   readonly row: Int32Array;
   nodes: Nodes = [];
-  /** Where the path that is told of begins. */
-  first = 0;
-  /** What it was asked for last, since it moved. */
-  asked: { readonly label: EdgeLabel; readonly choice: unknown } | undefined;
-  /** What the last call was: another action than was asked for, where it has several outcomes. */
+  /** The latest call since the last step. */
+  asked: Asked | undefined;
+  /** What the last call was: another action than the requested one, if it has several outcomes. */
   done: Call<S> | undefined;
-  readonly live: LiveSubject<S>;
+  /** The latest observation. */
   private readonly shown: Int32Array;
 
-  private constructor(context: RunningContext<S>, live: LiveSubject<S>) {
-    this.context = context;
-    this.live = live;
-    this.row = new Int32Array(context.width).fill(-1);
-    this.shown = new Int32Array(context.width).fill(-1);
+  private constructor(
+    readonly driver: RunningDriver<S>,
+    readonly instance: Instance<S>,
+    /** The initial node that was requested. */
+    private readonly first: number,
+  ) {
+    this.row = new Int32Array(driver.width).fill(-1);
+    this.shown = new Int32Array(driver.width).fill(-1);
   }
 
-  /** Starts a subject, which must show an initial state; `initial` is the one that is wanted. */
   static async start<S>(
-    context: RunningContext<S>,
+    driver: RunningDriver<S>,
     initial: number,
     seed?: number,
   ): Promise<Session<S>> {
     const origin = currentOrigin();
-    const live = await LiveSubject.start(context.instances, context.state(initial), seed);
-    const session = new Session(context, live);
-    session.first = initial;
+    const instance = await driver.instances.start(stateOf(driver.graph, initial), seed);
+    const session = new Session(driver, instance, initial);
     if (origin !== undefined) origin.session = session;
     return session;
   }
 
-  /** Compares the initial state; to be called once, before any step. */
-  async begin(): Promise<void> {
-    const { context, live } = this;
-    const observed = live.observe();
+  /** `session` is undefined if the instance did not start. */
+  static failure<S>(
+    { where, whole }: RunningDriver<S>,
+    session: Session<S> | undefined,
+    rejection: Rejection,
+  ): Failure {
+    const { nodes = [], row } = session ?? {};
+    if (session === undefined || nodes[0] === undefined)
+      return withText(reportOf(where, { place: {}, nodes, row }, rejection));
+    const { enabled: _, failing, ...path } = where.of(nodes[0], session.pathTo(nodes[0]));
+    // The graph of one trace neither says what is enabled nor lets the case be run again.
+    const ofGraph = whole && { enabled: where.enabled(nodes), ...(failing && { failing }) };
+    const place = { step: session.steps.length + 1, ...path, ...ofGraph };
+    return withText(reportOf(where, { place, nodes, row }, rejection));
+  }
+
+  /** A trace must be followed exactly, even by refining code. */
+  get mayDecline(): boolean {
+    return this.driver.whole && this.driver.binding.refines === true;
+  }
+
+  async checkInitial(): Promise<void> {
+    const { driver } = this;
+    const observed = this.instance.observe();
     const view = isPromise(observed) ? await observed : observed;
-    checkView(context.binding, context.graph.variables, view);
-    this.read(view);
-    this.row.set(this.shown);
-    this.nodes = initialNodes(context, this.row);
-    if (this.nodes.length > 0) return;
-    throw new Rejected({
-      kind: 'init',
-      summary: extraInitialState,
-      rows: [this.row.slice()],
-      expected: this.first,
-    });
+    checkView(driver.binding, driver.graph.variables, view);
+    this.row.set(this.read(view));
+    this.nodes = Array.from(driver.graph.initial).filter((node) => driver.shows(this.row, node));
+    if (this.nodes.length === 0) this.rejectInitial(extraInitialState);
   }
 
-  choices(call: Call<S>): ReturnType<LiveSubject<S>['choices']> {
-    return this.live.choices(call);
+  /** Returns false if refining code has started in another initial state than the requested one. */
+  checkRequestedStart(): boolean {
+    const isRequested = this.nodes.includes(this.first);
+    if (isRequested || this.mayDecline) return isRequested;
+    return this.rejectInitial('the model has an initial state in which the code does not start');
   }
 
-  /** Whether the subject took a step, which is then `done`; what it shows is not yet read. */
+  private rejectInitial(summary: string): never {
+    throw new Rejected({ kind: 'init', summary, rows: [this.row.slice()], expected: this.first });
+  }
+
+  /**
+   * Without `observesEach`, the code is observed only once after all refusals. The result is then
+   * false if one of them changed its state.
+   */
+  async checkDisabled(observesEach = true): Promise<boolean> {
+    let hasAsked = false;
+    for (const call of this.driver.disabledCalls(this.nodes)) {
+      for (const choice of await this.instance.choices(call)) {
+        hasAsked = true;
+        const taken = await this.perform(call, choice);
+        if (!taken && !observesEach) continue;
+        await this.look();
+        // A step that the code reports needs an edge, even if it leaves the state unchanged.
+        const lacksEdge = taken && this.reached(this.done!.label).length === 0;
+        if (lacksEdge || !this.isUnchanged()) this.forbid(this.done!.label, choice, taken);
+      }
+    }
+    if (hasAsked && !observesEach) await this.look();
+    this.asked = undefined;
+    return !hasAsked || this.isUnchanged();
+  }
+
+  /** For the case that `checkDisabled` returned false and the call cannot be identified. */
+  async rejectRefusals(): Promise<never> {
+    const summary = 'the code refused every disabled action here, but its state changed';
+    throw new Rejected({ kind: 'mutated', summary, rows: [(await this.look()).slice()] });
+  }
+
+  async take(edge: number, order: (count: number) => readonly number[]): Promise<Step> {
+    const { driver } = this;
+    const label = driver.graph.edgeLabel[edge]!;
+    const call = driver.call(label);
+    const choices = await this.instance.choices(call);
+    for (const choiceIndex of order(choices.length)) {
+      const edges = await this.attempt(call, choices[choiceIndex]);
+      if (edges !== undefined) return { edges, choiceIndex };
+    }
+    if (await this.stutters(edge)) return { edges: this.steps.at(-1)!.edges };
+    const unable = this.nodes.filter((node) => edgesOf(driver, [node], label).length === 0);
+    if (!this.mayDecline && unable.length === 0) {
+      // The report follows the path to the first node, which the edge must continue.
+      const own = edgesOf(driver, this.nodes.slice(0, 1), label);
+      const missing = missingEdge(driver.graph, own.includes(edge) ? edge : own[0]!);
+      throw new Rejected({ ...missing, refused: [callText(driver.graph, call.label)] });
+    }
+    if (!this.mayDecline) this.nodes = unable;
+    await this.checkRefusal(call.label);
+    return this.mayDecline ? 'declined' : 'ruled-out';
+  }
+
+  announce(nodes: Nodes, step: PlannedStep): Nodes | undefined {
+    return this.driver.announce(this, nodes, step);
+  }
+
+  begin(label: number, choice: unknown): OpenCall {
+    return this.instance.begin(this.driver.call(label), choice);
+  }
+
+  /** Makes one call, and returns the edges that it can have been, or undefined if it was refused. */
+  async attempt(call: Call<S>, choice: unknown): Promise<number[] | undefined> {
+    if (!(await this.perform(call, choice))) return undefined;
+    await this.look();
+    const edges = this.reached(this.done!.label);
+    if (edges.length === 0) this.forbid(this.done!.label, choice, true);
+    this.moved(edges, this.done!, choice);
+    return edges;
+  }
+
+  /** Takes an edge that changes only a hidden `pc`. Code without that counter refuses such a step. */
+  async stutters(edge: number): Promise<boolean> {
+    const { graph, reader, width, coverage } = this.driver;
+    const [from, to] = [edgeSource(graph, edge), graph.edgeTarget[edge]!];
+    if (!reader.isControlOnly(graph.states, from * width, to * width)) return false;
+    await this.look();
+    const label = graph.edgeLabel[edge]!;
+    const edges = this.reached(label);
+    if (!edges.includes(edge)) return false;
+    coverage.cover(edge);
+    this.moved(edges, this.driver.call(label), undefined);
+    return true;
+  }
+
+  /** Returns whether the code took a step, which is then `done`. Does not observe. */
   perform(call: Call<S>, choice: unknown): Awaitable<boolean> {
     this.asked = { label: call.label, choice };
-    const answer = this.live.perform(call, choice);
+    const answer = this.instance.perform(call, choice);
     return isPromise(answer)
       ? answer.then((each) => this.isTaken(call, each))
       : this.isTaken(call, answer);
   }
 
   private isTaken(call: Call<S>, answer: boolean | string): boolean {
-    this.done = typeof answer === 'string' ? this.context.outcome(call, answer) : call;
+    this.done = typeof answer === 'string' ? this.driver.outcome(call, answer) : call;
     return answer !== false;
   }
 
-  /** Observes; what is shown stands in the array returned until the next observation. */
+  /** Observes the code. The next observation overwrites the array. */
   async look(): Promise<Int32Array> {
-    const observed = this.live.observe();
-    this.read(isPromise(observed) ? await observed : observed);
-    return this.shown;
+    const observed = this.instance.observe();
+    return this.read(isPromise(observed) ? await observed : observed);
   }
 
-  /** The step led to what was observed last, by one of these edges. */
+  /** Records that one of these edges led to the latest observation. */
   moved(edges: readonly number[], call: Call<S>, choice: unknown): void {
     this.asked = undefined;
     this.row.set(this.shown);
-    this.nodes = targets(this.context, edges);
+    this.nodes = targets(this.driver, edges);
     this.steps.push({ edges, choice });
-    this.record(call, choice);
+    try {
+      const seen = this.driver.binding.history?.(call.label.action, call.args, choice);
+      if (seen !== undefined) this.events.push(...[seen].flat());
+    } catch (error) {
+      throw new Thrown('history', error, choice);
+    }
   }
 
-  /** One path of the model that agrees with all that was seen and ends in `node`. */
+  /** A path of the model that agrees with all observations and ends in `node`. */
   pathTo(node: number): PathEdge[] {
-    const { graph } = this.context;
+    const { graph } = this.driver;
     const path: PathEdge[] = [];
     let at = node;
     for (const { edges, choice } of this.steps.toReversed()) {
       const edge = edges.find((each) => graph.edgeTarget[each] === at);
       if (edge === undefined) break;
-      path.push({ edge, ...(choice !== undefined && { choice }) });
+      path.push({ edge, choice });
       at = edgeSource(graph, edge);
     }
     return path.reverse();
   }
 
-  /** Where one step in `label` (any, where undefined) can have led, by what was observed last. */
-  reached(label: number | undefined): number[] {
-    return matching(this.context, edgesOf(this.context, this.nodes, label), this.shown);
+  /** The edges with this label that lead to the latest observation. */
+  reached(label: number | EdgeLabel): number[] {
+    const { driver } = this;
+    const { labels, edgeLabel, edgeTarget } = driver.graph;
+    return edgesOf(driver, this.nodes).filter((edge) => {
+      const hasLabel = edgeLabel[edge] === label || labels[edgeLabel[edge]!] === label;
+      return hasLabel && driver.shows(this.shown, edgeTarget[edge]!);
+    });
   }
 
   isUnchanged(): boolean {
-    return this.context.reader.equal(this.shown, this.row, 0);
+    return this.driver.reader.equal(this.shown, this.row, 0);
   }
 
-  /** Asks for all that the model allows in none of the nodes; `each` observes after every refusal. */
-  async offer(each: boolean): Promise<boolean> {
-    const { context } = this;
-    const { graph } = context;
-    let asked = false;
-    for (const call of disabledCalls(context, this.nodes)) {
-      for (const choice of await this.choices(call)) {
-        asked = true;
-        const taken = await this.perform(call, choice);
-        if (!taken && !each) continue;
-        await this.look();
-        const done = (this.done ?? call).label;
-        // A step that the code reports needs an edge, even if it leaves the state unchanged.
-        const lacksEdge = taken && this.reached(graph.labels.indexOf(done)).length === 0;
-        if (lacksEdge || !this.isUnchanged()) this.forbid(done, choice, taken);
-      }
-    }
-    if (asked && !each) await this.look();
-    this.asked = undefined;
-    return !asked || this.isUnchanged();
-  }
-
-  /** Whether the code may decline what the model allows. A trace must be followed exactly. */
-  get mayDecline(): boolean {
-    return this.context.whole && this.context.binding.refines === true;
-  }
-
-  /** Checks that refusing `label` has left the subject unchanged. */
-  async declined(label: EdgeLabel): Promise<void> {
+  /** Checks that refusing `label` has left the state unchanged. */
+  async checkRefusal(label: EdgeLabel): Promise<void> {
     await this.look();
     if (!this.isUnchanged()) this.forbid(label, undefined, false);
     this.asked = undefined;
   }
 
-  async stop(): Promise<void> {
-    await this.live.stop();
+  /** Rejects the latest observation. `allowed` replaces the successors that a trace lacks. */
+  forbid(
+    label: EdgeLabel,
+    choice: unknown,
+    taken: boolean,
+    allowed?: readonly Int32Array[],
+  ): never {
+    const { graph } = this.driver;
+    const successors = allowed ?? edgesOf(this.driver, this.nodes, graph.labels.indexOf(label));
+    const step = { choice, row: this.shown, isEnabled: successors.length > 0 };
+    const forbidden = forbiddenStep(graph, label, { ...step, isIdle: this.isUnchanged() });
+    const summary = `the code refused ${callText(graph, label)} here, but its state changed`;
+    throw new Rejected({ ...forbidden, allowed, ...(!taken && { kind: 'mutated', summary }) });
   }
 
-  /** A result of an action that no edge has; `taken` is false where it was refused. */
-  forbid(label: EdgeLabel, choice: unknown, taken: boolean): never {
-    const { graph } = this.context;
-    const name = callText(graph, label);
-    const same = edgesOf(this.context, this.nodes, graph.labels.indexOf(label)).length > 0;
-    const hint = this.isUnchanged()
-      ? ' (the state is unchanged, but a disabled action must return false)'
-      : '';
-    throw new Rejected({
-      kind: taken ? 'forbidden' : 'mutated',
-      summary: !taken
-        ? `the code refused ${name} here, but its state changed`
-        : same
-          ? this.isUnchanged()
-            ? `the code's ${name} has no effect, but the model's does (if the effect is only late, make the action or observe wait for it)`
-            : `the code's ${name} reaches a state that the model's does not`
-          : `the code can do ${name} here, the model cannot${hint}`,
-      label,
-      ...(choice !== undefined && { choice }),
-      rows: [this.shown.slice()],
-    });
-  }
-
-  private read(view: Parameters<RunningContext<S>['reader']['read']>[0]): void {
+  private read(view: CodeView): Int32Array {
     try {
-      this.context.reader.read(view, this.shown);
+      this.driver.reader.read(view, this.shown);
+      return this.shown;
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
-      throw new Rejected({
-        kind: 'view',
-        summary: `the observed state is not a TLA+ value: ${error.message}`,
-      });
+      const summary = `the observed state is not a TLA+ value: ${error.message}`;
+      throw new Rejected({ kind: 'view', summary });
     }
-  }
-
-  private record(call: Call<S>, choice: unknown): void {
-    const { history } = this.context.binding;
-    if (history === undefined) return;
-    let seen: ReturnType<typeof history>;
-    try {
-      seen = this.context.binding.history?.(call.label.action, call.args, choice);
-    } catch (error) {
-      throw new Thrown('history', error, choice);
-    }
-    if (seen === undefined) return;
-    if (Array.isArray(seen)) this.events.push(...(seen as readonly HistoryEvent[]));
-    else this.events.push(seen as HistoryEvent);
   }
 }

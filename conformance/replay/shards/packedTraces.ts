@@ -3,6 +3,8 @@ import type { EdgeLabel } from '../../graph/graph.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import { hashParts } from '../../sources/contentHash.ts';
 import { ValueTable } from '../../value/table.ts';
+import { argumentTexts } from '../coverage.ts';
+import type { Probe } from '../driver.ts';
 
 export interface PackedTraces {
   readonly variables: readonly string[];
@@ -15,7 +17,7 @@ export interface PackedTraces {
   readonly labels: readonly PackedLabel[];
 }
 
-export interface PackedLabel {
+interface PackedLabel {
   readonly action: string;
   readonly args: readonly string[];
 }
@@ -29,10 +31,7 @@ export function packTraces(
   const numbers = new Map<number, number>();
   const texts: string[] = [];
   const pack = (label: EdgeLabel | undefined): PackedLabel | undefined =>
-    label && {
-      action: label.action,
-      args: label.args.map((arg) => values.format(values.intern(arg))),
-    };
+    label && { action: label.action, args: argumentTexts({ values }, label) };
   const packed = traces.map(({ states, labels }) => ({
     states: states.map((id) => {
       let number = numbers.get(id);
@@ -84,4 +83,22 @@ export function unpackTraces({ variables, texts, traces, labels }: PackedTraces)
       labels: trace.labels.map((label) => label && unpack(label)),
     })),
   };
+}
+
+/** What the saved trace of a forbidden step calls at its end. */
+export interface PackedProbe {
+  readonly label: PackedLabel;
+  /** States as TLA+ text by variable. */
+  readonly allowed: readonly Readonly<Record<string, string>>[];
+}
+
+export function unpackProbe(
+  { variables, values }: Pick<Trace, 'variables' | 'values'>,
+  { label, allowed }: PackedProbe,
+): Probe {
+  const args = label.args.map((text) => values.value(values.parse(text)));
+  const rows = allowed.map((state) =>
+    Int32Array.from(variables, (name) => values.parse(state[name] ?? '""')),
+  );
+  return { label: { action: label.action, args }, allowed: rows };
 }

@@ -1,154 +1,119 @@
-/**
- * One shard of a replay, from plain data to plain data: the binding is loaded, the shard's paths run,
- * what fails is shrunk, and where nothing fails a spoilt case must.
- */
+/** One shard of a replay, from plain data to plain data: runs its strategies and shrinks what fails. */
 import { setMaxListeners } from 'node:events';
+import { unknownFields } from '../../binding/fields.ts';
+import { isRunning } from '../../binding/loadBinding.ts';
 import { decodeGraph } from '../../graph/saved/savedGraph.ts';
-import { writeItf } from '../../graph/traces/itf.ts';
-import type { StateGraph } from '../../graph/graph.ts';
-import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
-import type { ReplayOptions } from '../pure/replayGraph.ts';
+import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
-import { unconfirmed } from '../exec/confirmed.ts';
-import type { Failure } from '../failure.ts';
-import { closing } from '../running/closing.ts';
-import { remoteOf } from '../running/remote.ts';
-import { constantsOf } from '../replayModel.ts';
-import { caseRunner, type RunCase, traceOfCase } from './failingCase.ts';
-import { failureFacts } from '../savedFailure.ts';
-import { noting } from './lastBegun.ts';
-import { runPure } from './pureShard.ts';
-import { runRunning } from './runningShard.ts';
-import { runTraces } from './traceShard.ts';
-import type { ShardResult, ShardFailure, ShardJob } from './shard.ts';
-import { shrink } from './shrink.ts';
+import { EdgeCoverage } from '../coverage.ts';
+import { type CodeBinding, modelOptions } from '../driver.ts';
+import { shrinkFailure } from '../failingCase.ts';
+import { lineOf } from '../pure/behaviours.ts';
+import type { RunnerOptions } from '../runner.ts';
+import { type ReplayContext, runStrategies, type Strategy } from '../strategies.ts';
+import { unpackProbe, unpackTraces } from './packedTraces.ts';
+import { shardOf, type ShardFailure, type ShardJob, type ShardResult } from './shard.ts';
 import type { UncaughtErrors } from './uncaughtErrors.ts';
 
-export interface ShardTools {
-  readonly signal: AbortSignal;
-  readonly onProgress: (done: number, total: number | undefined) => void;
-  /** Where this shard, a thread of its own, notes which action it begins. */
-  readonly noted?: { readonly cells: Int32Array; readonly shard: number };
-  /** Collects the errors that nothing awaits, where the shard has a thread to itself. */
-  readonly strays?: UncaughtErrors;
+/** One strategy of a replay that the caller runs piece by piece, in its own thread. */
+export interface ReplayPart
+  extends Pick<ReplayContext, 'paths' | 'coverage'>, Pick<RunnerOptions, 'offered' | 'onPath'> {
+  readonly strategy: Strategy;
 }
 
-/** What a shard comes to before its failures are shrunk. */
-export type RawAnswer = Omit<ShardResult, 'failures' | 'seconds'> & {
-  readonly failures: readonly Failure[];
-};
-
-/** A graph and the code that is held to it. */
-export interface ReplayContext {
-  readonly graph: StateGraph;
-  readonly binding: AnyBinding | AnyRunningBinding;
-  readonly options: ReplayOptions & { readonly seed: number };
+interface ShardTools {
+  readonly signal: AbortSignal;
+  readonly onProgress?: (done: number, total?: number) => void;
+  readonly part?: ReplayPart | undefined;
+  /** Present if the shard has a thread to itself. */
+  readonly uncaught?: UncaughtErrors;
 }
 
 const shrunkMax = 3;
-/** The kinds that a path run alone can show again. */
-const repeatable: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
 
-/** Loads the job's binding and closes it afterwards, unless the caller passes one that it owns. */
 export async function runShard(
   job: ShardJob,
+  binding: CodeBinding,
   tools: ShardTools,
-  given?: AnyBinding | AnyRunningBinding,
-): Promise<ShardResult> {
-  if (given !== undefined) return runLoaded(job, tools, given);
-  const loaded = await loadAnyBinding(job.path, job.transpiled);
-  return closing(loaded, () => runLoaded(job, tools, loaded));
-}
-
-async function runLoaded(
-  job: ShardJob,
-  tools: ShardTools,
-  loaded: AnyBinding | AnyRunningBinding,
 ): Promise<ShardResult> {
   const begun = performance.now();
-  // Every trace under way listens for the end of the run.
-  setMaxListeners(0, tools.signal);
-  const { noted } = tools;
-  const binding = noted === undefined ? loaded : noting(loaded, noted.cells, noted.shard);
-  const answer = job.graph === undefined ? await runTraces(job, binding, tools) : undefined;
-  const seconds = (): number => (performance.now() - begun) / 1000;
-  const { signal } = tools;
-  const strays = isRunning(binding) ? tools.strays : undefined;
-  if (answer !== undefined) {
-    const located = await strays?.locate({
-      signal,
-      rerun: (until) => runTraces(job, binding, { ...tools, signal: until }),
-      shrink: (failure) => Promise.resolve({ failure }),
+  const { signal, part, uncaught } = tools;
+  // Every path under way listens for the end of the run.
+  setMaxListeners(0, signal);
+  const context = contextOf(job, binding, tools);
+  const run = async (until: AbortSignal): Promise<ShardResult> =>
+    (part?.strategy.run ?? runStrategies)({
+      ...context,
+      options: { ...context.options, signal: until },
     });
-    return withFailures({ ...answer, seconds: seconds() }, located);
-  }
-  const graph = decodeGraph(job.graph!);
-  const { facts } = job;
-  const options: ReplayContext['options'] = {
-    seed: job.settings.seed,
-    constants: constantsOf(graph, facts),
-    parameterNames: facts.parameterNames,
-    boundedLeaves: facts.boundedLeaves,
+  const result = await run(signal);
+  const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
+  const failures = isShrinkable ? await shrinkFirst(context, result.failures) : result.failures;
+  const located = isRunning(binding)
+    ? await uncaught?.locate({
+        signal,
+        rerun: run,
+        shrink: (failure, watched) => shrinkFailure(context, failure, watched),
+      })
+    : [];
+  const whole = {
+    ...result,
+    failures,
+    failureCount: result.failureCount ?? result.failures.length,
+    warning: [...unknownFields(binding), result.warning ?? []].flat(),
+    ignored: binding.ignored,
+    seconds: (performance.now() - begun) / 1000,
   };
-  const context: ReplayContext = { graph, binding, options };
-  const run = async (until: AbortSignal): Promise<RawAnswer> =>
-    isRunning(binding)
-      ? runRunning({ ...context, binding }, job, { ...tools, signal: until })
-      : runPure({ ...context, binding }, job, tools);
-  const raw = await run(signal);
-  const failures: ShardFailure[] = [];
-  for (const [i, failure] of causesFirst(raw.failures).entries()) {
-    const made = i < shrunkMax ? await shrunk(context, failure, tools) : { failure };
-    // Shrunk, several may be one; all of them are counted.
-    if (!failures.some((other) => other.failure.text === made.failure.text)) failures.push(made);
-  }
-  const located = await strays?.locate({
-    signal,
-    rerun: run,
-    shrink: (failure, watched) => shrunk(context, failure, tools, watched),
+  return withFailures(whole, located);
+}
+
+function contextOf(job: ShardJob, binding: CodeBinding, tools: ShardTools): ReplayContext {
+  const { facts, settings, shard, guided, subjects } = job;
+  const { signal, onProgress, part } = tools;
+  const unpacked = job.traces && unpackTraces(job.traces);
+  const { variables = [], values = new ValueTable() } = unpacked ?? {};
+  const graph =
+    (job.graph && ('nodeCount' in job.graph ? job.graph : decodeGraph(job.graph))) ??
+    lineOf({ variables, values, length: 0, states: new Int32Array(0), labels: [] });
+  const traces = unpacked?.traces.map((trace, i) => {
+    const probe = job.probes?.[i];
+    return { trace, probe: probe && unpackProbe(graph, probe) };
   });
-  return withFailures({ ...raw, failures, seconds: seconds() }, located);
-}
-
-export function withFailures(answer: ShardResult, more: readonly ShardFailure[] = []): ShardResult {
-  if (more.length === 0) return answer;
+  const { seed, offers, maxFailures } = settings;
+  const options = {
+    ...modelOptions(graph, facts),
+    ...{ labels: (unpacked ?? graph).labels, seed, offers, maxFailures, signal },
+    ...(subjects !== undefined && { lanes: subjects }),
+    ...(onProgress && { onProgress: (done: number) => onProgress(done, traces?.length) }),
+    ...(part?.offered && { offered: part.offered }),
+    ...(part?.onPath && { onPath: part.onPath }),
+  };
   return {
-    ...answer,
-    verdict: 'violation',
-    failures: [...answer.failures, ...more],
-    failureCount: answer.failureCount + more.length,
+    ...{ graph, binding, options, settings, shard },
+    coverage: part?.coverage ?? new EdgeCoverage(graph, binding.ignored),
+    ...(traces && { traces: [...shardOf(traces, shard)] }),
+    ...(guided && { guided }),
+    ...(part?.paths && { paths: part.paths }),
+    ...(onProgress && { onProgress }),
   };
 }
 
-/** What does not fail again on the same path hangs on more than the path. */
-function byChance(failure: Failure): Failure {
-  if (!repeatable.has(failure.kind)) return failure;
-  const hint =
-    'the failure did not reproduce in isolation: it depends on timing, randomness, other instances, or a state that only decode produces';
-  return { ...failure, text: `${failure.text}\n${hint}` };
+async function shrinkFirst(
+  context: ReplayContext,
+  found: readonly ShardFailure[],
+): Promise<ShardFailure[]> {
+  const failures: ShardFailure[] = [];
+  for (const [i, failure] of causesFirst(found.map((each) => each.failure)).entries()) {
+    const shrunk = i < shrunkMax ? await shrinkFailure(context, failure) : { failure };
+    // Several failures may shrink to the same one. All of them are still counted.
+    if (!failures.some((other) => other.failure.text === shrunk.failure.text))
+      failures.push(shrunk);
+  }
+  return failures;
 }
 
-/** The failure of the shortest case found, with the trace that fails alone. */
-async function shrunk(
-  { graph, binding, options }: ReplayContext,
-  failure: Failure,
-  { signal }: ShardTools,
-  watched = (run: RunCase): RunCase => run,
-): Promise<ShardFailure> {
-  const { failing } = failure;
-  if (failing === undefined || signal.aborted) return { failure };
-  const run = watched(caseRunner(graph, binding, options));
-  const small = await shrink(graph, { failure, failing }, run);
-  if (small === undefined) return { failure: byChance(failure) };
-  const leaked = await unconfirmed(remoteOf(binding), run, { failure, failing: small.failing });
-  if (leaked !== undefined) return { failure: leaked };
-  const { parameterNames } = options;
-  const facts = failureFacts({ graph, binding, ...small });
-  return {
-    failure: { ...small.failure, failing: small.failing },
-    trace: writeItf(traceOfCase(graph, small.failing), { parameterNames, facts }),
-    steps: small.failing.edges.length,
-    foundSteps: failing.edges.length,
-  };
+export function withFailures(result: ShardResult, more: readonly ShardFailure[] = []): ShardResult {
+  if (more.length === 0) return result;
+  const failureCount = (result.failureCount ?? 0) + more.length;
+  return { ...result, verdict: 'violation', failures: [...result.failures, ...more], failureCount };
 }

@@ -1,14 +1,14 @@
-/**
- * What one thread is asked to replay and what it answers: plain data, both cross from one thread to
- * another. The shards of a run together are the whole of it.
- */
+/** The job and the result of one shard of a replay. Both are plain data, which can cross threads. */
 import type { TourCoverage } from '../../graph/coverTours.ts';
+import type { StateGraph } from '../../graph/graph.ts';
+import { mergeCoverage } from '../guided/walkCoverage.ts';
+import type { Histories } from '../histories.ts';
 import type { Failure, FailureCount } from '../failure.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import type { NegativeControl } from '../negativeControls.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
-import type { PackedLabel, PackedTraces } from './packedTraces.ts';
+import type { PackedProbe, PackedTraces } from './packedTraces.ts';
 
 export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
 
@@ -18,97 +18,168 @@ export interface Shard {
   readonly count: number;
 }
 
-export interface ReplaySettings {
-  readonly mode: ReplayMode;
-  readonly coverage: TourCoverage;
-  /** How many edges in a row tours of paths cover. */
-  readonly inRow: number;
-  readonly seed: number;
-  /** Steps of all walks together; the longest walk. */
-  readonly steps: number;
-  readonly depth: number;
-  /** Also ask subjects that run for what the model does not allow. */
-  readonly offers: boolean;
-  readonly maxFailures: number;
-  /** Run every phase of a running binding, not only that of `mode`. */
-  readonly allPhases?: boolean;
-  /** The longest that a random phase may take, if the user has not fixed its number of steps. */
-  readonly budgetMs?: number;
+export const wholeRun: Shard = { index: 0, count: 1 };
+
+/** Every `count`th element. */
+export function* shardOf<T>(all: Iterable<T>, { index, count }: Shard): Generator<T, void, void> {
+  let number = 0;
+  for (const one of all) if (number++ % count === index) yield one;
 }
 
-/** The settings for a running binding when the user gives none. */
-export const runningDefaults = {
-  mode: 'tours',
-  coverage: 'edge',
-  inRow: 2,
-  seed: 1,
-  steps: 10_000,
-  depth: 200,
-  offers: true,
-  maxFailures: 10,
-  allPhases: true,
-  budgetMs: 20_000,
-} as const satisfies ReplaySettings;
+export interface ReplaySettings {
+  readonly mode: ReplayMode;
+  /** Runs the default strategies for the kind of binding, instead of the one of `mode`. */
+  readonly allPhases?: boolean;
+  readonly coverage: TourCoverage;
+  /** How many consecutive edges path coverage covers. */
+  readonly inRow: number;
+  readonly seed: number;
+  /** The steps of all walks together. */
+  readonly steps: number;
+  /** The longest walk. */
+  readonly depth: number;
+  /** The longest that a random strategy may take, if the user has not fixed its number of steps. */
+  readonly budgetMs?: number;
+  /** Also calls the actions of running code that the model disables. */
+  readonly offers: boolean;
+  readonly maxFailures: number;
+  /** For mutants: stops at the first failure, and neither shrinks it nor runs negative controls. */
+  readonly firstFailureOnly?: boolean;
+  /** Accepts a graph without edges, on which pure code must take no step. */
+  readonly mayStandStill?: boolean;
+  /** How many pairs of model and code states are explored before the verdict is unknown. */
+  readonly pairsMax?: number;
+  /** Checks the client histories of tours or traces instead. The value names the model. */
+  readonly histories?: string;
+}
 
-/** What one phase of a running binding's replay ran. */
-export interface PhaseCount {
+/** Without a `mode`, the default strategies run, and without `steps` they have a time budget. */
+export function replaySettings(
+  given: { readonly [K in keyof ReplaySettings]?: ReplaySettings[K] | undefined } = {},
+): ReplaySettings {
+  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
+  const allPhases = given.mode === undefined;
+  return {
+    ...{ mode: 'tours', coverage: 'edge', inRow: 2, seed: 1, steps: 10_000, depth: 200 },
+    ...{ offers: true, maxFailures: given.firstFailureOnly === true ? 1 : 10 },
+    ...(allPhases && { allPhases }),
+    ...(allPhases && given.steps === undefined && { budgetMs: 20_000 }),
+    ...Object.fromEntries(defined),
+  };
+}
+
+/** What one strategy of a running binding's replay ran. */
+interface PhaseCount {
   readonly name: string;
   readonly paths: number;
   readonly steps: number;
 }
 
-/** What a kept trace of a forbidden step asks for at its end. */
-export interface PackedProbe {
-  readonly label: PackedLabel;
-  /** States as TLA+ text by variable. */
-  readonly allowed: readonly Readonly<Record<string, string>>[];
-}
-
 export interface ShardJob {
-  readonly path: string;
-  readonly transpiled: string;
+  /** The cache of transpiled modules. */
+  readonly transpiled?: string;
   readonly settings: ReplaySettings;
   readonly shard: Shard;
   /** How many of the binding's `subjects` this shard may use. Default: all. */
-  readonly subjects?: number;
+  readonly subjects?: number | undefined;
   readonly facts: ModelFacts;
-  /** As `encodeGraph` writes it; absent for traces. */
-  readonly graph?: Uint8Array;
-  readonly traces?: PackedTraces;
-  /** In guided mode, which has neither a graph nor traces. */
-  readonly guided?: GuidedModel;
-  /** By trace: what is asked for at its end. */
-  readonly probes?: readonly (PackedProbe | undefined)[];
+  /** A job has a graph, traces or a guided model. A graph is encoded to cross threads. */
+  readonly graph?: StateGraph | Uint8Array | undefined;
+  readonly traces?: PackedTraces | undefined;
+  readonly guided?: GuidedModel | undefined;
+  /** By trace: what is called at its end. */
+  readonly probes?: readonly (PackedProbe | undefined)[] | undefined;
 }
 
 export interface ShardFailure {
   readonly failure: Failure;
-  /** A trace that fails alone, shrunk, as ITF text; absent where no path of its own fails. */
+  /** A shrunk trace that fails on its own, as ITF text. Absent if there is none. */
   readonly trace?: string;
-  /** Steps of that trace, and of what failed first. */
+  /** The steps of that trace, and of the path that failed first. */
   readonly steps?: number;
   readonly foundSteps?: number;
+  /** In a sum, the position of the result that it comes from. */
+  readonly source?: number;
 }
 
+/** The result of a strategy, of a shard, or of several of them. */
 export interface ShardResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
-  readonly reason?: string;
+  readonly reason?: string | undefined;
+  /** The verdict is unknown because of the time limit. */
+  readonly timedOut?: boolean;
   /** What the verdict does not cover. */
-  readonly warning?: string | readonly string[];
+  readonly warning?: string | readonly string[] | undefined;
+  /** The strategy declined to check this code, and `warning` says why. */
+  readonly skipped?: boolean;
   /** By edge: 1 where the code took it. */
-  readonly taken?: Uint8Array;
-  /** Tours, walks, or traces; for edges, nodes. */
+  readonly taken?: Uint8Array | undefined;
+  /** The actions that the binding ignores. */
+  readonly ignored?: readonly string[] | undefined;
+  /** Tours, walks or traces; for edges, states. */
   readonly paths: number;
   readonly steps: number;
-  readonly diverged: number;
-  readonly guided?: GuidedCoverage;
-  readonly phases?: readonly PhaseCount[];
-  /** Steps of traces that were not run: of ignored actions, and all after them. */
+  readonly diverged?: number;
+  /** Steps of traces that were not run: those of ignored actions, and all after them. */
   readonly dropped?: number;
+  readonly guided?: GuidedCoverage | undefined;
+  readonly phases?: readonly PhaseCount[] | undefined;
+  readonly histories?: Histories | undefined;
   readonly failures: readonly ShardFailure[];
-  readonly failureCount: number;
-  /** All of them by kind and action, where not all are kept. */
+  /** Includes the failures that were only counted. */
+  readonly failureCount?: number;
   readonly counts?: readonly FailureCount[];
-  readonly knownBad: readonly NegativeControl[];
-  readonly seconds: number;
+  readonly knownBad?: readonly NegativeControl[];
+  readonly seconds?: number;
+}
+
+export const emptyResult: ShardResult = { verdict: 'ok', paths: 0, steps: 0, failures: [] };
+
+type Summed = 'diverged' | 'dropped' | 'failureCount' | 'counts' | 'knownBad' | 'seconds';
+
+export type Total = ShardResult &
+  Required<Pick<ShardResult, Summed>> & { readonly warning: readonly string[] };
+
+export function sumResults(results: readonly ShardResult[]): Total {
+  const all = <K extends keyof ShardResult>(key: K): NonNullable<ShardResult[K]>[] =>
+    results.map((result) => result[key]).filter((value) => value !== undefined) as never;
+  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+  const [verdicts, phases, guided] = [all('verdict'), all('phases').flat(), all('guided')];
+  const phaseTotal = (name: string): PhaseCount => {
+    const some = phases.filter((phase) => phase.name === name);
+    return { name, paths: sum(some.map((p) => p.paths)), steps: sum(some.map((p) => p.steps)) };
+  };
+  const controls = new Map<string, NegativeControl>();
+  for (const control of all('knownBad').flat())
+    if (controls.get(control.what)?.rejected !== false) controls.set(control.what, control);
+  const counted = ({ failure: { kind, action } }: ShardFailure): FailureCount => ({
+    kind,
+    ...(action && { action }),
+    count: 1,
+  });
+  return {
+    verdict: (['violation', 'unknown'] as const).find((each) => verdicts.includes(each)) ?? 'ok',
+    reason: all('reason')[0],
+    timedOut: all('timedOut').includes(true),
+    skipped: all('skipped').includes(true),
+    warning: [...new Set(all('warning').flat())],
+    taken: all('taken').reduce<Uint8Array | undefined>(union, undefined),
+    ignored: all('ignored')[0],
+    paths: sum(all('paths')),
+    steps: sum(all('steps')),
+    diverged: sum(all('diverged')),
+    dropped: sum(all('dropped')),
+    guided: guided.length === 0 ? undefined : guided.reduce(mergeCoverage),
+    phases: phases[0] && [...new Set(phases.map(({ name }) => name))].map(phaseTotal),
+    histories: all('histories')[0],
+    failures: results.flatMap(({ failures }, source) => failures.map((f) => ({ ...f, source }))),
+    failureCount: sum(results.map(({ failureCount, failures }) => failureCount ?? failures.length)),
+    counts: results.flatMap(({ counts, failures }) => counts ?? failures.map(counted)),
+    knownBad: [...controls.values()],
+    seconds: Math.max(0, ...all('seconds')),
+  };
+}
+
+function union(a: Uint8Array | undefined, b: Uint8Array): Uint8Array {
+  return a?.map((isTaken, edge) => isTaken | b[edge]!) ?? b;
 }

@@ -1,129 +1,202 @@
 /**
- * Where shards run: in worker threads, so that code which never gives its thread back can be ended,
- * and several shards run side by side; or in this thread, where the toolkit is not built.
+ * Runs shards so that they can always be stopped: in worker threads, which are terminated if the code
+ * blocks them, or in this thread under a watchdog if the binding exists only here.
  */
-import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
+import { setMaxListeners } from 'node:events';
+import { loadAnyBinding } from '../../binding/loadBinding.ts';
+import { encodeGraph } from '../../graph/saved/savedGraph.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
-import { closing } from '../running/closing.ts';
-import { remoteOf } from '../running/remote.ts';
-import { lastBegun, makeCells } from './lastBegun.ts';
-import type { ShardResult, ShardJob } from './shard.ts';
+import { real } from '../../runtime/realTimers.ts';
+import { TimeLimitError, timerMsMax, withWatchdog } from '../../runtime/watchdog.ts';
+import type { CodeBinding } from '../driver.ts';
+import { adapterOf } from '../exec/adapterDriver.ts';
+import { closing } from '../running/instance.ts';
+import { activitiesOf, activityCells, withActivity } from './activity.ts';
+import type { ReplayPart } from './runShard.ts';
+import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
 
 export interface WorkerShard {
   readonly job: ShardJob;
-  readonly noted: { readonly cells: Int32Array; readonly shard: number };
+  readonly path: string;
+  readonly cells: Int32Array;
 }
 
-/** How far a shard is. */
-export interface ShardProgress {
-  readonly done: number;
-  readonly total: number | undefined;
-}
+export type ShardMessage =
+  | { readonly done: number; readonly total: number | undefined }
+  | { readonly activities: readonly string[] };
 
-interface PoolOptions {
+export interface PoolOptions {
+  /** The file that exports the binding. Without it, the code runs in this thread. */
+  readonly path?: string | undefined;
+  /** The binding, if it is already loaded. */
+  readonly binding?: CodeBinding | undefined;
   readonly signal: AbortSignal;
-  /** From now; the shards are told to end then, and ended soon after. */
+  /** The shards are then asked to end, and stopped by force soon after. */
   readonly timeoutMs: number;
-  readonly onProgress: (shard: number, done: number, total: number | undefined) => void;
-  /** The binding, where the shards may run in this thread. */
-  readonly binding: AnyBinding | AnyRunningBinding;
-  /** Run here though there are workers. */
-  readonly here?: boolean;
+  /** The part of `timeoutMs` that has already been used. */
+  readonly spentMs?: number;
+  /** In a worker, applies `timeoutMs` to each call of the code instead of the whole run. */
+  readonly limitsEachCall?: boolean;
+  /** Keeps the worker for later runs. Only for pure code, which leaves nothing running. */
+  readonly reusesThread?: boolean;
+  /** The caller's thread is itself terminated at the limit, and needs no watchdog. */
+  readonly isSupervised?: boolean;
+  /** The caller calls the `close` of its `binding`. */
+  readonly keepsOpen?: boolean;
+  readonly part?: ReplayPart;
+  readonly onProgress?: (shard: number, done: number, total: number | undefined) => void;
 }
 
-/** The time limit passed, or the user ended the run, and the code did not give its thread back. */
-export class ShardsEnded extends Error {
-  override readonly name = 'ShardsEnded';
-}
-
-/** The answer of a run that was stopped before its shards answered. */
-export function unfinished(reason: string): ShardResult {
-  const none = { paths: 0, steps: 0, diverged: 0, failureCount: 0, seconds: 0 };
-  return { verdict: 'unknown', reason, failures: [], knownBad: [], ...none };
-}
-
-/** What code gets to stop its subjects once it was told to. */
+/** The time that code gets to stop its instances. */
 const graceMs = 1_500;
+const ticksPerLimit = 10;
 
 export async function runShards(jobs: readonly ShardJob[], o: PoolOptions): Promise<ShardResult[]> {
-  const ending = new AbortController();
-  const end = (): void => ending.abort();
-  if (o.signal.aborted) end();
-  o.signal.addEventListener('abort', end, { once: true });
-  const timer = setTimeout(end, o.timeoutMs);
+  // An adapter cannot block this thread, and has no file that a worker could load.
+  const isLoadable = o.path !== undefined && adapterOf(o.binding) === undefined;
+  const worker = isLoadable ? builtWorker('./shardWorker.js', import.meta.url) : undefined;
+  const run = new ShardRun(jobs, o, worker !== undefined && o.limitsEachCall === true);
   try {
-    // An adapter cannot block this thread, and has no file that a worker could load.
-    const isHere = o.here === true || remoteOf(o.binding) !== undefined;
-    const path = isHere ? undefined : builtWorker('./shardWorker.js', import.meta.url);
-    if (path === undefined) return await closing(o.binding, () => here(jobs, o, ending.signal));
-    return await threads(jobs, o, { path, signal: ending.signal });
+    const results = await (worker === undefined ? run.here() : run.inWorkers(worker));
+    return results.map((result) =>
+      result.verdict === 'unknown' && run.isLate ? { ...result, timedOut: true } : result,
+    );
   } finally {
-    clearTimeout(timer);
-    o.signal.removeEventListener('abort', end);
+    run.release();
   }
 }
 
-async function here(
-  jobs: readonly ShardJob[],
-  { onProgress, binding }: PoolOptions,
-  signal: AbortSignal,
-): Promise<ShardResult[]> {
-  const { runShard } = await import('./runShard.ts');
-  const answers: ShardResult[] = [];
-  for (const [i, job] of jobs.entries()) {
-    const tools = {
-      signal,
-      onProgress: (done: number, total: number | undefined) => onProgress(i, done, total),
+type ShardWorkers = WorkerPool<WorkerShard, ShardResult, ShardMessage>;
+
+/** Idle threads do not keep the process alive. */
+let reusedWorkers: ShardWorkers | undefined;
+
+class ShardRun {
+  isLate = false;
+  readonly #ending = new AbortController();
+  readonly #end = (): void => this.#ending.abort();
+  readonly #cells: readonly Int32Array[];
+  /** By shard that has not finished: the texts for its activity cell. */
+  readonly #open: Map<number, readonly string[]>;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly jobs: readonly ShardJob[],
+    private readonly options: PoolOptions,
+    limitsEachCall: boolean,
+  ) {
+    this.#cells = jobs.map(activityCells);
+    this.#open = new Map(jobs.map((_, i) => [i, ['while the binding was loaded']]));
+    if (options.signal.aborted) this.#end();
+    options.signal.addEventListener('abort', this.#end, { once: true });
+    const ticksMax = limitsEachCall ? ticksPerLimit : 1;
+    const tickMs = Math.min(this.#leftMs / ticksMax, timerMsMax);
+    let [calls, ticks] = [0, 0];
+    const tick = (): void => {
+      const before = calls;
+      if (limitsEachCall) calls = this.#cells.reduce((sum, cells) => sum + cells[1]!, 0);
+      ticks = calls === before ? ticks + 1 : 0;
+      this.isLate = ticks >= ticksMax;
+      if (this.isLate) this.#end();
+      else this.#timer = real.setTimeout(tick, tickMs);
     };
-    const answer = await runShard(job, tools, binding);
-    // Race detectors and leak checkers report through the exit code.
-    const failure = await remoteOf(binding)?.restart();
-    const failed = failure && { failures: [{ failure }], failureCount: 1 };
-    const isNews = failed !== undefined && answer.verdict === 'ok';
-    answers.push(isNews ? { ...answer, ...failed, verdict: 'violation' } : answer);
+    this.#timer = real.setTimeout(tick, tickMs);
   }
-  return answers;
-}
 
-async function threads(
-  jobs: readonly ShardJob[],
-  { onProgress, binding }: PoolOptions,
-  { path, signal }: { readonly path: string; readonly signal: AbortSignal },
-): Promise<ShardResult[]> {
-  const cells = makeCells(jobs.length);
-  const open = new Set(jobs.keys());
-  const options = { path, threads: jobs.length };
-  const pool = new WorkerPool<WorkerShard, ShardResult, ShardProgress>(options);
-  let grace: NodeJS.Timeout | undefined;
-  const ended = new Promise<never>((_resolve, reject) => {
-    const end = (): void => {
-      grace = setTimeout(
-        () => reject(new ShardsEnded(stuckText(binding, cells, [...open]))),
-        graceMs,
-      );
+  get #leftMs(): number {
+    return Math.max(1, this.options.timeoutMs - (this.options.spentMs ?? 0));
+  }
+
+  release(): void {
+    real.clearTimeout(this.#timer);
+    this.options.signal.removeEventListener('abort', this.#end);
+  }
+
+  async here(): Promise<ShardResult[]> {
+    const { path, isSupervised, keepsOpen, binding: given } = this.options;
+    const loaded = given ?? (await loadAnyBinding(path!, this.jobs[0]!.transpiled));
+    const run = (binding: CodeBinding): Promise<ShardResult[]> =>
+      keepsOpen === true && given !== undefined
+        ? this.#inTurn(binding)
+        : closing(binding, () => this.#inTurn(binding));
+    if (isSupervised === true || adapterOf(loaded) !== undefined) return run(loaded);
+    const [activity, activities] = [this.#cells[0]!, activitiesOf(loaded)];
+    this.#open.clear();
+    this.#open.set(0, activities);
+    const watch = { timeoutMs: this.#leftMs + graceMs, activities, activity };
+    try {
+      return await withWatchdog(() => run(withActivity(loaded, activity)), watch);
+    } catch (error) {
+      if (error instanceof TimeLimitError) return [this.#blocked()];
+      throw error;
+    }
+  }
+
+  async #inTurn(binding: CodeBinding): Promise<ShardResult[]> {
+    const { runShard } = await import('./runShard.ts');
+    const { onProgress, part } = this.options;
+    const results: ShardResult[] = [];
+    for (const [i, job] of this.jobs.entries()) {
+      const result = await runShard(job, binding, {
+        signal: this.#ending.signal,
+        onProgress: (done, total) => onProgress?.(i, done, total),
+        part,
+      });
+      // Race detectors and leak checkers report through the adapter's exit code.
+      const failure = await adapterOf(binding)?.restart();
+      const atExit: ShardResult[] =
+        failure && result.verdict === 'ok'
+          ? [{ ...emptyResult, verdict: 'violation', failures: [{ failure }] }]
+          : [];
+      results.push(sumResults([result, ...atExit]));
+    }
+    return results;
+  }
+
+  async inWorkers(worker: string): Promise<ShardResult[]> {
+    const { path, onProgress, reusesThread } = this.options;
+    const { signal: ending } = this.#ending;
+    const newPool = (): ShardWorkers => new WorkerPool({ path: worker, threads: 256 });
+    const pool = reusesThread === true ? (reusedWorkers ??= newPool()) : newPool();
+    const stop = new AbortController();
+    setMaxListeners(0, ending, stop.signal);
+    const stopSoon = (): void => {
+      real.clearTimeout(this.#timer);
+      this.#timer = real.setTimeout(() => stop.abort(), graceMs);
     };
-    if (signal.aborted) end();
-    else signal.addEventListener('abort', end, { once: true });
-  });
-  try {
-    const running = jobs.map((job, i) => {
-      const onTold = ({ done, total }: ShardProgress): void => onProgress(i, done, total);
-      const shard = { job, noted: { cells, shard: i } };
-      return pool.run(shard, { ending: signal, onTold }).finally(() => open.delete(i));
-    });
-    return await Promise.race([Promise.all(running), ended]);
-  } finally {
-    clearTimeout(grace);
-    await pool.close();
+    if (ending.aborted) stopSoon();
+    ending.addEventListener('abort', stopSoon, { once: true });
+    const { graph } = this.jobs[0]!;
+    const encoded = graph &&
+      'nodeCount' in graph && { graph: encodeGraph(graph, { effort: 'fast' }) };
+    const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
+      const onTold = (message: ShardMessage): void =>
+        'activities' in message
+          ? void this.#open.set(i, message.activities)
+          : onProgress?.(i, message.done, message.total);
+      const shard = { job: { ...job, ...encoded }, path: path!, cells: this.#cells[i]! };
+      const result = await pool.run(shard, { ending, stop: stop.signal, onTold });
+      this.#open.delete(i);
+      return result;
+    };
+    try {
+      return await Promise.all(this.jobs.map(runOne));
+    } catch (error) {
+      if (stop.signal.aborted) return [this.#blocked()];
+      throw error;
+    } finally {
+      if (pool !== reusedWorkers) await pool.close();
+    }
   }
-}
 
-function stuckText(
-  binding: PoolOptions['binding'],
-  cells: Int32Array,
-  shards: readonly number[],
-): string {
-  const names = lastBegun(binding, cells, shards);
-  const last = names.length === 0 ? 'before any action began' : `last started: ${names.join(', ')}`;
-  return `the code was still blocking its thread when the run was stopped (${last})`;
+  #blocked(): ShardResult {
+    const { signal, timeoutMs } = this.options;
+    const doing = new Set(
+      [...this.#open].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
+    );
+    const reason = signal.aborted
+      ? 'interrupted'
+      : `the time limit of ${timeoutMs / 1000} s was exceeded, and the code was still blocking its thread when the run was stopped (${[...doing].join('; ')})`;
+    return { ...emptyResult, verdict: 'unknown', reason };
+  }
 }

@@ -1,44 +1,46 @@
 /**
- * One worker thread of a replay: runs one shard, tells how far it is, ends when it is told to. What
- * must hold: an error of the user's making crosses as data, and what the code throws where nobody
- * waits for it is a failure of the code, not the end of the run.
+ * The worker thread of a shard. An exception that nothing awaits is a failure of the code under test,
+ * not the end of the run.
  */
 import { setImmediate } from 'node:timers/promises';
+import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { answering } from '../../model/workerJob.ts';
+import { closing } from '../running/instance.ts';
+import { activitiesOf, withActivity } from './activity.ts';
 import { runShard, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
-import type { ShardProgress, WorkerShard } from './shardPool.ts';
+import type { ShardMessage, WorkerShard } from './shardPool.ts';
 import { UncaughtErrors } from './uncaughtErrors.ts';
 
-const tellEveryMs = 100;
+const reportEveryMs = 100;
 
 // Exiting would end the thread without saying which step did it.
 process.exit = (code): never => {
   throw new Error(`process.exit(${code ?? ''}) was called`);
 };
 
-export const run = answering<WorkerShard, ShardResult, ShardProgress>(
+export const run = answering<WorkerShard, ShardResult, ShardMessage>(
   'replay',
-  async ({ job, noted }, { signal, tell }) => {
-    const strays = new UncaughtErrors();
-    const stray = strays.add;
-    process.on('uncaughtException', stray);
-    process.on('unhandledRejection', stray);
-    let toldAt = 0;
-    const onProgress = (done: number, total: number | undefined): void => {
+  async ({ job, path, cells }, { signal, tell }) => {
+    const uncaught = new UncaughtErrors();
+    process.on('uncaughtException', uncaught.add).on('unhandledRejection', uncaught.add);
+    let reportedAt = 0;
+    const onProgress = (done: number, total?: number): void => {
       const now = performance.now();
-      if (now - toldAt < tellEveryMs) return;
-      toldAt = now;
+      if (now - reportedAt < reportEveryMs) return;
+      reportedAt = now;
       tell({ done, total });
     };
     try {
-      const answer = await runShard(job, { signal, onProgress, noted, strays });
-      // What was rejected unseen is reported once the microtasks have run dry.
+      const binding = withActivity(await loadAnyBinding(path, job.transpiled), cells);
+      tell({ activities: activitiesOf(binding) });
+      const tools = { signal, onProgress, uncaught };
+      const result = await closing(binding, () => runShard(job, binding, tools));
+      // Node reports unhandled rejections once the microtask queue is empty.
       await setImmediate();
-      return withFailures(answer, strays.unlocated());
+      return withFailures(result, uncaught.unlocated());
     } finally {
-      process.off('uncaughtException', stray);
-      process.off('unhandledRejection', stray);
+      process.off('uncaughtException', uncaught.add).off('unhandledRejection', uncaught.add);
     }
   },
 );

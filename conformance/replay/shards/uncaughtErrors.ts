@@ -5,10 +5,10 @@
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { errorOf, type Failure } from '../failure.ts';
-import { failureText } from '../failureText.ts';
+import { withText } from '../failureText.ts';
 import { asOrigin, currentOrigin, type Origin, withOrigins } from '../running/origins.ts';
-import { runningFailure } from '../running/runningFailure.ts';
-import type { RunCase } from './failingCase.ts';
+import { Session } from '../running/session.ts';
+import type { RunCase } from '../failingCase.ts';
 import type { ShardFailure } from './shard.ts';
 
 const reportedMax = 3;
@@ -46,7 +46,7 @@ export class UncaughtErrors {
     if (origin === undefined || session === undefined) return;
     const failure = (): Failure =>
       origin.describe?.(rejectionOf(thrown)) ??
-      runningFailure(session.context, session, rejectionOf(thrown));
+      Session.failure(session.driver, session, rejectionOf(thrown));
     const delayMs = performance.now() - (origin.endedAt ?? Infinity);
     this.onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
   };
@@ -83,10 +83,9 @@ export class UncaughtErrors {
   /** Failures, without a path, for the errors that `locate` has not reported. */
   unlocated(): ShardFailure[] {
     const left = [...this.errors].filter(([message]) => !this.reported.has(message));
-    return left.map(([, thrown]) => {
-      const report = { ...rejectionOf(thrown), differences: [] };
-      return { failure: { ...report, text: failureText(report) } };
-    });
+    return left.map(([, thrown]) => ({
+      failure: withText({ ...rejectionOf(thrown), differences: [] }),
+    }));
   }
 
   private watched(run: RunCase, message: string, delayMs: number): RunCase {

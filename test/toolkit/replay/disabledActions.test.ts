@@ -5,9 +5,9 @@ import { outcome } from '../../../conformance/binding/outcome.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import type { Failure } from '../../../conformance/replay/failure.ts';
-import { replayRunning } from '../../../conformance/replay/running/replayRunning.ts';
-import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
-import { caseRunner } from '../../../conformance/replay/shards/failingCase.ts';
+import { replayRunning } from '../../../conformance/replay/tours.ts';
+import { walkRunning } from '../../../conformance/replay/walks.ts';
+import { caseRunner } from '../../../conformance/replay/failingCase.ts';
 
 const given = {
   constants: {},
@@ -53,7 +53,11 @@ const modes: Record<string, (whenHeld: unknown) => Promise<Failure | undefined>>
   walks: async (whenHeld) =>
     (await walkRunning(graph, gate(whenHeld), { ...given, seed: 1, steps: 20 })).failed[0]?.failure,
   'a shrunk case': (whenHeld) =>
-    caseRunner(graph, gate(whenHeld), given)({ start: 0, edges: [0], probe: 0 }),
+    caseRunner({ graph, binding: gate(whenHeld), options: given })({
+      start: 0,
+      edges: [0],
+      probe: 0,
+    }),
 };
 
 describe.each(Object.entries(modes))('a disabled action in %s', (_, failureOf) => {

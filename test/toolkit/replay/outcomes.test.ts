@@ -4,9 +4,9 @@ import { graphOf } from '../../../bench/modelGraph.ts';
 import { outcome } from '../../../conformance/binding/outcome.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
-import { replayRunning } from '../../../conformance/replay/running/replayRunning.ts';
-import { makeCells, noting } from '../../../conformance/replay/shards/lastBegun.ts';
-import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
+import { replayRunning } from '../../../conformance/replay/tours.ts';
+import { activityCells, withActivity } from '../../../conformance/replay/shards/activity.ts';
+import { walkRunning } from '../../../conformance/replay/walks.ts';
 
 const clients = ['ann', 'bob'];
 const nobody = 'nobody';
@@ -62,7 +62,7 @@ describe('two outcomes of one call', () => {
   it.each([
     ['as it is bound', (binding: RunningBinding<Desk>) => binding],
     // As each thread of the command line is given it.
-    ['as it is noted', (binding: RunningBinding<Desk>) => noting(binding, makeCells(1), 0)],
+    ['as it is noted', (binding: RunningBinding<Desk>) => withActivity(binding, activityCells())],
   ])('are each the action that the call came to, %s', async (_how, bound) => {
     const binding = bound(desk(() => new Desk()));
     const paths = edgeTours(graph, { maxLength: 20 });

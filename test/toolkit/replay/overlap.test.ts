@@ -9,8 +9,9 @@ import type { RunningBinding } from '../../../conformance/binding/runningBinding
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { Failure } from '../../../conformance/replay/failure.ts';
 import { runOverlaps } from '../../../conformance/replay/overlap/overlapPhase.ts';
-import { runPhases } from '../../../conformance/replay/running/phases.ts';
-import { runningDefaults } from '../../../conformance/replay/shards/shard.ts';
+import { EdgeCoverage } from '../../../conformance/replay/coverage.ts';
+import { runStrategies } from '../../../conformance/replay/strategies.ts';
+import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
 import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
 import type { Runtime } from '../../../conformance/runtime/runtime.ts';
 
@@ -26,16 +27,17 @@ function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<
   return {
     graph,
     binding: binding as AnyRunningBinding,
-    options: { constants: {}, parameterNames },
-    settings: { ...runningDefaults, seed, steps: 600 },
+    options: { constants: {}, parameterNames, boundedLeaves: false },
+    coverage: new EdgeCoverage(graph),
+    settings: replaySettings({ seed, steps: 600 }),
     shard: { index: 0, count: 1 },
   };
 }
 
 async function failureOf<S>(model: Model, binding: RunningBinding<S>, seed = 1) {
-  const { failed, paths } = await runOverlaps(contextOf(model, binding, seed));
+  const { failures, paths } = await runOverlaps(contextOf(model, binding, seed));
   expect(paths).toBeGreaterThan(0);
-  return failed[0]?.failure as Failure;
+  return failures[0]?.failure as Failure;
 }
 
 const lockModel: Model = {
@@ -80,9 +82,9 @@ async function checkThenAct(s: Lock, c: string): Promise<boolean> {
 
 describe('a lock', () => {
   it('fails by default if two callers get it, although its state is legal', async () => {
-    const { counts, failures } = await runPhases(contextOf(lockModel, lock(checkThenAct), 1));
-    expect(counts.map(({ name }) => name)).toEqual(['tour', 'walk', 'overlap']);
-    const [failure] = failures as [Failure];
+    const { phases, failures } = await runStrategies(contextOf(lockModel, lock(checkThenAct), 1));
+    expect(phases?.map(({ name }) => name)).toEqual(['tour', 'walk', 'overlap']);
+    const { failure } = failures[0]!;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
     expect(failure.summary).toContain('no order of them in the model gives these results');
     expect(failure.overlap?.calls.map(({ result }) => result)).toEqual(['taken', 'taken']);
@@ -93,7 +95,9 @@ describe('a lock', () => {
 
   it('is not overlapped if the binding opts out', async () => {
     for (const overlap of [false, { except: ['Acquire'] }]) {
-      const { verdict } = await runPhases(contextOf(lockModel, lock(checkThenAct, { overlap }), 1));
+      const { verdict } = await runStrategies(
+        contextOf(lockModel, lock(checkThenAct, { overlap }), 1),
+      );
       expect(verdict).toBe('ok');
     }
     const misspelt = lock(checkThenAct, { overlap: { except: ['Aquire'] } });
@@ -111,8 +115,8 @@ describe('a lock', () => {
         },
         ...more,
       });
-    const { verdict, warnings } = await runPhases(contextOf(lockModel, overSockets(), 1));
-    expect([verdict, warnings]).toEqual(['ok', [expect.stringContaining('were not overlapped')]]);
+    const { verdict, warning } = await runStrategies(contextOf(lockModel, overSockets(), 1));
+    expect([verdict, warning]).toEqual(['ok', [expect.stringContaining('were not overlapped')]]);
     expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
 
@@ -161,9 +165,9 @@ describe('a lock', () => {
       return (s.holder = c);
     };
     const binding = lock(acquire, { stepMs: 500 });
-    const { failed } = await runOverlaps(contextOf(lockModel, binding, 1));
-    expect(failed[0]?.failure.kind).toBe(kind);
-    expect(failed[0]?.failure.overlap?.calls).toHaveLength(2);
+    const { failures } = await runOverlaps(contextOf(lockModel, binding, 1));
+    expect(failures[0]?.failure.kind).toBe(kind);
+    expect(failures[0]?.failure.overlap?.calls).toHaveLength(2);
   });
 
   it('does not expire in virtual time while the loser waits', async () => {
@@ -331,7 +335,7 @@ it('accepts a late write that turns one legal result into another', async () => 
   const context = contextOf(model, register, 1);
   // The first rounds have only pairs.
   const result = await runOverlaps({ ...context, settings: { ...context.settings, steps: 40 } });
-  expect(result).toMatchObject({ verdict: 'ok', failed: [] });
+  expect(result).toMatchObject({ verdict: 'ok', failures: [] });
   expect(result.paths).toBeGreaterThan(1);
 });
 

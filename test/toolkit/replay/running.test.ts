@@ -5,12 +5,11 @@ import { coverTours } from '../../../conformance/graph/coverTours.ts';
 import { inWhole, withoutLabels } from '../../../conformance/graph/subgraph.ts';
 import { edgeTours, shortestPath } from '../../../conformance/graph/tour.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
-import {
-  replayRunning,
-  replayRunningTraces,
-  type ReplayRunningOptions,
-} from '../../../conformance/replay/running/replayRunning.ts';
-import { walkRunning } from '../../../conformance/replay/running/walkRunning.ts';
+import { replayRunning } from '../../../conformance/replay/tours.ts';
+import { driverFor, type CodeBinding } from '../../../conformance/replay/driver.ts';
+import { type RunnerOptions, runPaths } from '../../../conformance/replay/runner.ts';
+import type { Trace } from '../../../conformance/graph/traces/simulation.ts';
+import { walkRunning } from '../../../conformance/replay/walks.ts';
 import { parameterNames, type Proposal, votingGraph } from './voting.ts';
 import { runningVoting, VotingServer, type VotingSubject } from './runningVoting.ts';
 
@@ -18,11 +17,11 @@ const graph = votingGraph();
 const given = { constants: {}, parameterNames };
 const tours = () => edgeTours(graph, { maxLength: 30 });
 
-function replay(binding: VotingSubject, more: Partial<ReplayRunningOptions> = {}) {
+function replay(binding: VotingSubject, more: Partial<RunnerOptions> = {}) {
   return replayRunning(graph, binding, { ...given, paths: tours(), ...more });
 }
 
-async function firstFailure(binding: VotingSubject, more: Partial<ReplayRunningOptions> = {}) {
+async function firstFailure(binding: VotingSubject, more: Partial<RunnerOptions> = {}) {
   const result = await replay(binding, more);
   expect(result.verdict).toBe('violation');
   return result.failed[0]!.failure;
@@ -348,27 +347,28 @@ describe('walks in lock-step', () => {
 
 describe('traces alone', () => {
   const traces = () => [...tours()].slice(0, 20).map((path) => traceOf(graph, path));
+  const follow = (binding: CodeBinding, some: readonly Trace[]) => {
+    const driver = driverFor(graph, binding, { ...given, labels: graph.labels });
+    return runPaths(driver, given, some, (trace) => driver.followTrace(trace));
+  };
 
   it('run on right code, also without labels, and fail on wrong code', async () => {
-    const labels = graph.labels;
     const bare = traces().map((trace) => ({ ...trace, labels: trace.labels.map(() => undefined) }));
     for (const each of [traces(), bare]) {
-      const result = await replayRunningTraces(graph, runningVoting(), {
-        ...{ ...given, labels, traces: each },
-      });
+      const result = await follow(runningVoting(), each);
       expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
       expect(result).toMatchObject({ verdict: 'ok', paths: each.length });
     }
     const propose = (): Promise<boolean> => Promise.resolve(false);
     const wrong = runningVoting(withBug({ propose }));
-    const result = await replayRunningTraces(graph, wrong, { ...given, traces: traces() });
+    const result = await follow(wrong, traces());
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'missing', action: 'Propose' });
   });
 
   it('fail where there is no state', async () => {
     const [first] = traces();
     const empty = { ...first!, length: 0, states: new Int32Array(0), labels: [] };
-    const result = await replayRunningTraces(graph, runningVoting(), { ...given, traces: [empty] });
+    const result = await follow(runningVoting(), [empty]);
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'empty' });
   });
 });

@@ -6,10 +6,9 @@ import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 import { edgeSource } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../../conformance/binding/loadBinding.ts';
-import { caseRunner, probeOf } from '../../../conformance/replay/shards/failingCase.ts';
+import { caseRunner, probeOf, shrinkCase } from '../../../conformance/replay/failingCase.ts';
 import { runShard } from '../../../conformance/replay/shards/runShard.ts';
 import type { ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
-import { shrink } from '../../../conformance/replay/shards/shrink.ts';
 import { runningVoting, VotingServer } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
 
@@ -41,10 +40,10 @@ function share(binding: unknown, mode: ReplaySettings['mode']) {
     ...{ mode, coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
     ...{ offers: true, maxFailures: 10 },
   };
-  const job = { path: '', transpiled: '', settings, shard: { index: 0, count: 1 }, facts };
+  const job = { settings, shard: { index: 0, count: 1 }, facts };
   const tools = { signal: new AbortController().signal, onProgress: () => undefined };
   const encoded = encodeGraph(graph, { effort: 'fast' });
-  return runShard({ ...job, graph: encoded }, tools, binding as AnyBinding | AnyRunningBinding);
+  return runShard({ ...job, graph: encoded }, binding as AnyBinding | AnyRunningBinding, tools);
 }
 
 describe('a failing case', () => {
@@ -60,10 +59,10 @@ describe('a failing case', () => {
       edges.push(
         edgeFrom(edges.length === 0 ? start : graph.edgeTarget[edges.at(-1)!]!, action, arg),
       );
-    const run = caseRunner(graph, forgetful, facts);
+    const run = caseRunner({ graph, binding: forgetful, options: facts });
     const failure = (await run({ start, edges }))!;
     expect(failure.summary).toContain('Forget("a1") reaches a state that the code\'s does not');
-    const small = await shrink(graph, { failure, failing: { start, edges } }, run);
+    const small = await shrinkCase(graph, { failure, failing: { start, edges } }, run);
     const labels = small!.failing.edges.map((edge) => graph.labels[graph.edgeLabel[edge]!]!.action);
     expect(labels).toEqual(['Propose', 'Vote', 'Forget']);
     expect(edgeSource(graph, small!.failing.edges[0]!)).toBe(start);
@@ -169,9 +168,11 @@ describe('a failing case of running code with hidden variables', () => {
   const probe = coin.labels.findIndex(({ action }) => action === 'Reveal');
   const failing = { start: 0, edges: [0], probe };
   const run = (side: number) =>
-    caseRunner(coin, showing(side), { ...facts, parameterNames: { Toss: [], Reveal: [] } })(
-      failing,
-    );
+    caseRunner({
+      graph: coin,
+      binding: showing(side),
+      options: { ...facts, parameterNames: { Toss: [], Reveal: [] } },
+    })(failing);
 
   it('passes if any state that looks the same allows the step', async () => {
     expect([await run(1), await run(2)]).toEqual([undefined, undefined]);

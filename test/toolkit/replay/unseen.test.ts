@@ -4,11 +4,11 @@ import { graphOf, labelsOf, type Model } from '../../../bench/modelGraph.ts';
 import type { AnyBinding } from '../../../conformance/binding/loadBinding.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
-import type { ModelGraph } from '../../../conformance/check/modelGraph.ts';
-import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
+import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';
-import { knownBadCases } from '../../../conformance/replay/replayModel.ts';
+import { corruptedGraphs } from '../../../conformance/replay/negativeControls.ts';
+import { replayReport } from '../../../conformance/replay/replayReport.ts';
 import { packTraces } from '../../../conformance/replay/shards/packedTraces.ts';
 import type { ShardJob } from '../../../conformance/replay/shards/shard.ts';
 import { runShard } from '../../../conformance/replay/shards/runShard.ts';
@@ -116,22 +116,20 @@ describe('a replay with ignored actions', () => {
     const limits = { inRow: 2, seed: 1, steps: 9, depth: 9, maxFailures: 1 };
     const settings = { mode, coverage: 'edge', offers: true, ...limits } as const;
     const tools = { signal: new AbortController().signal, onProgress: () => undefined };
-    const job = { path: '', transpiled: '', settings, facts: options, ...given };
+    const job = { settings, facts: options, ...given };
     const answers = await Promise.all(
       Array.from({ length: count }, (_, index) =>
-        runShard({ ...job, shard: { index, count } }, tools, binding),
+        runShard({ ...job, shard: { index, count } }, binding, tools),
       ),
     );
-    const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
-    const model = given.graph && ({ graph } as ModelGraph);
-    const run = { shard: { index: 0, count: 1 }, kept: false, cached: false, seconds: 0 };
-    return mergeResults(answers, {
-      bound,
-      settings,
+    const target = {
       facts: options,
-      ...run,
-      ...(model && { model }),
-    }).report;
+      ...(given.traces ? { traces: { traces: given.traces } } : { graph }),
+    };
+    const run = mergeResults(answers, target, { settings, binding });
+    const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
+    const about = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
+    return replayReport(run, { bound, settings, ...about });
   }
 
   it('fails where they leave no edge to take', async () => {
@@ -162,6 +160,7 @@ it.each([
   ['the first edge is ignored', { crashes: true }],
   ['edges differ in hidden variables alone', { notes: true }],
 ])('rejects both known-bad cases with right code where %s', (_, more) => {
-  const cases = knownBadCases('C', { graph: counting(more), binding: counter() }, options);
-  expect(cases.map(({ rejected }) => rejected)).toEqual([true, true]);
+  const cases = corruptedGraphs(counting(more), counter(), false);
+  const verdicts = cases.map(({ graph }) => replayGraph(graph, counter(), options).verdict);
+  expect(verdicts).toEqual(['violation', 'violation']);
 });

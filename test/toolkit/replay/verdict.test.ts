@@ -1,30 +1,19 @@
-/** What the shares of a replay add up to: a pass only where something ran, and where bad cases failed. */
+/** What the shards of a replay add up to: a pass only where something ran, and where bad cases failed. */
 import { describe, expect, it } from 'vitest';
-import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
-import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
-import type { ShardResult, ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
-import { parameterNames, voting } from './voting.ts';
+import { mergeResults } from '../../../conformance/replay/replay.ts';
+import { replaySettings, type ShardResult } from '../../../conformance/replay/shards/shard.ts';
+import { parameterNames } from './voting.ts';
 
 const passed: ShardResult = {
   ...{ verdict: 'ok', paths: 3, steps: 9, diverged: 0, failures: [], failureCount: 0, seconds: 1 },
-  knownBad: [{ check: 'replay', what: 'a spoilt tour', rejected: true }],
+  knownBad: [{ check: 'replay', what: 'a corrupted tour', rejected: true }],
 };
 
 function verdictOf(...answers: readonly ShardResult[]) {
-  const files = { cfg: '/p/Voting.cfg', name: 'Voting' };
-  const bound = { binding: voting, path: '/p/voting.ts', files } as unknown as BoundModel;
-  const settings: ReplaySettings = {
-    ...{ mode: 'tours', coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
-    ...{ offers: true, maxFailures: 10 },
-  };
+  const settings = replaySettings({ mode: 'tours' });
   const facts = { constants: {}, parameterNames, boundedLeaves: false };
-  const given = { shard: { index: 0, count: 1 }, kept: false, cached: false, seconds: 1 };
-  const { report } = mergeResults(answers, { bound, settings, facts, ...given });
-  return {
-    verdict: report.verdict,
-    reason: report.reason,
-    kinds: report.failures.map((f) => f.kind),
-  };
+  const { verdict, reason = null, failures } = mergeResults(answers, { facts }, { settings });
+  return { verdict, reason, kinds: failures.map(({ failure }) => failure.kind) };
 }
 
 describe('the verdict of a replay', () => {
@@ -32,11 +21,11 @@ describe('the verdict of a replay', () => {
     expect(verdictOf(passed, passed)).toEqual({ verdict: 'ok', reason: null, kinds: [] });
   });
 
-  it('is a violation where a known-bad case was accepted by any share', () => {
-    const blind = { ...passed, knownBad: [{ ...passed.knownBad[0]!, rejected: false }] };
+  it('is a violation where a known-bad case was accepted by any shard', () => {
+    const blind = { ...passed, knownBad: [{ ...passed.knownBad![0]!, rejected: false }] };
     const { verdict, reason } = verdictOf(passed, blind);
     expect(verdict).toBe('violation');
-    expect(reason).toBe('self-test failed: the checker accepted a spoilt tour');
+    expect(reason).toBe('self-test failed: the checker accepted a corrupted tour');
   });
 
   it('is a violation where no known-bad case was run', () => {

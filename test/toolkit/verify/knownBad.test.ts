@@ -4,7 +4,8 @@ import type { TaskResult } from '../../../conformance/verify/task.ts';
 import { nothing } from '../../../conformance/verify/task.ts';
 import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
-import { mergeResults } from '../../../conformance/replay/mergeResults.ts';
+import { mergeResults } from '../../../conformance/replay/replay.ts';
+import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
 
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
@@ -45,18 +46,13 @@ describe('the main job', () => {
 describe('a replay', () => {
   const verdict = (rejected: boolean): unknown => {
     const counts = { paths: 1, steps: 1, diverged: 0, failures: [], failureCount: 0, seconds: 1 };
-    const knownBad = [{ check: 'tours', what: 'a spoilt tour', rejected }];
-    const setting = {
-      bound: { binding: { name: 'b', actions: {} }, files: { name: 'M' } },
-      settings: { mode: 'trace', seed: 1 },
-      shard: { index: 0, count: 1 },
-      flags: {},
-      facts: { parameterNames: {} },
-    } as unknown as Parameters<typeof mergeResults>[1];
-    return mergeResults([{ verdict: 'ok', ...counts, knownBad }], setting).report.verdict;
+    const knownBad = [{ check: 'tours', what: 'a corrupted tour', rejected }];
+    const facts = { constants: {}, parameterNames: {}, boundedLeaves: false };
+    const settings = replaySettings({ mode: 'trace' });
+    return mergeResults([{ verdict: 'ok', ...counts, knownBad }], { facts }, { settings }).verdict;
   };
 
-  it('fails where its spoilt case was accepted', () => {
+  it('fails where its corrupted case was accepted', () => {
     expect([verdict(true), verdict(false)]).toEqual(['ok', 'violation']);
   });
 });

@@ -224,7 +224,7 @@ describe.skipIf(!hasJava)('trace files', () => {
     const deaf = withActions({ Abort: () => undefined }) as Binding<unknown>;
     const message = await messageOf(checkTraceFile(file, { ...check, binding: deaf }));
     expect(message).toMatch(
-      /^missing: the model does Abort here, but it is not enabled in the code/,
+      /^missing: the model can do Abort here, but it is not enabled in the code/,
     );
   });
 });

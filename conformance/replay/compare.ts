@@ -1,0 +1,161 @@
+/**
+ * The comparison of code with its model. Every driver and strategy reports a mismatch through these
+ * functions, so one bug has one kind and one text in every mode.
+ *
+ * - `missing`: the model has an edge, and no result of the code's action matches its target.
+ * - `forbidden`: the code has a result, and no edge with its label leads there.
+ */
+import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
+import { callText, labelText } from './coverage.ts';
+import { asking, type FailureKind, type FailureReport } from './failure.ts';
+import type { FailureLocator } from './failureLocator.ts';
+
+/** The nodes at which the code may be: one, or several if variables are hidden. */
+export type Nodes = readonly number[];
+
+type OnGraph = { readonly graph: StateGraph };
+
+/** The edges that leave any of the nodes, optionally only those with one label. */
+export function edgesOf({ graph }: OnGraph, nodes: Nodes, label?: number): number[] {
+  const edges: number[] = [];
+  for (const node of nodes) {
+    const end = graph.edgeOffset[node + 1]!;
+    for (let edge = graph.edgeOffset[node]!; edge < end; edge += 1)
+      if (label === undefined || graph.edgeLabel[edge] === label) edges.push(edge);
+  }
+  return edges;
+}
+
+export function targets({ graph }: OnGraph, edges: readonly number[]): Nodes {
+  if (edges.length === 1) return [graph.edgeTarget[edges[0]!]!];
+  return [...new Set(edges.map((edge) => graph.edgeTarget[edge]!))].sort((a, b) => a - b);
+}
+
+/** A failed step, before its path and differences are computed. */
+export interface Rejection {
+  readonly kind: FailureKind;
+  readonly summary: string;
+  readonly label?: EdgeLabel | undefined;
+  readonly choice?: unknown;
+  /** The states that the code showed. The report uses the one nearest to the model's. */
+  readonly rows?: readonly Int32Array[];
+  /** The node whose state was expected. */
+  readonly expected?: number;
+  /** The edge that was to be taken. */
+  readonly edge?: number;
+  /** The model's successors, if the graph is a trace and therefore lacks them. */
+  readonly allowed?: readonly Int32Array[] | undefined;
+  readonly refused?: readonly string[];
+  readonly error?: NonNullable<FailureReport['error']>;
+}
+
+/** Ends the path under way. */
+export class Rejected extends Error {
+  override readonly name = 'Rejected';
+
+  constructor(readonly rejection: Rejection) {
+    super(rejection.summary);
+  }
+}
+
+type Values = Pick<StateGraph, 'values'>;
+
+/** `rows` are the results that the code has instead. A trace may not name the step's `label`. */
+export function missingStep(
+  values: Values,
+  label: EdgeLabel | undefined,
+  rows: readonly Int32Array[],
+): Rejection {
+  const name = label === undefined ? 'a step' : callText(values, label);
+  const summary =
+    rows.length === 0
+      ? `the model can do ${name} here, but it is not enabled in the code`
+      : `the model's ${name} reaches a state that the code's does not`;
+  return { kind: 'missing', summary, label, rows };
+}
+
+export function missingEdge(
+  graph: StateGraph,
+  edge: number,
+  rows: readonly Int32Array[] = [],
+): Rejection {
+  const step = missingStep(graph, graph.labels[graph.edgeLabel[edge]!], rows);
+  return { ...step, edge, expected: graph.edgeTarget[edge]! };
+}
+
+interface CodeStep {
+  readonly choice: unknown;
+  readonly row: Int32Array;
+  /** Whether the model enables the same call. */
+  readonly isEnabled: boolean;
+  /** Running code reported a step and shows the same state as before. */
+  readonly isIdle?: boolean;
+}
+
+export function forbiddenStep(values: Values, label: EdgeLabel, step: CodeStep): Rejection {
+  const { choice, row, isEnabled, isIdle = false } = step;
+  const name = callText(values, label);
+  const hint = isIdle ? ' (the state is unchanged, but a disabled action must return false)' : '';
+  const summary = !isEnabled
+    ? `the code can do ${name} here, the model cannot${hint}`
+    : isIdle
+      ? `the code's ${name} has no effect, but the model's does (if the effect is only late, make the action or observe wait for it)`
+      : `the code's ${name} reaches a state that the model's does not`;
+  return { kind: 'forbidden', summary, label, choice, rows: [row.slice()] };
+}
+
+/** Where the code was before the failed step. */
+interface Position {
+  readonly place: Partial<FailureReport>;
+  readonly nodes: Nodes;
+  readonly row: Int32Array | undefined;
+}
+
+export function reportOf(where: FailureLocator, at: Position, rejection: Rejection): FailureReport {
+  const { kind, summary, label, choice, edge, refused, error } = rejection;
+  const probe = label === undefined ? -1 : where.graph.labels.indexOf(label);
+  const asked = edge !== undefined ? { edge } : probe < 0 ? undefined : { probe };
+  return {
+    kind,
+    summary,
+    ...(label !== undefined && where.label(label)),
+    ...(choice !== undefined && { choice: where.choice(choice) }),
+    ...(asked === undefined ? at.place : asking(at.place, asked)),
+    ...differences(where, at, rejection, probe),
+    ...(refused !== undefined && { refused }),
+    ...(error !== undefined && { error }),
+  };
+}
+
+function differences(
+  where: FailureLocator,
+  { nodes, row: before }: Position,
+  { kind, rows = [], expected, allowed }: Rejection,
+  label: number,
+): Pick<FailureReport, 'after' | 'differences' | 'comparedWith' | 'alike'> {
+  const { graph } = where;
+  if (before === undefined) return { differences: [] };
+  if (expected !== undefined) {
+    const target = where.row(expected);
+    const nearest = where.nearest(target, rows);
+    return {
+      ...(nearest !== undefined && { after: where.view(nearest) }),
+      differences: where.differences(nearest ?? before, target),
+      comparedWith: kind === 'init' ? 'the requested initial state' : 'its state after the step',
+    };
+  }
+  const [row] = rows;
+  if (row === undefined) return { differences: [] };
+  const rowOf = (edge: number): Int32Array => where.row(graph.edgeTarget[edge]!);
+  const nearest = where.nearest(row, allowed ?? edgesOf(where, nodes, label).map(rowOf));
+  const alike = edgesOf(where, nodes)
+    .filter((edge) => graph.edgeLabel[edge] !== label && where.isSameView(row, rowOf(edge)))
+    .map((edge) => labelText(graph, graph.edgeLabel[edge]!));
+  return {
+    after: where.view(row),
+    differences: where.differences(row, nearest ?? before),
+    comparedWith:
+      nearest === undefined ? 'the state before the step' : 'the nearest of its successors',
+    alike: [...new Set(alike)],
+  };
+}

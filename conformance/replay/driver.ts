@@ -1,0 +1,145 @@
+/**
+ * A driver runs one kind of code on a graph and compares it with the model after every step.
+ * Strategies (`strategies.ts`) only choose the steps. To attach code in a new way, implement
+ * `Driver` and return it from `driverFor`.
+ */
+import type { Constants } from '../binding/binding.ts';
+import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
+import type { ModelFacts } from '../check/modelGraph.ts';
+import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
+import type { Path } from '../graph/tour.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import type { HistoryEvent } from '../history/operation.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
+import type { Nodes } from './compare.ts';
+import type { EdgeCoverage } from './coverage.ts';
+import { AdapterDriver, adapterOf } from './exec/adapterDriver.ts';
+import type { Failure } from './failure.ts';
+import { PureDriver } from './pure/pureDriver.ts';
+import type { Awaitable } from './running/answerLimit.ts';
+import { RunningDriver } from './running/runningDriver.ts';
+
+export type CodeBinding = AnyBinding | AnyRunningBinding;
+
+export interface DriverOptions {
+  readonly constants: Constants;
+  /** Keys: all actions of the spec. Values: the names of their parameters, in order. */
+  readonly parameterNames: ParameterNames;
+  /** The cfg has an ACTION_CONSTRAINT: nodes without out-edges lie on the bound. */
+  readonly boundedLeaves?: boolean;
+  /** All labels of the model. Needed if a trace omits an action or its arguments. */
+  readonly labels?: readonly EdgeLabel[];
+  /** Also calls the actions that the model disables. Default: true, but never on a trace. */
+  readonly offers?: boolean;
+  /** By node: 1 once a tour has called its disabled actions. Several runs may share the array. */
+  readonly offered?: Uint8Array;
+  /** Lets a tour of pure code resume from a state that an earlier tour has checked. */
+  readonly resumesTours?: boolean;
+  /** Seeds the runtime of a deterministic binding. Default: 1. */
+  readonly seed?: number;
+  /** Ends the run; instances are stopped first. */
+  readonly signal?: AbortSignal;
+}
+
+/** A call after the last step of a path. The code must refuse it, or reach an allowed state. */
+export interface Probe {
+  readonly label: EdgeLabel;
+  /** Rows of the trace's values. */
+  readonly allowed: readonly Int32Array[];
+}
+
+export interface PathResult {
+  /**
+   * `diverged`: hidden variables or `refines` let the code leave the path. `unknown`: the restart
+   * limit or the end of the run came first.
+   */
+  readonly verdict: 'ok' | 'violation' | 'diverged' | 'unknown';
+  /** The number of steps that the code took. */
+  readonly steps: number;
+  /** What clients saw, in order, up to the failing step if there is one. */
+  readonly events: readonly HistoryEvent[];
+  readonly failure?: Failure;
+}
+
+export interface Driver {
+  readonly graph: StateGraph;
+  readonly binding: CodeBinding;
+  readonly coverage: EdgeCoverage;
+  /** How many instances of the code may exist at once. */
+  readonly instancesMax: number;
+  /** Whether strategies should call `Execution.checkDisabled`. */
+  readonly offers: boolean;
+  readonly isStopped: boolean;
+  /** The code has crashed or hung in a way that makes further paths pointless. */
+  readonly isBroken: boolean;
+  /** Makes a new instance take exactly this path. */
+  follow(path: Path, probe?: Probe): Awaitable<PathResult>;
+  /** The same for a trace, which does not say what else the model allows. */
+  followTrace(trace: Trace, probe?: Probe): Awaitable<PathResult>;
+  /** Starts an instance at an initial node, lets `steer` choose its steps, and stops it. */
+  execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult>;
+  /** Abandons the calls that are still open. The driver cannot be used afterwards. */
+  release(): void;
+}
+
+/** One instance of the code on its way through the graph. A mismatch throws, and ends `execute`. */
+export interface Execution {
+  /** If the code obeys the model, its node is among these. */
+  readonly nodes: Nodes;
+  /** Whether the code may refuse what the model allows. */
+  readonly mayDecline: boolean;
+  /** Must be called once, before any step. */
+  checkInitial(): Awaitable<void>;
+  /** Checks that the code refuses everything that the model disables here. */
+  checkDisabled(): Awaitable<unknown>;
+  /** Calls the action of `edge`. `order` says in which order to try that many choices. */
+  take(edge: number, order: (count: number) => readonly number[]): Awaitable<Step>;
+  /** Lets a driver batch a later step. Returns where it must lead, if the model determines that. */
+  announce?(nodes: Nodes, step: PlannedStep): Nodes | undefined;
+  /**
+   * Begins a call and leaves it open, so that others can overlap it. The caller judges the results.
+   * Absent for pure code, whose calls are atomic.
+   */
+  begin?(label: number, choice: unknown): OpenCall;
+}
+
+/**
+ * The edges that match the step, which need not include the requested one. `declined`: refining code
+ * refused. `ruled-out`: the refusal shows that hidden variables have other values.
+ */
+export type Step =
+  { readonly edges: readonly number[]; readonly choiceIndex?: number } | 'declined' | 'ruled-out';
+
+export interface PlannedStep {
+  /** Whether the disabled actions are offered first. */
+  readonly offers: boolean;
+  /** Negative at the end. */
+  readonly edge: number;
+}
+
+export interface OpenCall {
+  /** Resolves once `result` is set, and never rejects. */
+  readonly ended: Promise<void>;
+  /** Absent while the call is open. A string is the name of an outcome. */
+  result?: { readonly answer: boolean | string } | { readonly error: unknown };
+  /** The result was decided before the action awaited anything. */
+  immediate: boolean;
+  /** The action's promise resolved to `undefined`. */
+  isVoid?: boolean;
+}
+
+/** The options that follow from a model. Its constants are interned in `values`. */
+export function modelOptions(
+  { values }: Pick<StateGraph, 'values'>,
+  { constants, parameterNames, boundedLeaves }: ModelFacts,
+): Required<Pick<DriverOptions, 'constants' | 'parameterNames' | 'boundedLeaves'>> {
+  const parsed = Object.entries(constants).map(
+    ([name, text]) => [name, values.value(values.parse(text))] as const,
+  );
+  return { constants: Object.fromEntries(parsed), parameterNames, boundedLeaves };
+}
+
+export function driverFor(graph: StateGraph, binding: CodeBinding, options: DriverOptions): Driver {
+  if (!isRunning(binding)) return new PureDriver(graph, binding, options);
+  return new (adapterOf(binding) ? AdapterDriver : RunningDriver)(graph, binding, options);
+}

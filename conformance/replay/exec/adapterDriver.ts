@@ -1,0 +1,56 @@
+/**
+ * The driver of an adapter, whose instances are in another process. A round trip costs far more than
+ * a step, so the driver announces its calls as far ahead as the model determines them, and they are
+ * sent together.
+ */
+import { edgesOf, type Nodes, targets } from '../compare.ts';
+import type { PlannedStep } from '../driver.ts';
+import type { Call } from '../running/instance.ts';
+import { RunningDriver } from '../running/runningDriver.ts';
+import type { Session } from '../running/session.ts';
+import type { Adapter } from './adapter.ts';
+import type { ExecSubject } from './execSubject.ts';
+
+export const adapterKey = Symbol('adapter');
+
+export function adapterOf(binding: object | undefined): Adapter | undefined {
+  return (binding as { [adapterKey]?: Adapter } | undefined)?.[adapterKey];
+}
+
+export class AdapterDriver<S> extends RunningDriver<S> {
+  override readonly isRemote = true;
+  readonly #adapter = adapterOf(this.binding)!;
+
+  override get isBroken(): boolean {
+    return this.#adapter.isBroken;
+  }
+
+  /** An adapter is never offered an argument that may not exist, such as a message never sent. */
+  override offerable(nodes: Nodes): Iterable<number> {
+    const [first, ...others] = nodes.map((node) => this.#adapter.offerable(node));
+    if (first === undefined) return super.offerable(nodes);
+    return first.filter((label) => others.every((labels) => labels!.includes(label)));
+  }
+
+  override announce(session: Session<S>, nodes: Nodes, step: PlannedStep): Nodes | undefined {
+    const { graph } = this;
+    const { offers, edge } = step;
+    const calls = edge < 0 ? [] : this.candidates(edge);
+    const call = calls.length === 1 ? calls[0] : undefined;
+    const subject = session.instance.subject as ExecSubject;
+    this.#adapter.announce(subject, offers ? this.disabledCalls(nodes) : [], call);
+    if (call === undefined || session.mayDecline) return undefined;
+    if (edgesOf(this, nodes).some((other) => this.#isOtherOutcome(other, call))) return undefined;
+    const label = graph.edgeLabel[edge]!;
+    const edges = edgesOf(this, nodes, label);
+    const isDetermined =
+      edges.every((other) => this.sameView(graph.edgeTarget[other]!, graph.edgeTarget[edge]!)) &&
+      (nodes.length === 1 || nodes.every((node) => edgesOf(this, [node], label).length > 0));
+    return isDetermined ? targets(this, edges) : undefined;
+  }
+
+  #isOtherOutcome(edge: number, call: Call<S>): boolean {
+    const { action } = this.graph.labels[this.graph.edgeLabel[edge]!]!;
+    return action !== call.label.action && this.binding.actions[action] === call.action;
+  }
+}

@@ -1,0 +1,184 @@
+/** A failing path of a graph, with the call at its end: running it alone, shrinking it and saving it. */
+import { isRunning } from '../binding/loadBinding.ts';
+import { edgeSource, type StateGraph } from '../graph/graph.ts';
+import { pathTree } from '../graph/tour.ts';
+import { edgesOf, targets } from './compare.ts';
+import { type CodeBinding, driverFor, type DriverOptions, type Probe } from './driver.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
+import type { FailingCase, Failure } from './failure.ts';
+import { withHint } from './failureText.ts';
+import { traceOf } from './pure/behaviours.ts';
+import { savedTrace } from './savedFailure.ts';
+import type { ShardFailure } from './shards/shard.ts';
+import { notReproduced, Shrinker } from './shrink.ts';
+
+export type RunCase = (failing: FailingCase) => Promise<Failure | undefined>;
+
+interface CaseContext {
+  readonly graph: StateGraph;
+  readonly binding: CodeBinding;
+  readonly options: DriverOptions;
+}
+
+interface Found {
+  readonly failure: Failure;
+  readonly failing: FailingCase;
+}
+
+export function caseRunner({ graph, binding, options }: CaseContext): RunCase {
+  const driver = driverFor(graph, binding, { ...options, offers: false });
+  return async (failing) => {
+    // Dropping a step may also drop the message that the last call receives.
+    const offerable = adapterOf(binding)?.offerable(endOf(graph, failing));
+    if (failing.probe !== undefined && offerable?.includes(failing.probe) === false) return;
+    const path = { start: failing.start, edges: Int32Array.from(failing.edges) };
+    return (await driver.follow(path, probeOf(graph, failing, binding))).failure;
+  };
+}
+
+/**
+ * The call at the end, and where the model lets it lead. Running code with hidden variables may be
+ * at the end of any path that looks like the case's, so the successors of all of them are allowed.
+ */
+export function probeOf(
+  graph: StateGraph,
+  failing: FailingCase,
+  binding: CodeBinding,
+): Probe | undefined {
+  const { start, edges, probe } = failing;
+  if (probe === undefined) return undefined;
+  const { hidden = [] } = binding;
+  const { variables, states } = graph;
+  const width = variables.length;
+  const successors = (from: readonly number[], label: number): readonly number[] =>
+    targets({ graph }, edgesOf({ graph }, from, label));
+  let nodes = [endOf(graph, failing)];
+  if (isRunning(binding) && hidden.length > 0) {
+    const looksLike = (a: number) => (b: number) =>
+      variables.every(
+        (name, i) => hidden.includes(name) || states[a * width + i] === states[b * width + i],
+      );
+    nodes = [start, ...graph.initial.filter(looksLike(start))];
+    for (const edge of edges)
+      nodes = successors(nodes, graph.edgeLabel[edge]!).filter(looksLike(graph.edgeTarget[edge]!));
+  }
+  const rowOf = (node: number): Int32Array => states.slice(node * width, (node + 1) * width);
+  return { label: graph.labels[probe]!, allowed: successors(nodes, probe).map(rowOf) };
+}
+
+function endOf(graph: StateGraph, { start, edges }: FailingCase): number {
+  const last = edges.at(-1);
+  return last === undefined ? start : graph.edgeTarget[last]!;
+}
+
+/** The failure with the trace that reproduces it. */
+export function savedCase(
+  { graph, binding, options }: CaseContext,
+  { failure, failing }: Found,
+  foundSteps: number,
+): ShardFailure {
+  const path = traceOf(graph, { start: failing.start, edges: Int32Array.from(failing.edges) });
+  const probe = probeOf(graph, failing, binding);
+  const trace = savedTrace(path, options.parameterNames, binding.name, failure, probe);
+  return { failure: { ...failure, failing }, trace, steps: failing.edges.length, foundSteps };
+}
+
+/** `watched` adapts the runner to a failure that is detected outside the path's own calls. */
+export async function shrinkFailure(
+  context: CaseContext,
+  failure: Failure,
+  watched = (run: RunCase): RunCase => run,
+): Promise<ShardFailure> {
+  const { signal } = context.options;
+  const isStopped = (): boolean => signal?.aborted === true;
+  const { failing } = failure;
+  if (failing === undefined || isStopped()) return { failure };
+  const run = watched(caseRunner(context));
+  const small = await shrinkCase(context.graph, { failure, failing }, run, signal);
+  if (small === undefined) return { failure: isStopped() ? failure : notReproduced(failure) };
+  // An adapter serves many paths, so the cause may be state that earlier ones left behind. A crash or
+  // a hang has already been repeated in a new process.
+  const adapter = adapterOf(context.binding);
+  if (adapter !== undefined && !adapter.isBroken) {
+    await adapter.restart();
+    const hint =
+      'the failure did not recur in a new process: check that the adapter resets all state at "start"';
+    if (!(await run(small.failing)) && !isStopped()) return { failure: withHint(failure, hint) };
+  }
+  return savedCase(context, small, failing.edges.length);
+}
+
+/**
+ * Tries the shortest path to the failing state, then cuts out cycles, then drops steps. Returns
+ * undefined if the case does not fail when it is run alone.
+ */
+export async function shrinkCase(
+  graph: StateGraph,
+  found: Found,
+  run: RunCase,
+  signal?: AbortSignal,
+): Promise<Found | undefined> {
+  let { failure } = found;
+  const shrinker = new Shrinker(found.failing, { runsMax: 500, signal }, async (failing) => {
+    const result = await run(failing);
+    if (result?.kind !== failure.kind || result.action !== failure.action) return undefined;
+    failure = result;
+    const { start, edges } = failing;
+    const { step = Infinity } = result;
+    return step < edges.length ? { start, edges: edges.slice(0, step) } : failing;
+  });
+  const shortest = onShortestPath(graph, found.failing);
+  if (shortest === undefined || !(await shrinker.adopt(shortest))) {
+    if (!(await shrinker.adopt(found.failing))) return undefined;
+    for (let isCut = true; isCut;)
+      isCut = await shrinker.adoptFirst(withoutCycle(graph, shrinker.best));
+  }
+  // A shortest path leads to the same state, but often another state fails too.
+  await shrinker.dropSteps(
+    ({ edges }) => edges.length,
+    (failing, from, count) => withSteps(graph, failing, failing.edges.toSpliced(from, count)),
+  );
+  return { failure, failing: shrinker.best };
+}
+
+function onShortestPath(graph: StateGraph, failing: FailingCase): FailingCase | undefined {
+  const last = failing.edges.at(-1);
+  if (last === undefined) return undefined;
+  const isProbed = failing.probe !== undefined;
+  const path = pathTree(graph).pathTo(isProbed ? graph.edgeTarget[last]! : edgeSource(graph, last));
+  return { ...failing, start: path.start, edges: [...path.edges, ...(isProbed ? [] : [last])] };
+}
+
+/** The case without each of its cycles, the longest first. */
+function* withoutCycle(graph: StateGraph, failing: FailingCase): Generator<FailingCase> {
+  const nodes = [failing.start, ...failing.edges.map((edge) => graph.edgeTarget[edge]!)];
+  const cycles = nodes
+    .map((node, from) => ({ from, length: nodes.lastIndexOf(node) - from }))
+    .filter(({ length }) => length > 0)
+    .sort((a, b) => b.length - a.length);
+  for (const { from, length } of cycles)
+    yield { ...failing, edges: failing.edges.toSpliced(from, length) };
+}
+
+/** Takes steps with the labels of these edges in turn, and skips those that are not enabled. */
+function withSteps(
+  graph: StateGraph,
+  failing: FailingCase,
+  steps: readonly number[],
+): FailingCase | undefined {
+  const { states, variables, edgeTarget, edgeLabel } = graph;
+  const valueOf = (edge: number, column: number): number =>
+    states[edgeTarget[edge]! * variables.length + column]!;
+  const edges: number[] = [];
+  for (const [i, like] of steps.entries()) {
+    const options = edgesOf({ graph }, [endOf(graph, { ...failing, edges })], edgeLabel[like]);
+    // Of several edges, the one whose target is most like the original's is taken.
+    const likeness = (edge: number): number =>
+      variables.filter((_, column) => valueOf(edge, column) === valueOf(like, column)).length;
+    if (options.length > 0)
+      edges.push(options.reduce((a, b) => (likeness(b) > likeness(a) ? b : a)));
+    // Without its last step the case checks nothing.
+    else if (i === steps.length - 1 && failing.probe === undefined) return undefined;
+  }
+  return { ...failing, edges };
+}

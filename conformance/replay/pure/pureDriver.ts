@@ -1,0 +1,144 @@
+/** The driver of pure code. The code's state is carried along the path, never decoded. */
+import type { AnyBinding } from '../../binding/loadBinding.ts';
+import type { StateGraph } from '../../graph/graph.ts';
+import type { Path } from '../../graph/tour.ts';
+import type { Trace } from '../../graph/traces/simulation.ts';
+import { EdgeCoverage } from '../coverage.ts';
+import type { Driver, DriverOptions, Execution, PathResult, Probe, Step } from '../driver.ts';
+import { FailureLog } from '../failure.ts';
+import { FailureLocator, type PathEdge } from '../failureLocator.ts';
+import { withText } from '../failureText.ts';
+import { BehaviourRunner, traceOf } from './behaviours.ts';
+import { Expansion } from './expansion.ts';
+import { Subject } from './subject.ts';
+
+export class PureDriver implements Driver {
+  readonly instancesMax = 1;
+  readonly offers = true;
+  readonly isBroken = false;
+  readonly coverage: EdgeCoverage;
+  readonly #runner: BehaviourRunner<unknown>;
+  #execution: PureExecution | undefined;
+
+  constructor(
+    readonly graph: StateGraph,
+    readonly binding: AnyBinding,
+    private readonly options: DriverOptions,
+  ) {
+    this.coverage = new EdgeCoverage(graph, binding.ignored);
+    this.#runner = new BehaviourRunner(graph, binding, options);
+  }
+
+  get isStopped(): boolean {
+    return this.options.signal?.aborted === true;
+  }
+
+  follow(path: Path, probe?: Probe): PathResult {
+    const { graph, options } = this;
+    const { start, edges } = path;
+    const result =
+      options.resumesTours === true
+        ? this.#runner.runTour(graph, path)
+        : this.#runner.run(traceOf(graph, path), probe);
+    const { steps, failure } = result;
+    for (let i = 0; i < steps; i += 1) this.coverage.cover(edges[i]!);
+    if (failure === undefined) return result;
+    // A trace does not say what else the model allows where it failed, but the graph does.
+    const node = steps === 0 ? start : graph.edgeTarget[edges[steps - 1]!]!;
+    const where = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
+    const enabled = failure.step === 0 ? {} : { enabled: where.enabled([node]) };
+    const failing = { start, edges: [...edges.subarray(0, steps + 1)] };
+    return { ...result, failure: withText({ ...failure, ...enabled, failing }) };
+  }
+
+  followTrace(trace: Trace, probe?: Probe): PathResult {
+    return this.#runner.run(trace, probe);
+  }
+
+  execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
+    const { graph, binding, coverage } = this;
+    const options = { boundedLeaves: false, ...this.options };
+    this.#execution ??= new PureExecution(new Subject(graph, binding, options), coverage);
+    return this.#execution.run(start, steer);
+  }
+
+  release(): void {}
+}
+
+interface Match extends PathEdge {
+  readonly state: unknown;
+}
+
+/** Ends an execution whose failure is in the subject's log. */
+class Logged extends Error {}
+
+/**
+ * In each state, all of the code's steps are compared with all of the model's. That finds a bug that
+ * depends on the path, which one code state per node would hide.
+ */
+class PureExecution implements Execution {
+  readonly mayDecline = false;
+  nodes = [0];
+  readonly #expansion: Expansion<unknown>;
+  readonly #row: Int32Array;
+  #starts: readonly { readonly state: unknown; readonly node: number }[] | undefined;
+  #runs = 0;
+  #state: unknown;
+  #path: PathEdge[] = [];
+  /** Undefined until the current state is expanded. */
+  #matches: Match[] | undefined;
+
+  constructor(
+    private readonly subject: Subject<unknown>,
+    coverage: EdgeCoverage,
+  ) {
+    subject.coverage = coverage;
+    this.#row = new Int32Array(subject.width).fill(-1);
+    this.#expansion = new Expansion(subject, (edge, state, choice) =>
+      this.#matches!.push({ edge, state, choice }),
+    );
+  }
+
+  async run(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
+    const log = (this.subject.log = new FailureLog(1));
+    [this.nodes, this.#path, this.#matches] = [[start], [], undefined];
+    try {
+      await steer(this);
+    } catch (error) {
+      if (!(error instanceof Logged)) throw error;
+    }
+    const [failure] = log.failures;
+    const result = { steps: this.#path.length, events: [] };
+    return failure ? { ...result, verdict: 'violation', failure } : { ...result, verdict: 'ok' };
+  }
+
+  checkInitial(): void {
+    const starts = this.#starts ?? this.subject.compareInitial();
+    if (this.subject.log.total > 0) throw new Logged();
+    this.#starts = starts;
+    // Several initial states of the code may have the same view. They take turns.
+    const matching = starts.filter(({ node }) => node === this.nodes[0]);
+    this.#state = matching[this.#runs++ % matching.length]!.state;
+  }
+
+  checkDisabled(): readonly Match[] {
+    if (this.#matches !== undefined) return this.#matches;
+    const { subject } = this;
+    const node = this.nodes[0]!;
+    const place = (): ReturnType<FailureLocator['of']> => subject.where.of(node, this.#path);
+    this.#matches = [];
+    if (subject.readRow(this.#state, this.#row, place, node))
+      this.#expansion.expand(this.#state, node, place);
+    if (subject.log.total > 0) throw new Logged();
+    return this.#matches;
+  }
+
+  take(edge: number, order: (count: number) => readonly number[]): Step {
+    const matches = this.checkDisabled().filter((match) => match.edge === edge);
+    const { state, choice } = matches[order(matches.length)[0]!]!;
+    this.#path.push({ edge, choice });
+    this.nodes = [this.subject.graph.edgeTarget[edge]!];
+    [this.#state, this.#matches] = [state, undefined];
+    return { edges: [edge] };
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * The one replay behind `bisim replay`, `verify`, `mutate`, `coverage`, Vitest and the library. Entry
+ * points choose a target and settings, and present the result.
+ *
+ * Invariant: a replay passes only if the code took a step, nothing was left undecided, and at least
+ * one negative control ran and all were rejected.
+ */
+import type { ModelFacts } from '../check/modelGraph.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
+import { untakenActions } from '../report/guidedText.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
+import { type ActionCoverage, EdgeCoverage, neverEnabled } from './coverage.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
+import { emptyFailure } from './failureText.ts';
+import { withFalseGuards } from './falseGuards.ts';
+import type { GuidedModel } from './guided/guidedModel.ts';
+import { timeoutBeyond } from './guided/walkLimits.ts';
+import type { ModelTraces } from './modelTraces.ts';
+import { onlyIgnored } from './pure/replayGraph.ts';
+import { sumResults, wholeRun } from './shards/shard.ts';
+import type { ReplaySettings, Shard, ShardJob, ShardResult, Total } from './shards/shard.ts';
+import { type PoolOptions, runShards } from './shards/shardPool.ts';
+
+/** What the code is checked against: a graph, traces, or a model that is evaluated during the walks. */
+export interface ReplayTarget {
+  readonly facts: ModelFacts;
+  readonly graph?: StateGraph;
+  readonly traces?: Pick<ModelTraces, 'traces' | 'probes'>;
+  readonly guided?: GuidedModel;
+}
+
+export interface ReplayRequest extends Omit<PoolOptions, 'onProgress'> {
+  readonly settings: ReplaySettings;
+  /** The part of the work that this machine does. Default: all. */
+  readonly shard?: Shard;
+  /** The number of threads. Default: 1. */
+  readonly parallel?: number;
+  /** How many instances of running code each thread may have. Default: the binding's `subjects`. */
+  readonly subjects?: number | undefined;
+  /** The spec. If given, a forbidden step is reported with the guard that is false. */
+  readonly spec?: { readonly files: SpecFiles; readonly cache: string; readonly jar?: string };
+  readonly onDetail?: ((text: string) => void) | undefined;
+}
+
+/** An action that a passing replay has not fully tested. Each entry point decides whether that fails. */
+export interface CoverageGap {
+  readonly action: string;
+  readonly kind: 'never-enabled' | 'never-taken' | 'partly-taken';
+  readonly text: string;
+}
+
+export interface ReplayRun extends Total {
+  /** For an adapter, this has the arguments that its actions pick. */
+  readonly target: ReplayTarget;
+  readonly shards: readonly ShardResult[];
+  readonly coverage?: EdgeCoverage;
+  readonly actions: readonly ActionCoverage[];
+  readonly gaps: readonly CoverageGap[];
+}
+
+export async function replay(given: ReplayTarget, request: ReplayRequest): Promise<ReplayRun> {
+  const { settings, signal, shard = wholeRun, parallel = 1, subjects, spec, onDetail } = request;
+  const target = (await adapterOf(request.binding)?.prepare(given, signal)) ?? given;
+  const { graph, traces, guided } = target;
+  const { constants, parameterNames, boundedLeaves } = target.facts;
+  const jobs = Array.from({ length: parallel }, (_, i): ShardJob => ({
+    transpiled: cacheFolder('transpiled'),
+    settings,
+    // Together the threads take every `count`th path, as one thread would.
+    shard: { index: shard.index + i * shard.count, count: shard.count * parallel },
+    facts: { constants, parameterNames, boundedLeaves },
+    ...{ subjects, graph, guided, traces: traces?.traces, probes: traces?.probes },
+  }));
+  const done = jobs.map(() => 0);
+  const onProgress = (index: number, now: number, total: number | undefined): void => {
+    done[index] = now;
+    const all = done.reduce((a, b) => a + b, 0);
+    onDetail?.(total === undefined ? `${all} ${guided ? 'steps' : 'paths'}` : `${all} of ${total}`);
+  };
+  const timeoutMs = timeoutBeyond(guided ? settings : {}, request.timeoutMs);
+  const shards = await runShards(jobs, { ...request, timeoutMs, onProgress });
+  const run = mergeResults(shards, target, request);
+  if (spec === undefined) return run;
+  const found = run.failures.map(({ failure }) => failure);
+  const explained = (
+    await withFalseGuards({ failures: found } as never, spec.files, { ...spec, signal })
+  ).failures as unknown as typeof found;
+  return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
+}
+
+const noControl =
+  'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
+
+/** The verdict of a replay, from the results of its shards or parts. */
+export function mergeResults(
+  shards: readonly ShardResult[],
+  target: ReplayTarget,
+  request: Pick<ReplayRequest, 'settings' | 'shard' | 'binding' | 'part'>,
+): ReplayRun {
+  const { settings, shard = wholeRun, binding, part } = request;
+  const total = sumResults(shards);
+  const { graph, facts } = target;
+  const coverage = graph && new EdgeCoverage(graph, binding?.ignored ?? total.ignored);
+  if (total.taken !== undefined) coverage?.merge(total.taken);
+  const actions = coverage?.actions(Object.keys(facts.parameterNames)) ?? [];
+  const dropped = `a trace ends at its first ignored action; steps not run: ${total.dropped}`;
+  const warning = total.dropped > 0 ? [...total.warning, dropped] : total.warning;
+  const gaps = total.verdict === 'ok' ? gapsOf(actions, total) : [];
+  const run = { ...total, target, shards, actions, gaps, warning, ...(coverage && { coverage }) };
+  const fail = (reason: string): ReplayRun => ({ ...run, verdict: 'violation', reason });
+  const accepted = total.knownBad.filter(({ rejected }) => !rejected).map(({ what }) => what);
+  if (accepted.length > 0)
+    return fail(`self-test failed: the checker accepted ${accepted.join(', ')}`);
+  // The caller merges its parts again. A check of histories has its own test for an empty run.
+  if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
+  const empty = whyEmpty(run, settings, shard);
+  if (empty !== undefined) {
+    const failures = [{ failure: emptyFailure(empty) }];
+    return { ...run, verdict: 'violation', failures, failureCount: 1, gaps: [] };
+  }
+  return total.knownBad.length > 0 || settings.firstFailureOnly === true ? run : fail(noControl);
+}
+
+/** Why the run has checked nothing, if that is so. */
+function whyEmpty(run: ReplayRun, settings: ReplaySettings, shard: Shard): string | undefined {
+  const { mode } = settings;
+  const { coverage, target } = run;
+  if (run.paths === 0) {
+    const what = target.traces ? 'trace' : mode === 'overlap' ? mode : 'tour';
+    const where = shard.count > 1 ? ` for shard ${shard.index + 1} of ${shard.count}` : '';
+    return `there is no ${what} to run${where}`;
+  }
+  if (target.traces !== undefined && run.steps === 0) {
+    if (run.dropped > 0) return 'no trace has a step before its first ignored action';
+    // A saved failure of the initial state has no steps, and still checks something.
+    return target.traces.probes === undefined ? 'no trace has a step' : undefined;
+  }
+  if (coverage === undefined || coverage.replayed > 0) return undefined;
+  if (settings.mayStandStill === true && run.phases === undefined) return undefined;
+  if (coverage.ignoredEdges === coverage.taken.length) return onlyIgnored;
+  // One shard of several may have only states without edges.
+  if (shard.count > 1) return undefined;
+  return mode === 'edges' ? onlyIgnored : 'the code took no step of the model';
+}
+
+function gapsOf(actions: readonly ActionCoverage[], { guided }: Total): CoverageGap[] {
+  if (guided !== undefined) {
+    const kind = 'never-taken';
+    return untakenActions(guided).map((action) => ({
+      action,
+      kind,
+      text: `no guided walk took ${action}`,
+    }));
+  }
+  return actions.flatMap(({ action, edges, replayed, ignored }): CoverageGap[] => {
+    if (ignored === true || (edges > 0 && replayed === edges)) return [];
+    if (edges === 0) return [{ action, kind: 'never-enabled', text: neverEnabled(action) }];
+    if (replayed === 0)
+      return [{ action, kind: 'never-taken', text: `${action}: never taken by the code` }];
+    const text = `${action}: ${replayed} of ${edges} edges taken`;
+    return [{ action, kind: 'partly-taken', text }];
+  });
+}

@@ -1,0 +1,250 @@
+/**
+ * Instances of running code, from `start` to `stop`.
+ *
+ * Invariants: every call has a time limit, and an instance that was started is stopped once, even if
+ * its start answered too late.
+ */
+import { BindingError } from '../../binding/binding.ts';
+import type { ActionArguments, CodeView, ModelState } from '../../binding/binding.ts';
+import { isRunning } from '../../binding/loadBinding.ts';
+import { outcomeOf } from '../../binding/outcome.ts';
+import type {
+  RunningAction,
+  RunningBinding,
+  RunningChoices,
+} from '../../binding/runningBinding.ts';
+import type { EdgeLabel } from '../../graph/graph.ts';
+import { Random } from '../../runtime/random.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
+import type { SubjectRuntime } from '../../runtime/subjectRuntime.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import type { ValueTable } from '../../value/table.ts';
+import type { TlaValue } from '../../value/value.ts';
+import { type During, namedArguments, own, Thrown } from '../actionInvoker.ts';
+import type { CodeBinding, DriverOptions, OpenCall } from '../driver.ts';
+import { errorOf } from '../failure.ts';
+import { AnswerLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './answerLimit.ts';
+
+/** An action with its arguments. */
+export interface Call<S> {
+  readonly label: EdgeLabel;
+  readonly args: ActionArguments;
+  /** Absent if the binding ignores the action. */
+  readonly action?: RunningAction<S>;
+  readonly choices?: RunningChoices<S>;
+}
+
+/** Identifies a choice on another instance: by its value, or by position if it is no TLA+ value. */
+export function choiceKey(values: ValueTable, choice: unknown, position: number): string {
+  if (choice === undefined) return '';
+  try {
+    return String(values.intern(choice as TlaValue));
+  } catch {
+    return `#${position}`;
+  }
+}
+
+function refuse(): never {
+  throw new Error('the runtime needs `deterministic: true` in the binding');
+}
+
+/** What `start` receives if the binding is not deterministic. */
+const noRuntime: Runtime = {
+  advance: refuse,
+  nextTimer: refuse,
+  pause: refuse,
+  interleave: refuse,
+  network: refuse,
+};
+
+/** Loaded on first use, since most bindings do not need it. */
+let runtimeModule: Promise<{ SubjectRuntime: typeof SubjectRuntime }> | undefined;
+
+/** What all instances of one run share. */
+export class Instances<S> {
+  readonly limit: AnswerLimit;
+  readonly #calls = new Map<EdgeLabel, Call<S>>();
+
+  constructor(
+    readonly binding: RunningBinding<S>,
+    readonly options: DriverOptions,
+  ) {
+    this.limit = new AnswerLimit(binding.stepMs, options.signal);
+  }
+
+  async start(initial: ModelState, seed = this.options.seed ?? 1): Promise<Instance<S>> {
+    const { binding, limit } = this;
+    const { constants } = this.options;
+    const runtime = binding.deterministic ? await this.#runtime(seed) : undefined;
+    let starting: Awaitable<S> | undefined;
+    try {
+      starting =
+        runtime === undefined
+          ? binding.start(constants, initial, noRuntime)
+          : runtime.run(() => binding.start(constants, initial, runtime.api));
+      return new Instance(this, await limit.within('start', starting), runtime);
+    } catch (error) {
+      runtime?.close();
+      const isLate = error instanceof NoAnswer || error instanceof RunEnded;
+      // The instance may still come up, and must not run on.
+      if (isLate && isPromise(starting))
+        starting.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
+      throw asThrown('start', error);
+    }
+  }
+
+  /** A label always gives the same object. */
+  call(label: EdgeLabel): Call<S> {
+    let call = this.#calls.get(label);
+    if (call === undefined) this.#calls.set(label, (call = this.#bind(label)));
+    return call;
+  }
+
+  #bind(label: EdgeLabel): Call<S> {
+    const { binding, options } = this;
+    const args = namedArguments(label, options.parameterNames[label.action]);
+    if (binding.ignored?.includes(label.action) === true) return { label, args };
+    const action = own(binding.actions, label.action);
+    if (action === undefined) {
+      const message = `binding ${binding.name} lacks ${label.action}`;
+      throw new BindingError('missing-action', message, 'add it, or list it in `ignored`');
+    }
+    const choices = own(binding.choices ?? {}, label.action);
+    return { label, args, action, ...(choices !== undefined && { choices }) };
+  }
+
+  async #runtime(seed: number): Promise<SubjectRuntime> {
+    const { deterministic } = this.binding;
+    runtimeModule ??= import('../../runtime/subjectRuntime.ts');
+    const options = typeof deterministic === 'object' ? deterministic : {};
+    return new (await runtimeModule).SubjectRuntime(new Random(seed, -3), options);
+  }
+}
+
+const noChoice: readonly unknown[] = [undefined];
+
+export class Instance<S> {
+  constructor(
+    private readonly shared: Instances<S>,
+    readonly subject: S,
+    /** Present if the binding is deterministic. */
+    readonly runtime: SubjectRuntime | undefined,
+  ) {}
+
+  observe(): Awaitable<CodeView> {
+    const observe = (): Awaitable<CodeView> =>
+      this.ask('observe', () => this.shared.binding.observe(this.subject));
+    const { runtime } = this;
+    // Work that the last action left behind still belongs to that action.
+    return runtime === undefined
+      ? observe()
+      : Promise.resolve(this.limited('action', () => runtime.settle())).then(observe);
+  }
+
+  /** The candidates for the action's choice, in the binding's order. */
+  choices({ choices, args }: Call<S>): Awaitable<readonly unknown[]> {
+    if (choices === undefined) return noChoice;
+    const { constants } = this.shared.options;
+    const given = this.ask('choices', () => choices(this.subject, args, constants));
+    return isPromise(given) ? given.then((each) => [...each]) : [...given];
+  }
+
+  /** Returns whether the step was taken, or the name of the outcome that was taken instead. */
+  perform({ action, args }: Call<S>, choice: unknown): Awaitable<boolean | string> {
+    if (action === undefined) return false;
+    const { constants } = this.shared.options;
+    const call = (): unknown => action(this.subject, args, choice, constants);
+    const answer = this.ask('action', call, choice);
+    return isPromise(answer) ? answer.then(resultOf) : resultOf(answer);
+  }
+
+  /** The same without waiting for the result. */
+  begin(call: Call<S>, choice: unknown): OpenCall {
+    const open: Omit<OpenCall, 'ended'> = { immediate: true };
+    const action: Call<S>['action'] = (...args) => {
+      const answer = call.action!(...args);
+      if (isPromise(answer)) open.immediate = false;
+      if (answer instanceof Promise) {
+        // The callback of a promise that is already resolved is queued ahead of the marker.
+        let isLate = false;
+        const note = (value: unknown): void => {
+          open.immediate = !isLate;
+          open.isVoid = value === undefined;
+        };
+        answer.then(note, note);
+        void Promise.resolve().then(() => (isLate = true));
+      }
+      return answer;
+    };
+    const perform = async (): Promise<void> => {
+      try {
+        open.result = { answer: await this.perform({ ...call, action }, choice) };
+      } catch (error) {
+        open.result = { error };
+      }
+    };
+    return Object.assign(open, { ended: perform() });
+  }
+
+  async stop(): Promise<void> {
+    const { binding } = this.shared;
+    try {
+      if (binding.stop !== undefined) await this.ask('stop', () => binding.stop?.(this.subject));
+    } finally {
+      this.runtime?.close();
+    }
+  }
+
+  private ask<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+    const { runtime } = this;
+    return this.limited(during, runtime === undefined ? call : () => runtime.run(call), choice);
+  }
+
+  private limited<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+    let answer: Awaitable<T>;
+    try {
+      answer = this.shared.limit.within(during, call());
+    } catch (error) {
+      throw asThrown(during, error, choice);
+    }
+    if (!isPromise(answer)) return answer;
+    return answer.then(undefined, (error: unknown) => {
+      throw asThrown(during, error, choice);
+    });
+  }
+}
+
+const resultOf = (answer: unknown): boolean | string => outcomeOf(answer) ?? answer !== false;
+
+function asThrown(during: During, error: unknown, choice?: unknown): Error {
+  if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof Thrown)
+    return error;
+  return new Thrown(during, error, choice);
+}
+
+export async function closeBinding(binding: CodeBinding): Promise<void> {
+  if (!isRunning(binding) || binding.close === undefined) return;
+  const limit = new AnswerLimit(binding.stepMs);
+  try {
+    await limit.within('stop', binding.close());
+  } catch (error) {
+    const what = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
+    const next = 'close must release shared resources and return within stepMs.';
+    throw new UsageError('close', `close of binding ${binding.name} ${what}`, next);
+  } finally {
+    limit.end();
+  }
+}
+
+/** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */
+export async function closing<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
+  let result: T;
+  try {
+    result = await work();
+  } catch (error) {
+    await closeBinding(binding).catch(() => undefined);
+    throw error;
+  }
+  await closeBinding(binding);
+  return result;
+}

@@ -1,0 +1,74 @@
+/**
+ * The shrinker behind stored paths, guided walks and overlapping calls. Each of them says how a case
+ * is run and made smaller. Invariant: `best` is the given case, or one that has failed in a run.
+ */
+import { performance } from 'node:perf_hooks';
+import type { Failure } from './failure.ts';
+import { withHint } from './failureText.ts';
+import type { Awaitable } from './running/answerLimit.ts';
+
+const shrinkMs = 10_000;
+
+export class Shrinker<Case> {
+  readonly #deadline = performance.now() + shrinkMs;
+  #runs = 0;
+
+  /** `check` runs a case. If it fails like the original, it returns the part that was needed for that. */
+  constructor(
+    public best: Case,
+    private readonly limits: {
+      readonly runsMax: number;
+      readonly signal?: AbortSignal | undefined;
+    },
+    private readonly check: (candidate: Case) => Awaitable<Case | undefined>,
+  ) {}
+
+  get isSpent(): boolean {
+    const { runsMax, signal } = this.limits;
+    return this.#runs >= runsMax || performance.now() > this.#deadline || signal?.aborted === true;
+  }
+
+  /** Runs one case regardless of the budget, and makes it the best if it fails. */
+  async adopt(candidate: Case): Promise<boolean> {
+    this.#runs += 1;
+    const failing = await this.check(candidate);
+    this.best = failing ?? this.best;
+    return failing !== undefined;
+  }
+
+  async adoptFirst(candidates: Iterable<Case>): Promise<boolean> {
+    for (const candidate of candidates) {
+      if (this.isSpent) break;
+      if (await this.adopt(candidate)) return true;
+    }
+    return false;
+  }
+
+  /** Delta debugging: drops runs of steps, from half of the case down to single ones. */
+  async dropSteps(
+    stepsOf: (given: Case) => number,
+    without: (given: Case, from: number, count: number) => Case | undefined,
+  ): Promise<void> {
+    for (let before = Infinity; stepsOf(this.best) < before;) {
+      before = stepsOf(this.best);
+      for (let size = (before + 1) >> 1; size >= 1; size = size > 4 ? size >> 1 : size - 1) {
+        for (let from = 0; from < stepsOf(this.best);) {
+          if (this.isSpent) return;
+          const shorter = without(this.best, from, size);
+          if (shorter === undefined || !(await this.adopt(shorter))) from += size > 4 ? size : 1;
+        }
+      }
+    }
+  }
+}
+
+/** The kinds that a path can show again when it is run alone. */
+const reproducible: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
+
+export function notReproduced(failure: Failure): Failure {
+  if (failure.overlap === undefined && !reproducible.has(failure.kind)) return failure;
+  const causes = failure.overlap
+    ? 'real time, real I/O or unseeded randomness (see `deterministic` in the binding)'
+    : 'timing, randomness, other instances, or a state that only decode produces';
+  return withHint(failure, `the failure did not reproduce in isolation: it depends on ${causes}`);
+}

@@ -1,0 +1,253 @@
+/**
+ * The strategies of replay, in the order in which they run. A strategy chooses steps and hands them
+ * to a `Driver`, which compares. Every entry point takes them from `strategies`, so one that is added
+ * there runs everywhere.
+ */
+import { isRunning } from '../binding/loadBinding.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { Path } from '../graph/tour.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import { UsageError } from '../sources/usageError.ts';
+import type { EdgeCoverage } from './coverage.ts';
+import { type CodeBinding, driverFor, type Probe } from './driver.ts';
+import type { GuidedModel } from './guided/guidedModel.ts';
+import { guidedWalks } from './guided/guidedWalks.ts';
+import { checkHistories } from './histories.ts';
+import { runNegativeControls } from './negativeControls.ts';
+import { runOverlaps } from './overlap/overlapPhase.ts';
+import { tracePrefix } from './pure/behaviours.ts';
+import { replayGraph } from './pure/replayGraph.ts';
+import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
+import { savedTrace } from './savedFailure.ts';
+import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
+import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
+import { followedTours, toursOf } from './tours.ts';
+import { runWalks } from './walks.ts';
+
+export interface ReplayContext {
+  /** Has no nodes if there are `traces`, or a `guided` model. */
+  readonly graph: StateGraph;
+  /** The traces of this shard. */
+  readonly traces?: readonly { readonly trace: Trace; readonly probe?: Probe | undefined }[];
+  readonly guided?: GuidedModel;
+  /** Replaces the planned tours. */
+  readonly paths?: readonly Path[];
+  readonly binding: CodeBinding;
+  readonly options: RunnerOptions & { readonly boundedLeaves: boolean };
+  readonly settings: ReplaySettings;
+  readonly shard: Shard;
+  /** The edges that earlier strategies took. */
+  readonly coverage: EdgeCoverage;
+  readonly onProgress?: (done: number, total?: number) => void;
+}
+
+export interface Strategy {
+  /** A singular noun for one of its paths, as in "12 walks". */
+  readonly name: string;
+  /** The values of `--mode` that run it alone. */
+  readonly modes: readonly ReplayMode[];
+  /** The name of its test in Vitest. */
+  readonly title: string;
+  /** The kind of code on which it runs when no mode is given. */
+  readonly defaultFor?: 'pure' | 'running';
+  /** Default: true. */
+  appliesTo?(binding: CodeBinding): boolean;
+  run(context: ReplayContext): ShardResult | Promise<ShardResult>;
+}
+
+const edgeStrategy: Strategy = {
+  name: 'state',
+  modes: ['edges'],
+  title: 'every edge conforms',
+  defaultFor: 'pure',
+  run({ graph, binding, options, settings, shard, onProgress }) {
+    if (isRunning(binding)) {
+      throw new UsageError(
+        'running-edges',
+        `${binding.name} is a running binding: it cannot start from an arbitrary state`,
+        'Use --mode tours, which also covers every edge, or --mode walk.',
+      );
+    }
+    if (shard.count > 1 && binding.decode === undefined) {
+      throw new UsageError(
+        'no-shards',
+        `${binding.name} has no decode: its edges are explored from the initial states and cannot be sharded`,
+        'Remove --shard, or use --mode tours or --mode walk.',
+      );
+    }
+    const { pairsMax, mayStandStill = false } = settings;
+    const taken = new Uint8Array(graph.edgeCount);
+    const result = replayGraph(graph, binding, {
+      ...options,
+      taken,
+      mayStandStill,
+      ...(onProgress && { onProgress }),
+      ...(pairsMax !== undefined && { pairsMax }),
+      ...(settings.firstFailureOnly === true && { stopAfter: 1 }),
+      ...(shard.count > 1 && { shard }),
+    });
+    const { verdict, reason, warning, pairs: paths, calls: steps, failureCounts: counts } = result;
+    const failures = result.failures.map((failure) => ({ failure }));
+    const { failureCount } = result;
+    return { verdict, reason, warning, taken, paths, steps, failures, failureCount, counts };
+  },
+};
+
+export const tourStrategy: Strategy = {
+  name: 'tour',
+  modes: ['tours'],
+  title: 'tours of the state graph conform',
+  defaultFor: 'running',
+  async run({ graph, binding, options, settings, shard, paths }) {
+    const driver = driverFor(graph, binding, options);
+    // Each shard runs all of these, since none can know what the others reach.
+    if (refines(binding)) return resultOf(await followedTours(driver, options));
+    const tours = paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard);
+    return resultOf(await runPaths(driver, options, tours, (path) => driver.follow(path)));
+  },
+};
+
+const walkStrategy: Strategy = {
+  name: 'walk',
+  modes: ['walk'],
+  title: 'random walks conform',
+  defaultFor: 'running',
+  async run({ graph, binding, options, settings, shard }) {
+    const { seed, depth, budgetMs = Infinity } = settings;
+    const steps = Math.ceil(settings.steps / shard.count);
+    const walks = { ...options, budgetMs, seed, depth, steps, shard };
+    const run = await runWalks(driverFor(graph, binding, walks), walks);
+    const isCut = run.verdict === 'ok' && run.steps < steps && run.seconds * 1000 >= budgetMs;
+    const warning = `the walks stopped at their time budget of ${budgetMs / 1000} s; use --steps, or steps in models.json, to run a fixed number`;
+    return { ...resultOf(run), ...(isCut && { warning }) };
+  },
+};
+
+/** Tours and walks await each call, so they cannot find a race across an `await`. */
+const overlapStrategy: Strategy = {
+  name: 'overlap',
+  modes: ['overlap'],
+  title: 'overlapping calls match an order that the model allows',
+  defaultFor: 'running',
+  appliesTo: (binding) => isRunning(binding) && binding.overlap !== false,
+  run: runOverlaps,
+};
+
+/** Simulated behaviours, counterexamples and saved failures. */
+const traceStrategy: Strategy = {
+  name: 'trace',
+  modes: ['trace', 'simulation'],
+  title: 'the traces conform',
+  async run({ graph, binding, options, traces = [] }) {
+    const driver = driverFor(graph, binding, options);
+    // A step of an ignored action is not run, and neither are the steps after it.
+    const items = traces.map(({ trace, probe }) => {
+      const prefix = tracePrefix(trace, Infinity, binding.ignored);
+      return { trace: prefix, probe: prefix.length === trace.length ? probe : undefined };
+    });
+    const run = await runPaths(driver, options, items, ({ trace, probe }) =>
+      driver.followTrace(trace, probe),
+    );
+    const failures = (run.paths === 0 ? [] : run.failed).map(({ number, failure }) => {
+      const { trace, probe } = items[number]!;
+      if (trace.length === 0 || probe !== undefined) return { failure };
+      const failing = tracePrefix(trace, failure.step ?? Infinity);
+      const saved = savedTrace(failing, options.parameterNames, binding.name, failure);
+      return { failure, trace: saved, steps: failing.length - 1, foundSteps: trace.length - 1 };
+    });
+    const dropped = traces.reduce(
+      (n, { trace }, i) => n + trace.length - items[i]!.trace.length,
+      0,
+    );
+    return { ...resultOf(run), failures, dropped, diverged: 0 };
+  },
+};
+
+/** Each shard takes walks of its own, and its part of the steps. */
+const guidedStrategy: Strategy = {
+  name: 'walk',
+  modes: ['guided'],
+  title: 'guided walks find no mismatch (not exhaustive)',
+  run({ guided, binding, options, settings, shard, onProgress }) {
+    const { seed, depth, offers, budgetMs = Infinity } = settings;
+    const { signal = new AbortController().signal } = options;
+    const limits = { steps: Math.ceil(settings.steps / shard.count), budgetMs, depth };
+    const run = { seed, stream: shard.index, offers, signal, ...(onProgress && { onProgress }) };
+    return guidedWalks(guided!, binding, { ...limits, ...run });
+  },
+};
+
+export const strategies: readonly Strategy[] = [
+  edgeStrategy,
+  tourStrategy,
+  walkStrategy,
+  overlapStrategy,
+  traceStrategy,
+  guidedStrategy,
+];
+
+/** Runs after the strategies have passed. */
+export const controlStrategy: Strategy = {
+  name: 'control',
+  modes: [],
+  title: 'rejects corrupted models',
+  run: async (context) => ({ ...emptyResult, knownBad: await runNegativeControls(context) }),
+};
+
+export const refines = (binding: CodeBinding): boolean =>
+  isRunning(binding) && binding.refines === true;
+
+export function strategiesFor(binding: CodeBinding, settings: ReplaySettings): Strategy[] {
+  const kind = isRunning(binding) ? 'running' : 'pure';
+  return strategies.filter(({ modes, defaultFor }) =>
+    settings.allPhases === true ? defaultFor === kind : modes.includes(settings.mode),
+  );
+}
+
+/** A shard may have no path of its own. `mergeResults` rejects a run that has none at all. */
+function resultOf({ verdict, reason, paths, steps, diverged, ...run }: GraphRun): ShardResult {
+  if (paths === 0 && verdict === 'violation') return emptyResult;
+  const failures = run.failed.map(({ failure }) => ({ failure }));
+  return { verdict, reason, paths, steps, diverged, failures, taken: run.coverage.taken };
+}
+
+/** Runs the strategies that the settings select, up to the first that fails, and then the controls. */
+export async function runStrategies(context: ReplayContext): Promise<ShardResult> {
+  const { binding, options, settings, coverage } = context;
+  if (settings.mode === 'simulation') refuseSimulationIfRefining(binding);
+  if (settings.histories !== undefined) return checkHistories(context);
+  const hasPhases = isRunning(binding) && context.graph.nodeCount > 0;
+  const results: ShardResult[] = [];
+  for (const strategy of strategiesFor(binding, settings)) {
+    const applies = strategy.appliesTo?.(binding) !== false;
+    const result = applies ? await strategy.run(context) : emptyResult;
+    const { verdict, paths, steps, taken } = result;
+    // The summary shows what was not tried, too.
+    results.push(
+      hasPhases ? { ...result, phases: [{ name: strategy.name, paths, steps }] } : result,
+    );
+    if (taken !== undefined) coverage.merge(taken);
+    if (verdict === 'violation' || options.signal?.aborted === true) break;
+  }
+  if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
+    return sumResults(results);
+  return sumResults([...results, await controlStrategy.run(context), neverTaken(context)]);
+}
+
+/** Refusing an action everywhere is a valid refinement, but rarely what was meant. */
+function neverTaken({ binding, coverage }: ReplayContext): ShardResult {
+  const warning = (refines(binding) ? coverage.actions([]) : [])
+    .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
+    .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);
+  return { ...emptyResult, warning };
+}
+
+/** A behaviour does not say what else the model allows, so correct code that leaves it would fail. */
+export function refuseSimulationIfRefining(binding: CodeBinding): void {
+  if (!refines(binding)) return;
+  throw new UsageError(
+    'refines-simulation',
+    `${binding.name} refines its spec, so it need not follow simulated behaviours`,
+    'Use a model that can be enumerated, or guided mode with a TypeScript binding.',
+  );
+}

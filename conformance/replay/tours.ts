@@ -1,0 +1,111 @@
+/** Tours: paths from the initial states that together cover the graph. */
+import type { RunningBinding } from '../binding/runningBinding.ts';
+import { coverTours, type TourCoverage } from '../graph/coverTours.ts';
+import { edgeSource, type StateGraph } from '../graph/graph.ts';
+import { inWhole, withoutLabels } from '../graph/subgraph.ts';
+import type { Path } from '../graph/tour.ts';
+import { ignoredLabels } from './coverage.ts';
+import { type Driver, driverFor } from './driver.ts';
+import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
+
+/** Tours of the actions that are not ignored, with the edge numbers of the whole graph. */
+export function* toursOf(
+  graph: StateGraph,
+  ignored: readonly string[] | undefined,
+  options: { readonly coverage: TourCoverage; readonly seed: number; readonly inRow: number },
+): Generator<Path, void, void> {
+  const { coverage, seed, inRow } = options;
+  const part = withoutLabels(graph, ignoredLabels(graph, ignored));
+  if (part.graph.edgeCount === 0) return;
+  for (const tour of coverTours(part.graph, { coverage, seed, inRow })) yield inWhole(part, tour);
+}
+
+/** Replays paths against a running binding. With `offers`, disabled actions are tried too. */
+export async function replayRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: RunnerOptions & { readonly paths: Iterable<Path> },
+): Promise<GraphRun> {
+  const driver = driverFor(graph, binding, options);
+  return runPaths(driver, options, options.paths, (path) => driver.follow(path));
+}
+
+/**
+ * Tours for code that refines its spec. Planned tours would mostly lead where such code never goes,
+ * so these follow the code instead: every edge is tried once from every state that it has reached.
+ */
+export async function followedTours(driver: Driver, options: RunnerOptions): Promise<GraphRun> {
+  const frontier = new Frontier(driver);
+  // One lane, because each tour depends on what the previous ones reached.
+  const run = await runPaths(driver, { ...options, lanes: 1 }, frontier.tours(), async (path) => {
+    const result = await driver.follow(path);
+    frontier.markTried(path.edges.subarray(0, result.steps + 1));
+    return result;
+  });
+  // Leaving a planned path is the purpose of `refines`, and not worth reporting.
+  return { ...run, diverged: 0 };
+}
+
+const tourLengthMax = 200;
+
+class Frontier {
+  private readonly tried: Uint8Array;
+
+  constructor(private readonly driver: Driver) {
+    const { graph, binding } = driver;
+    const ignored = ignoredLabels(graph, binding.ignored);
+    this.tried = Uint8Array.from(graph.edgeLabel, (label) => ignored[label]!);
+  }
+
+  markTried(edges: Int32Array): void {
+    for (const edge of edges) this.tried[edge] = 1;
+  }
+
+  /** Repeats a breadth-first search along the edges taken, until nothing is left to try. */
+  *tours(): Generator<Path, void, void> {
+    const { graph, coverage } = this.driver;
+    const visited = new Set<number>();
+    for (let found = true; found;) {
+      found = false;
+      const reachedBy = new Map(Array.from(graph.initial, (node) => [node, -1]));
+      for (const node of reachedBy.keys()) {
+        const [first, end] = [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
+        // Disabled actions are offered only where a tour arrives, which includes final states.
+        if (first === end && !visited.has(node)) yield this.pathTo(node, reachedBy);
+        visited.add(node);
+        for (let edge = first; edge < end; edge += 1) {
+          if (this.tried[edge] === 0) {
+            found = true;
+            yield this.extended(this.pathTo(node, reachedBy), edge);
+          }
+          const target = graph.edgeTarget[edge]!;
+          if (coverage.has(edge) && !reachedBy.has(target)) reachedBy.set(target, edge);
+        }
+      }
+    }
+  }
+
+  private pathTo(node: number, reachedBy: ReadonlyMap<number, number>): Path {
+    const edges: number[] = [];
+    let start = node;
+    for (let edge = reachedBy.get(start)!; edge >= 0; edge = reachedBy.get(start)!) {
+      edges.push(edge);
+      start = edgeSource(this.driver.graph, edge);
+    }
+    return { start, edges: Int32Array.from(edges.reverse()) };
+  }
+
+  /** The path, then `edge`, then more untried edges in case the code follows them. */
+  private extended({ start, edges }: Path, edge: number): Path {
+    const { edgeOffset, edgeTarget } = this.driver.graph;
+    this.tried[edge] = 1;
+    const more = new Set([edge]);
+    for (const last of more) {
+      const node = edgeTarget[last]!;
+      let next = edgeOffset[node]!;
+      while (next < edgeOffset[node + 1]! && (this.tried[next] === 1 || more.has(next))) next += 1;
+      if (next < edgeOffset[node + 1]! && more.size < tourLengthMax) more.add(next);
+    }
+    return { start, edges: Int32Array.from([...edges, ...more]) };
+  }
+}

@@ -1,0 +1,243 @@
+/**
+ * Random walks of code and model in lock-step. Tours take each edge once; walks find the bugs that
+ * depend on how a state was reached.
+ *
+ * Invariant: a seed gives the same walks however the code's answers are timed, because the walks of
+ * one round do not see each other.
+ */
+import { performance } from 'node:perf_hooks';
+import { isRunning } from '../binding/loadBinding.ts';
+import type { RunningBinding } from '../binding/runningBinding.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import { Random } from '../runtime/random.ts';
+import { edgesOf, type Nodes } from './compare.ts';
+import { ignoredLabels } from './coverage.ts';
+import { type Driver, driverFor, type Execution, type PlannedStep } from './driver.ts';
+import { ConcurrentRunner, type GraphRun, type RunnerOptions } from './runner.ts';
+import { asOrigin } from './running/origins.ts';
+
+interface WalkOptions extends RunnerOptions {
+  readonly seed: number;
+  /** All walks together take at least this many steps. Default: 10,000. */
+  readonly steps?: number;
+  /** The longest walk. Default: 200. */
+  readonly depth?: number;
+  /** No further walk starts after this many milliseconds. Default: no limit. */
+  readonly budgetMs?: number;
+  /** Takes only every `count`th walk, to split the work between machines. */
+  readonly shard?: { readonly index: number; readonly count: number };
+}
+
+const walkSteps = 10_000;
+const walkDepth = 200;
+const walksPerRound = 16;
+/** Disabled actions are offered again on one in this many visits to a node, since paths differ. */
+const againEvery = 8;
+const searchNodesMax = 512;
+const anywhereEvery = 8;
+
+/** Tests a running binding on seeded random walks that favour edges not yet covered. */
+export async function walkRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: WalkOptions,
+): Promise<GraphRun> {
+  return runWalks(driverFor(graph, binding, options), options);
+}
+
+export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun> {
+  const { graph, binding } = driver;
+  const { steps = walkSteps, budgetMs = Infinity, shard = { index: 0, count: 1 } } = options;
+  const guide = new Guide(graph, ignoredLabels(graph, binding.ignored));
+  const runner = new ConcurrentRunner(driver, options);
+  const until = performance.now() + budgetMs;
+  // Pure walks run one at a time, so each can learn from the one before.
+  const size = isRunning(binding) ? Math.max(walksPerRound, runner.lanes) : 1;
+  let walks = 0;
+  function* round(guides: Guide[]): Generator<Walk, void, void> {
+    while (guides.length < size && performance.now() < until) {
+      guides.push(size === 1 ? guide : guide.copy());
+      const random = new Random(options.seed, walks++ * shard.count + shard.index);
+      yield new Walk(driver, guides.at(-1)!, random, options);
+    }
+  }
+  return runner.result(async () => {
+    for (let before = -1; before < runner.steps && runner.steps < steps && !runner.isOver;) {
+      before = runner.steps;
+      const guides: Guide[] = [];
+      await runner.run(round(guides), (walk) => asOrigin(() => walk.run()));
+      if (size > 1) for (const each of guides) guide.merge(each);
+    }
+  });
+}
+
+class Walk {
+  private readonly planned: (PlannedStep & { readonly isLast?: boolean })[] = [];
+  /** The nodes at which this walk has offered the disabled actions. */
+  private readonly offered = new Set<number>();
+  /** Labels that refining code has refused since its last step. */
+  private readonly declined = new Set<number>();
+
+  constructor(
+    private readonly driver: Driver,
+    private readonly guide: Guide,
+    private readonly random: Random,
+    private readonly options: WalkOptions,
+  ) {}
+
+  run(): ReturnType<Driver['execute']> {
+    const { driver, guide, random, planned } = this;
+    const { depth = walkDepth } = this.options;
+    return driver.execute(random.pick([...driver.graph.initial]), async (execution) => {
+      await execution.checkInitial();
+      for (let at = 0; at < depth && !driver.isStopped; at += 1) {
+        if (planned.length === 0) this.plan(execution, depth - at);
+        const { offers, edge, isLast } = planned.shift()!;
+        if (offers) await execution.checkDisabled();
+        if (edge < 0 || !(await this.step(execution, edge))) break;
+        if (isLast ?? guide.isDone(execution.nodes[0]!, random)) break;
+      }
+    });
+  }
+
+  /** Chooses the next step, and for a remote instance all later ones that the model determines. */
+  private plan(execution: Execution, stepsMax: number): void {
+    const { guide, random, planned } = this;
+    for (let { nodes } = execution; planned.length < stepsMax;) {
+      const step = { offers: this.isOfferDue(nodes), edge: guide.next(nodes, random) };
+      const next = execution.announce?.(nodes, step);
+      if (next === undefined) return void planned.push(step);
+      guide.take(step.edge);
+      const isLast = guide.isDone(next[0]!, random);
+      planned.push({ ...step, isLast });
+      if (isLast) return;
+      nodes = next;
+    }
+  }
+
+  private isOfferDue(nodes: Nodes): boolean {
+    const { driver, random, offered } = this;
+    const isAgain = random.below(againEvery) === 0;
+    const isLeaf = (node: number): boolean => edgesOf(driver, [node]).length === 0;
+    if (!driver.offers || (this.options.boundedLeaves === true && nodes.some(isLeaf))) return false;
+    if (!isAgain && nodes.every((node) => offered.has(node))) return false;
+    for (const node of nodes) offered.add(node);
+    return true;
+  }
+
+  /** Returns false once refining code has refused everything that the model allows here. */
+  private async step(execution: Execution, edge: number): Promise<boolean> {
+    const { driver, random, guide, declined } = this;
+    const { edgeLabel } = driver.graph;
+    const step = await execution.take(edge, (count) => random.permutation(count));
+    if (step === 'ruled-out') return true;
+    // The code may never take this edge, so the walk must not keep asking for it.
+    guide.take(edge);
+    if (step === 'declined') {
+      guide.avoid(edge);
+      declined.add(edgeLabel[edge]!);
+      return edgesOf(driver, execution.nodes).some((each) => !declined.has(edgeLabel[each]!));
+    }
+    const taken = step.edges.includes(edge) ? edge : step.edges[0]!;
+    driver.coverage.cover(taken);
+    guide.take(taken);
+    if (taken !== edge && execution.mayDecline) guide.avoid(edge);
+    declined.clear();
+    return true;
+  }
+}
+
+/**
+ * Steers towards labels that no walk has taken, then towards such edges, then along a shortest path
+ * to one. Sometimes it picks any edge, because covering an edge once does not find every bug.
+ */
+class Guide {
+  private readonly graph: StateGraph;
+  private readonly taken: Uint8Array;
+  private readonly labels: Uint8Array;
+  private readonly ignored: Uint8Array;
+  /** Nodes from which no untaken edge can be reached. */
+  private readonly spent: Uint8Array;
+  private readonly avoided = new Set<number>();
+
+  /** `ignored` is 1 for each label whose edges are never taken. */
+  constructor(graph: StateGraph, ignored: Uint8Array) {
+    this.graph = graph;
+    this.ignored = ignored;
+    this.taken = new Uint8Array(graph.edgeCount);
+    this.labels = new Uint8Array(graph.labels.length);
+    this.spent = new Uint8Array(graph.nodeCount);
+  }
+
+  copy(): Guide {
+    const copy = new Guide(this.graph, this.ignored);
+    copy.taken.set(this.taken);
+    copy.labels.set(this.labels);
+    copy.spent.set(this.spent);
+    for (const edge of this.avoided) copy.avoided.add(edge);
+    return copy;
+  }
+
+  merge(other: Guide): void {
+    for (let i = 0; i < this.taken.length; i += 1) if (other.taken[i] === 1) this.taken[i] = 1;
+    for (let i = 0; i < this.labels.length; i += 1) if (other.labels[i] === 1) this.labels[i] = 1;
+    for (const edge of other.avoided) this.avoided.add(edge);
+  }
+
+  /** Plans no route through this edge, because the code does not take it. */
+  avoid(edge: number): void {
+    this.avoided.add(edge);
+  }
+
+  take(edge: number): void {
+    this.taken[edge] = 1;
+    this.labels[this.graph.edgeLabel[edge]!] = 1;
+  }
+
+  /** Whether the walk should end, because nothing new can be reached from the node. */
+  isDone(node: number, random: Random): boolean {
+    return this.spent[node] === 1 && random.below(anywhereEvery) === 0;
+  }
+
+  /** The edge to try from one of `nodes`; -1 if none leaves them. */
+  next(nodes: readonly number[], random: Random): number {
+    const edges = nodes.flatMap((node) => this.edgesOf(node));
+    if (edges.length === 0) return -1;
+    const { graph, labels, taken } = this;
+    const unseen = edges.filter((edge) => labels[graph.edgeLabel[edge]!] === 0);
+    if (unseen.length > 0) return random.pick(unseen);
+    const untaken = edges.filter((edge) => taken[edge] === 0);
+    if (untaken.length > 0) return random.pick(untaken);
+    if (random.below(anywhereEvery) === 0) return random.pick(edges);
+    const route = this.routeFrom(nodes[0]!);
+    return route >= 0 ? route : random.pick(edges);
+  }
+
+  private edgesOf(node: number): number[] {
+    const { edgeOffset, edgeLabel } = this.graph;
+    const edges: number[] = [];
+    for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1)
+      if (this.ignored[edgeLabel[edge]!] !== 1) edges.push(edge);
+    return edges;
+  }
+
+  /** The first edge of a shortest path to an edge not taken yet; -1 if none is near. */
+  private routeFrom(from: number): number {
+    if (this.spent[from] === 1) return -1;
+    const first = new Map<number, number>([[from, -1]]);
+    const queue = [from];
+    for (let i = 0; i < queue.length && queue.length < searchNodesMax; i += 1) {
+      const node = queue[i]!;
+      for (const edge of this.edgesOf(node)) {
+        const begun = first.get(node)!;
+        if (this.taken[edge] === 0) return begun < 0 ? edge : begun;
+        const target = this.graph.edgeTarget[edge]!;
+        if (first.has(target) || this.avoided.has(edge)) continue;
+        first.set(target, begun < 0 ? edge : begun);
+        queue.push(target);
+      }
+    }
+    if (queue.length < searchNodesMax) for (const node of queue) this.spent[node] = 1;
+    return -1;
+  }
+}

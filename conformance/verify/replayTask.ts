@@ -1,0 +1,115 @@
+/** Calls `replay` for a model of `verify`, and converts the result to plain data for the report. */
+import { isRunning, type AnyRunningBinding } from '../binding/loadBinding.ts';
+import { modelBehaviours, projectModel } from '../check/modelGraph.ts';
+import type { Model } from '../model/project.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
+import { byCause } from '../replay/causes.ts';
+import { guidedModel } from '../replay/guided/guidedModel.ts';
+import { walkLimits } from '../replay/guided/walkLimits.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
+import { replay, type ReplayTarget } from '../replay/replay.ts';
+import { packTraces } from '../replay/shards/packedTraces.ts';
+import { replaySettings } from '../replay/shards/shard.ts';
+import { shownFailure } from '../replay/shownFailure.ts';
+import type { ShownBehaviour, ShownHistory } from '../report/reportPage.ts';
+import type { ModelReport } from '../report/schemas/verifyReport.ts';
+import { verifyOnly } from '../report/verifyOnly.ts';
+import { UsageError } from '../sources/usageError.ts';
+
+export interface ReplayWork {
+  readonly model: Model;
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  /** The started adapter of a model with `exec`. */
+  readonly adapter?: AnyRunningBinding;
+}
+
+export interface Replayed extends Pick<
+  ModelReport,
+  'edges' | 'replayed' | 'actions' | 'histories' | 'guided'
+> {
+  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly paths: number;
+  readonly seconds: number;
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  readonly knownBad: readonly NegativeControl[];
+  readonly counterexamples: readonly ShownBehaviour[];
+  readonly timelines: readonly ShownHistory[];
+}
+
+const shownMax = 5;
+
+/** Without a `mode`, this runs the default strategies of the model's code. */
+export async function replayModel(
+  work: ReplayWork,
+  target: ReplayTarget,
+  given: Parameters<typeof replaySettings>[0] = {},
+): Promise<Replayed> {
+  const { model, context, tools, adapter } = work;
+  const { name } = model;
+  const [files, { cache, jar }] = projectModel(work);
+  const isPure = !isRunning(adapter) && model.binding?.isRunning === false;
+  const run = await replay(target, {
+    settings: replaySettings({ seed: context.seed, steps: model.row.steps, ...given }),
+    ...(adapter ? { binding: adapter } : { path: model.binding!.path }),
+    signal: tools.signal,
+    timeoutMs: context.limits.timeoutMs,
+    // These runs are exhaustive, and may rightly take longer than TLC did.
+    limitsEachCall: given.mode !== 'guided' && (isPure || given.histories !== undefined),
+    reusesThread: isPure,
+    spec: { files, cache, ...(jar !== undefined && { jar }) },
+    onDetail: (text) => tools.detail(`replay: ${text}`),
+  });
+  const { verdict, reason, coverage, guided, histories } = run;
+  const causes = byCause(run.failures.map(({ failure }) => failure)).map(({ first }) => first);
+  const problems = [...causes.map(({ text }) => text), ...(histories?.problems ?? [])];
+  const more = run.failureCount - causes.length;
+  if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
+  if (verdict === 'unknown') problems.push(`replay is inconclusive: ${reason ?? ''}`);
+  // The summary reports an accepted control itself.
+  else if (problems.length === 0 && run.knownBad.length === 0 && reason) problems.push(reason);
+  const warnings = [...run.warning, ...(guided ? run.gaps.map(({ text }) => text) : [])];
+  const [edges, replayed] = [coverage?.taken.length ?? 0, coverage?.replayed ?? 0];
+  const left = edges - replayed - (coverage?.ignoredEdges ?? 0);
+  // A released rule of this entry point: pure code must take every edge.
+  if (verdict === 'ok' && histories === undefined && left > 0) {
+    if (isPure) problems.push(`${left} edges were not replayed`);
+    else warnings.push(`${left} edges were not taken`);
+  }
+  return {
+    ...{ verdict, edges, replayed, problems, warnings },
+    ...{ paths: run.paths, seconds: run.seconds, knownBad: run.knownBad },
+    ...(guided && { guided: { ...guided, steps: run.steps } }),
+    actions: run.actions.map(({ ignored: _, ...counts }) => counts),
+    histories: histories?.count ?? 0,
+    timelines: histories?.shown ?? [],
+    counterexamples: causes
+      .slice(0, shownMax)
+      .map((first) =>
+        shownFailure(first, { title: `${name}: ${first.summary}`, repeat: verifyOnly(name) }),
+      ),
+  };
+}
+
+export async function walkModel(work: ReplayWork): Promise<Replayed> {
+  const guided = await guidedModel(...projectModel(work));
+  const limits = walkLimits(work.model.row.guided ?? {});
+  return replayModel(work, { facts: guided.facts, guided }, { mode: 'guided', ...limits });
+}
+
+/** Checks the client histories of TLC's random behaviours. */
+export async function simulateModel(work: ReplayWork): Promise<Replayed> {
+  const { name, row, binding } = work.model;
+  if (row.simulate === undefined || binding === undefined) {
+    const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
+    throw new UsageError('no-simulation', `${name} does not say what to simulate`, next);
+  }
+  const { traces, facts } = await modelBehaviours(...projectModel(work), row.simulate);
+  const { values, variables } = traces[0]!;
+  const packed = { traces: packTraces(values, traces, { variables, labels: [] }) };
+  const settings = { mode: 'simulation', histories: name } as const;
+  const replayed = await replayModel(work, { facts, traces: packed }, settings);
+  const warnings = [...(facts.warnings ?? []), ...replayed.warnings];
+  return { ...replayed, seconds: facts.seconds, warnings };
+}

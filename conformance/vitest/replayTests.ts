@@ -1,0 +1,306 @@
+/** Presents `replay` as Vitest tests: one per action, or one per tour and strategy. */
+import { afterAll, it, type TestContext } from 'vitest';
+import { isRunning } from '../binding/loadBinding.ts';
+import type { ModelFacts } from '../check/modelGraph.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { Path } from '../graph/tour.ts';
+import { checkLinearizable } from '../history/linearizability.ts';
+import { historyOf, type HistoryEvent } from '../history/operation.ts';
+import type { SpecFiles } from '../model/specFiles.ts';
+import { taskError } from '../model/taskError.ts';
+import { byCause } from '../replay/causes.ts';
+import { EdgeCoverage, labelText } from '../replay/coverage.ts';
+import type { CodeBinding } from '../replay/driver.ts';
+import { guidedModel } from '../replay/guided/guidedModel.ts';
+import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
+import { corruptedGraphs } from '../replay/negativeControls.ts';
+import { mergeResults, replay } from '../replay/replay.ts';
+import type { CoverageGap, ReplayRequest, ReplayRun, ReplayTarget } from '../replay/replay.ts';
+import { closeBinding } from '../replay/running/instance.ts';
+import type { ReplayPart } from '../replay/shards/runShard.ts';
+import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
+import { controlStrategy, refines, strategiesFor, tourStrategy } from '../replay/strategies.ts';
+import { toursOf } from '../replay/tours.ts';
+import { guidedSummary } from '../report/guidedText.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
+import { ConformanceError } from './conformanceError.ts';
+import type { SuiteOptions } from './conformanceSuite.ts';
+import { historyModelOf } from './historyModelOf.ts';
+import { historyText } from './historyText.ts';
+
+export interface Suite {
+  readonly binding: CodeBinding;
+  /** The spec, in which a false guard is looked up. */
+  readonly files?: SpecFiles | undefined;
+  readonly options: SuiteOptions;
+  readonly timeoutMs: number;
+}
+
+type OnGraph = ReplayTarget & { readonly graph: StateGraph; readonly facts: ModelFacts };
+
+/** Enough to keep the first failures of every action. */
+const edgeFailuresMax = 1_000;
+const tourTestsMax = 100;
+const memoryMb = 2_048;
+
+/** Replay enforces the suite's limit itself. Vitest's must leave it time to say what blocked. */
+export const testTimeout = (timeoutMs: number): number =>
+  timeoutBeyond({ budgetMs: 60_000 }, timeoutMs);
+
+/** A binding in a test is an object, which no worker could load, so it runs in this thread. */
+export function replayHere(
+  target: ReplayTarget,
+  { binding, files, timeoutMs }: Omit<Suite, 'options'>,
+  request: Partial<ReplayRequest> & Pick<ReplayRequest, 'settings'>,
+): Promise<ReplayRun> {
+  const spec = files && { spec: { files, cache: cacheFolder('results') } };
+  const { signal } = new AbortController();
+  return replay(target, { binding, timeoutMs, signal, ...spec, ...request });
+}
+
+export function suiteSettings({ binding, options, timeoutMs }: Suite): ReplaySettings {
+  const { seed, steps, mode = 'edges' } = options;
+  if (mode === 'edges' && !isRunning(binding))
+    return replaySettings({ mode, maxFailures: edgeFailuresMax });
+  const budgetMs = steps === undefined ? Math.min(20_000, timeoutMs / 3) : undefined;
+  const selected = mode === 'edges' ? undefined : mode;
+  return replaySettings({ mode: selected, seed, steps, budgetMs, maxFailures: 1 });
+}
+
+/** The first failure of each cause, for the actions that fit. Empty if there is none. */
+export function failureText(
+  { failures, counts }: ReplayRun,
+  fits: (action: string | undefined) => boolean = () => true,
+): string {
+  const causes = byCause(failures.map(({ failure }) => failure).filter((f) => fits(f.action)));
+  const count = counts.reduce((sum, each) => sum + (fits(each.action) ? each.count : 0), 0);
+  const more = count - causes.length;
+  const rest =
+    more > 0 ? [`and ${more} more ${more === 1 ? 'failure' : 'failures'} like these`] : [];
+  return [...causes.map(({ first }) => first.text), ...rest].join('\n\n');
+}
+
+export function assertPassed(run: ReplayRun, hint?: string): void {
+  if (run.verdict === 'ok') return;
+  fail([failureText(run) || (run.reason ?? 'undecided'), hint ?? []].flat().join('\n'));
+}
+
+function fail(text: string): void {
+  if (text !== '') throw new ConformanceError(text);
+}
+
+export function asTestError(error: unknown): ConformanceError {
+  const { message, next } = taskError('replay', error);
+  return new ConformanceError(next === undefined ? message : `${message}\n${next}`);
+}
+
+/** A released rule of this entry point: an action that was not tested fails, unless in `mayMiss`. */
+function assertCovered(gaps: readonly CoverageGap[], { mayMiss = [] }: SuiteOptions): void {
+  const lines = gaps
+    .filter(({ action }) => !mayMiss.includes(action))
+    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
+  fail(lines.join('\n'));
+}
+
+type Check = (run: ReplayRun, context: TestContext) => unknown;
+
+/** Returns a function that registers tests of one run, which the first of them performs. */
+function testsOf(
+  start: (context: TestContext) => Promise<ReplayRun>,
+  timeoutMs: number,
+): (title: string, check: Check) => void {
+  let run: Promise<ReplayRun> | undefined;
+  return (title, check) =>
+    it(
+      title,
+      async (context) => check(await (run ??= start(context)), context),
+      testTimeout(timeoutMs),
+    );
+}
+
+/** Returns a function that prints each warning of a suite once. */
+function warner(): (run: ReplayRun) => ReplayRun {
+  const printed = new Set<string>();
+  return (run) => {
+    for (const warning of run.warning) {
+      if (!printed.has(warning)) process.stderr.write(`warning: ${warning}\n`);
+      printed.add(warning);
+    }
+    return run;
+  };
+}
+
+export function replayTests(target: OnGraph, suite: Suite): void {
+  const settings = suiteSettings(suite);
+  if (settings.mode === 'edges') edgeTests(target, suite, settings);
+  else strategyTests(target, suite, settings);
+}
+
+/** Every failure of the replay fails exactly one of these tests. */
+function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): void {
+  const { graph, facts } = target;
+  const { binding, options, timeoutMs } = suite;
+  const test = testsOf(() => replayHere(target, suite, { settings }).then(warner()), timeoutMs);
+  const actions = new EdgeCoverage(graph, binding.ignored)
+    .actions(Object.keys(facts.parameterNames))
+    .filter(({ ignored }) => ignored !== true);
+  for (const { action, edges } of actions) {
+    const parameters = facts.parameterNames[action] ?? [];
+    const name = parameters.length === 0 ? action : `${action}(${parameters.join(', ')})`;
+    test(`${name}: ${edges.toLocaleString('en-US')} ${edges === 1 ? 'edge' : 'edges'}`, (run, {
+      skip,
+    }) => {
+      fail(failureText(run, (each) => each === action));
+      if (run.verdict === 'unknown') skip('the replay did not finish');
+    });
+  }
+  test('matches the initial states and the variables of the model', (run) => {
+    fail(failureText(run, (each) => !actions.some(({ action }) => action === each)));
+    if (run.failures.length === 0) assertPassed(run);
+  });
+  test('takes every edge, and the model enables every action', (run, { skip }) => {
+    if (run.verdict !== 'ok') skip('another test of this suite has failed');
+    assertCovered(run.gaps, options);
+  });
+  for (const [i, { what }] of corruptedGraphs(graph, binding, facts.boundedLeaves).entries()) {
+    test(`rejects the model ${what.replace('edge', 'step')}`, ({ knownBad }, { skip }) => {
+      if (knownBad[i] === undefined) skip('another test of this suite has failed');
+      if (!knownBad[i]!.rejected) fail(`accepted ${knownBad[i]!.what}`);
+    });
+  }
+}
+
+/** Each test runs one part of the replay, and the last two judge the whole. */
+function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings): void {
+  const { graph } = target;
+  const { binding, options, timeoutMs } = suite;
+  const coverage = new EdgeCoverage(graph, binding.ignored);
+  const warn = warner();
+  let isStuck = false;
+  const runPart = async (part: Omit<ReplayPart, 'coverage'>, { signal, skip }: TestContext) => {
+    if (isStuck) skip('an earlier test of this suite did not finish');
+    const request = { settings, signal, keepsOpen: true, part: { ...part, coverage } };
+    const run = warn(await replayHere(target, suite, request));
+    if (run.taken !== undefined) coverage.merge(run.taken);
+    isStuck ||= run.timedOut === true;
+    return run;
+  };
+  const parts: ((context: TestContext) => Promise<ReplayRun>)[] = [];
+  const partTest = (title: string, part: Omit<ReplayPart, 'coverage'>): void => {
+    let result: Promise<ReplayRun> | undefined;
+    const check = async (context: TestContext): Promise<ReplayRun> => {
+      const histories: (readonly HistoryEvent[])[] = [];
+      const onPath: ReplayPart['onPath'] = (_, { verdict, events }) =>
+        void (verdict === 'ok' && histories.push(events));
+      const run = await runPart({ ...part, ...(part.paths && { onPath }) }, context);
+      assertPassed(run, `seed: ${settings.seed}`);
+      for (const events of histories) assertLinearizable(events, options);
+      return run;
+    };
+    // A name filter may leave out this test, on which the last two build.
+    parts.push((context) => (result ??= check(context)));
+    const body = async (context: TestContext): Promise<void> => {
+      const { skipped, warning, paths, diverged } = await (result = check(context));
+      if (skipped === true) context.skip(warning.at(-1));
+      if (paths === 0) context.skip(`there is no ${part.strategy.name} to run`);
+      if (diverged === paths)
+        context.skip('the code left the planned path, which hidden variables allow');
+    };
+    it(title, body, testTimeout(timeoutMs));
+  };
+  const chosen = strategiesFor(binding, settings).filter((s) => s.appliesTo?.(binding) !== false);
+  // Refining code leaves planned tours, so its tours cannot be listed in advance.
+  const isPlanned = chosen.includes(tourStrategy) && !refines(binding);
+  const offered = new Uint8Array(graph.nodeCount);
+  for (const strategy of chosen) {
+    if (strategy !== tourStrategy || !isPlanned) partTest(strategy.title, { strategy });
+    else {
+      const groups = tourGroups(graph, [...toursOf(graph, binding.ignored, settings)]);
+      for (const { title, paths } of groups) partTest(title, { strategy, paths, offered });
+    }
+  }
+  const test = testsOf(async (context) => {
+    const runs: ReplayRun[] = [];
+    for (const part of parts)
+      runs.push(
+        await part(context).catch(() => context.skip('another test of this suite has failed')),
+      );
+    runs.push(await runPart({ strategy: controlStrategy }, context));
+    return mergeResults(
+      runs.flatMap(({ shards }) => shards),
+      target,
+      { settings, binding },
+    );
+  }, timeoutMs);
+  const title = 'the tours take every edge, and the model enables every action';
+  test(isPlanned ? title : 'the code takes every action', (run, { skip }) => {
+    fail(failureText(run));
+    const isRequired = ({ kind }: CoverageGap): boolean =>
+      kind === 'never-enabled' || (kind === 'never-taken' && isRunning(binding));
+    assertCovered(run.gaps.filter(isRequired), options);
+    const left = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
+    if (isPlanned && left > 0)
+      skip(`${left} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
+  });
+  test(controlStrategy.title, (run) => assertPassed(run));
+  afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
+}
+
+function assertLinearizable(events: readonly HistoryEvent[], { histories }: SuiteOptions): void {
+  if (histories === undefined) return;
+  const result = checkLinearizable(historyOf(events), historyModelOf(histories));
+  if (result.verdict !== 'ok') fail(historyText(result));
+}
+
+const titleStepsMax = 3;
+const titleStepLengthMax = 40;
+
+/** One group per test, with a title such as `tour 2: Prepare("rm1") → Abort → … (30 steps)`. */
+function tourGroups(graph: StateGraph, tours: readonly Path[]): { title: string; paths: Path[] }[] {
+  const size = Math.ceil(tours.length / tourTestsMax) || 1;
+  return Array.from({ length: Math.ceil(tours.length / size) }, (_, i) => {
+    const first = i * size;
+    const paths = tours.slice(first, first + size);
+    const { edges } = paths[0]!;
+    const steps = Array.from(edges.subarray(0, titleStepsMax), (edge) => {
+      const text = labelText(graph, graph.edgeLabel[edge]!);
+      return text.length <= titleStepLengthMax ? text : `${text.slice(0, titleStepLengthMax - 1)}…`;
+    });
+    if (edges.length > titleStepsMax) steps.push(`… (${edges.length} steps)`);
+    const number = size === 1 ? `tour ${first + 1}` : `tours ${first + 1}–${first + paths.length}`;
+    return { title: `${number}: ${steps.join(' → ') || 'nothing happens'}`, paths };
+  });
+}
+
+export function guidedTests(suite: Suite & { readonly files: SpecFiles }): void {
+  const { files, options, timeoutMs } = suite;
+  const limits = walkLimits(options.guided ?? {});
+  const settings = replaySettings({ mode: 'guided', seed: options.seed, ...limits });
+  const walk = async ({ signal }: TestContext): Promise<ReplayRun> => {
+    try {
+      const cache = cacheFolder('results');
+      const guided = await guidedModel(files, { cache, signal, timeoutMs, memoryMb });
+      return warner()(
+        await replayHere({ facts: guided.facts, guided }, suite, { settings, signal }),
+      );
+    } catch (error) {
+      throw asTestError(error);
+    }
+  };
+  const test = testsOf(walk, timeoutBeyond(limits, timeoutMs));
+  const hasEnded = ({ verdict, failures }: ReplayRun): boolean =>
+    verdict === 'unknown' || failures.length > 0;
+  test('guided walks find no mismatch (not exhaustive)', (run, { annotate }) => {
+    const again = `again: seed ${settings.seed}, with guided: { steps: ${run.steps + 1} }`;
+    if (hasEnded(run)) assertPassed(run, again);
+    return annotate(`${run.steps} steps, ${guidedSummary(run.guided!)}`);
+  });
+  test('the walks take every action', (run, { skip }) => {
+    if (hasEnded(run)) skip('the walks ended early');
+    assertCovered(run.gaps, options);
+  });
+  test('the walks reject a corrupted model', (run, { skip }) => {
+    if (hasEnded(run)) skip('the walks ended early');
+    assertPassed(run);
+  });
+}

@@ -1,0 +1,111 @@
+/** Code that never returns is stopped, by the time limit or by Ctrl-C, from every entry point. */
+import { spawn } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { hasJava } from '../tlcPresent.ts';
+import { ended, externalToolkit, refuseOldBuild, toyFiles, toyModel } from '../toyProject.ts';
+import { ToyProject } from '../toyProject.ts';
+
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
+const original = toyFiles['test/register.ts'];
+
+/** The file `blocked` shows that the loop has begun. */
+const block = `import { writeFileSync } from 'node:fs';
+const block = (): never => { writeFileSync('blocked', ''); for (;;); };\n`;
+
+const blocking = {
+  action: block + original.replace('apply(s, c)', 'block()'),
+  view: block + original.replace('({ value: s.value, call: s.call })', 'block()'),
+  history: block + original.replace("if (action === 'Invoke')", 'block(); if (!action)'),
+  load: `${block}block();\n${original}`,
+};
+
+const config = (timeoutMs: number): string =>
+  `export default { timeoutMs: ${timeoutMs}, rooms: [{ specs: 'specs', binding: 'test/register.ts' }] };`;
+
+describe.skipIf(!hasJava)('code that blocks its thread', () => {
+  let toy: ToyProject;
+  const cfg = ['--config', 'specs/MCRegister.cfg'];
+
+  beforeAll(async () => {
+    refuseOldBuild();
+    toy = new ToyProject({ 'specs/models.json': { models: [toyModel] } });
+    // Caches the graph, so that a short time limit does not apply to TLC.
+    expect((await toy.verify()).exitCode).toBe(0);
+  });
+
+  afterAll(() => toy.remove());
+
+  it('is named by verify, in a pure action and in the history of a tour', async () => {
+    for (const [binding, name] of [
+      [blocking.action, 'Apply'],
+      [blocking.history, 'history'],
+    ] as const) {
+      toy.write({ 'test/register.ts': binding, 'bisim.config.ts': config(8_000) });
+      const { exitCode, report } = await toy.verify();
+      expect([exitCode, report.problems.join()]).toEqual([
+        4,
+        expect.stringContaining(`(last started: ${name})`),
+      ]);
+    }
+  });
+
+  it('is stopped while its module is loaded', async () => {
+    toy.write({ 'test/register.ts': blocking.load });
+    const { exitCode, stderr } = await toy.run(['replay', 'test/register.ts', '--timeout', '1']);
+    expect(exitCode).toBe(4);
+    expect(stderr).toMatch(/time limit .* while .*register\.ts was loaded/);
+  });
+
+  it.each([
+    ['verify', 'action', []],
+    ['verify', 'load', []],
+    ['mutate', 'view', ['test/register.ts', ...cfg, '--no-code', '--max', '1']],
+  ] as const)('does not keep Ctrl-C from ending %s, in its %s', async (command, where, args) => {
+    const marker = join(toy.root, 'blocked');
+    rmSync(marker, { force: true });
+    toy.write({ 'test/register.ts': blocking[where], 'bisim.config.ts': config(600_000) });
+    const child = toy.start([command, ...args]);
+    const result = ended(child);
+    try {
+      await vi.waitUntil(() => existsSync(marker) || child.exitCode !== null, 150_000);
+    } finally {
+      child.kill('SIGINT');
+    }
+    const { exitCode } = await result;
+    expect(exitCode ?? child.signalCode).toBe(where === 'load' ? 'SIGINT' : 130);
+  });
+
+  it('fails its Vitest suite, and lets the next suite run', async () => {
+    mkdirSync(join(toy.root, 'node_modules'));
+    symlinkSync(repository, join(toy.root, 'node_modules/bisim'));
+    symlinkSync(join(repository, 'node_modules/vitest'), join(toy.root, 'node_modules/vitest'));
+    toy.write({
+      'vitest.config.js': `export default { ${externalToolkit} };`,
+      'bisim.config.ts': config(600_000),
+      'test/register.ts': original,
+      'test/blocked.test.ts': `import { conformanceSuite } from 'bisim/vitest';
+        import { register } from './register.ts';
+        const model = '../specs/MCRegister.cfg';
+        const block = () => { for (;;); };
+        const actions = { ...register.actions, Apply: block };
+        conformanceSuite({ ...register, name: 'pure', actions }, { model, timeoutMs: 1000 });
+        const late = async () => { await new Promise((resolve) => setTimeout(resolve)); block(); };
+        conformanceSuite({
+          name: 'running', spec: register.spec, start: register.init, observe: register.view,
+          actions: { Invoke: late, Apply: () => false, Answer: () => false },
+        }, { model, timeoutMs: 1000 });
+        conformanceSuite(register, { model });`,
+    });
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
+    const env = { ...process.env, NO_COLOR: '1', BISIM_CACHE: toy.cache };
+    const { stdout, exitCode } = await ended(spawn(process.execPath, args, { cwd: toy.root, env }));
+    expect(stdout).toMatch(/× .*pure conforms .*\n.*\(last started: Apply\)/);
+    expect(stdout).not.toMatch(/✓ .*pure conforms .* edges/);
+    expect(stdout).toMatch(/× .*running conforms .*\n.*\(last started: Invoke\)/);
+    expect(stdout).toMatch(/✓ .*register conforms .* takes every edge/);
+    expect(exitCode).toBe(1);
+  });
+});
