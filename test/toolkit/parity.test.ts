@@ -1,0 +1,269 @@
+/**
+ * The same input gets the same verdict, warnings and diagnosis from every entry point. The only
+ * exceptions are those of `expectedExit`, which docs/bisim/verdicts.md explains.
+ *
+ * Each row changes one thing in a small project. BISIM_LONG=1 adds the rows marked `long`.
+ */
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
+import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoints.ts';
+import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
+import { hasJava, presentJar } from './tlcPresent.ts';
+import { externalToolkit } from './toyProject.ts';
+
+const isLong = process.env['BISIM_LONG'] === '1';
+
+const dial = String.raw`---- MODULE Dial ----
+EXTENDS Naturals, TLC
+VARIABLE level
+Init == level = 0
+Raise == level < 3 /\ level' = level + 1
+Lower == level > 0 /\ level' = level - 1
+Reset == level = 3 /\ level' = 0
+Next == Raise \/ Lower \/ Reset
+Spec == Init /\ [][Next]_level
+InRange == level \in 0..3
+Low == level < 2
+AtRest == level = 0
+Never == FALSE
+Post == TRUE
+Shown == [height |-> level]
+Report == TRUE
+Searching == [](level < 9 => [](TLCGet("queue") >= 0))
+====
+`;
+
+const raise = 'level < 3 ? level + 1 : undefined';
+
+interface Row {
+  readonly title: string;
+  /** A replacement in the spec. */
+  readonly spec?: readonly [string, string];
+  /** More lines of the cfg, from its line 3. */
+  readonly cfg?: string;
+  /** Replaces the expression that implements `Raise`. */
+  readonly raise?: string;
+  /** The actions of the recording. */
+  readonly run?: readonly string[];
+  readonly verdict: keyof typeof verdictExits;
+  /** The warning or diagnosis, which every entry point must print. */
+  readonly says?: readonly (string | RegExp)[];
+  readonly appliesTo: readonly EntryPoint[];
+  readonly long?: true;
+}
+
+const verdictExits = { ok: 0, violation: 1, invalid: 2, inconclusive: 4 } as const;
+
+const replayers = ['replay', 'mutate', 'verify', 'vitest', 'library'] as const;
+const searchers = ['check', 'graph', ...replayers] as const;
+const all = [...searchers, 'simulate', 'types', 'validate', 'explore'] as const;
+
+const rows: readonly Row[] = [
+  { title: 'code that conforms', verdict: 'ok', appliesTo: all },
+  {
+    title: 'code that lacks a guard',
+    raise: 'level + 1',
+    run: ['Raise', 'Raise', 'Raise', 'Raise'],
+    verdict: 'violation',
+    says: ['Raise', 'level < 3'],
+    appliesTo: [...replayers, 'validate'],
+  },
+  {
+    title: 'code that misses a step',
+    raise: 'level < 2 ? level + 1 : undefined',
+    verdict: 'violation',
+    says: ['Raise', /refuse/],
+    appliesTo: [...replayers, 'explore'],
+  },
+  {
+    title: 'code that throws',
+    raise: `level === 2 ? jam() : ${raise}`,
+    verdict: 'violation',
+    says: ['Raise', 'the dial is jammed'],
+    appliesTo: [...replayers, 'explore'],
+  },
+  {
+    title: 'code that never returns',
+    raise: `level === 2 ? spin() : ${raise}`,
+    verdict: 'inconclusive',
+    says: ['last started: Raise'],
+    appliesTo: ['replay', 'verify', 'library'],
+  },
+  {
+    title: 'an action that is never enabled',
+    spec: ['Reset == level = 3', 'Reset == level = 4'],
+    verdict: 'ok',
+    says: ['Reset', /never enabled/],
+    appliesTo: ['check', 'replay', 'verify', 'vitest', 'library'],
+  },
+  {
+    title: 'a violated invariant',
+    cfg: 'INVARIANT Low',
+    verdict: 'violation',
+    says: ['Low'],
+    appliesTo: [...searchers, 'simulate', 'validate', 'explore'],
+  },
+  {
+    title: 'a deadlock',
+    spec: ['Raise \\/ Lower \\/ Reset', 'Raise \\/ (level < 3 /\\ Lower) \\/ (FALSE /\\ Reset)'],
+    verdict: 'violation',
+    says: [/deadlock|no successor/i],
+    appliesTo: [...searchers, 'explore'],
+    long: true,
+  },
+  {
+    title: 'a state predicate under PROPERTY',
+    cfg: 'PROPERTY AtRest',
+    verdict: 'ok',
+    says: ['AtRest', 'initial state'],
+    appliesTo: searchers,
+  },
+  { title: 'POSTCONDITION', cfg: 'POSTCONDITION Post', verdict: 'ok', appliesTo: all },
+  {
+    title: 'a false POSTCONDITION',
+    cfg: 'POSTCONDITION Never',
+    verdict: 'violation',
+    says: ['Never'],
+    appliesTo: searchers,
+    long: true,
+  },
+  { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: all, long: true },
+  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: all, long: true },
+  {
+    title: 'an override within a module',
+    cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
+    verdict: 'ok',
+    appliesTo: all,
+    long: true,
+  },
+  {
+    title: 'a property that only the engine evaluates',
+    cfg: 'PROPERTY Searching',
+    verdict: 'ok',
+    appliesTo: searchers,
+    long: true,
+  },
+  {
+    title: 'a syntax error',
+    spec: ['level > 0 /\\', 'level > /\\'],
+    verdict: 'invalid',
+    says: [/Dial\.tla(:|, line )6\b/],
+    appliesTo: all,
+  },
+  {
+    title: 'an unknown keyword in the cfg',
+    cfg: 'CHECK_DEADLOCK TRUE\nINVARAINT Low',
+    verdict: 'invalid',
+    says: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
+    appliesTo: all,
+  },
+  {
+    title: 'an unknown name in the cfg',
+    cfg: 'INVARIANT Missing',
+    verdict: 'invalid',
+    says: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
+    appliesTo: all,
+  },
+];
+
+/** The cells that still disagree. Remove a cell when it is fixed. */
+const disagreements: readonly string[] = [];
+
+function expectedExit({ title, verdict }: Row, entry: EntryPoint): number {
+  const isGate = entry === 'verify' || entry === 'vitest';
+  if (isGate && title === 'an action that is never enabled') return 1;
+  if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
+  if (entry === 'mutate' && verdict === 'violation') return 2;
+  return verdictExits[verdict];
+}
+
+function filesOf(row: Row, timeout: number): Record<string, string> {
+  const [find, replacement] = row.spec ?? ['', ''];
+  const events = (row.run ?? ['Raise', 'Raise', 'Lower']).map((action) => ({ action }));
+  const recording = [{ bisim: 'trace', version: 1, process: 'dial' }, ...events];
+  const room = { specs: 'specs', binding: 'binding.ts' };
+  return {
+    'package.json': '{"type":"module"}',
+    'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [room] })};`,
+    'specs/Dial.tla': dial.replace(find, replacement),
+    'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
+    'specs/models.json': '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true}]}',
+    'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
+    'dial.ts': 'export const lower = (level: number) => (level > 0 ? level - 1 : undefined);\n',
+    'dial.test.ts': suiteText(timeout),
+    'binding.ts': `import { lower } from './dial.ts';
+      const jam = () => { throw new Error('the dial is jammed'); };
+      const spin = () => { for (;;); };
+      export const dial = {
+        name: 'dial', spec: 'specs/Dial.tla', model: 'specs/Dial.cfg',
+        init: () => 0,
+        view: (level: number) => ({ level }),
+        actions: {
+          Raise: (level: number) => (${row.raise ?? raise}),
+          Lower: lower,
+          Reset: (level: number) => (level === ${find.startsWith('Reset') ? 4 : 3} ? 0 : undefined),
+        },
+      };`,
+  };
+}
+
+describe.skipIf(!hasJava)('every entry point gives the same result', () => {
+  const chosen = rows.filter(({ long }) => isLong || long !== true);
+  const projects = new Map<Row, Project>();
+  let folder = '';
+  let byVitest: Promise<Map<string, Observation>> | undefined;
+
+  beforeAll(async () => {
+    folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-parity-')));
+    const [cache, temporary] = [join(folder, 'cache'), join(folder, 'tmp')];
+    for (const each of [cache, temporary, cacheFolder('classes')])
+      mkdirSync(each, { recursive: true });
+    // Java's class archive takes longer to write than most of these runs.
+    symlinkSync(cacheFolder('classes'), join(cache, 'classes'));
+    symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
+    const config = externalToolkit.replace('{', '{ isolate: false, maxWorkers: 1,');
+    writeFileSync(join(folder, 'vitest.config.mjs'), `export default { ${config} };`);
+    vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+    vi.stubEnv('BISIM_CACHE', cache);
+    for (const [index, row] of chosen.entries()) {
+      const root = join(folder, `row${index}`);
+      // The rows before it have cached its graph, so only the code runs against the short limit.
+      const timeout = row.verdict === 'inconclusive' ? 5 : 120;
+      for (const [path, text] of Object.entries(filesOf(row, timeout))) {
+        mkdirSync(dirname(join(root, path)), { recursive: true });
+        writeFileSync(join(root, path), text);
+      }
+      projects.set(row, { root, temporary, cache, timeout });
+    }
+  });
+
+  afterAll(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  });
+
+  async function check(row: Row, entry: EntryPoint): Promise<void> {
+    const project = projects.get(row)!;
+    const suites = chosen.filter(({ appliesTo }) => appliesTo.includes('vitest'));
+    const { exitCode, text } =
+      entry === 'vitest'
+        ? (await (byVitest ??= runVitest(folder, suites.map((each) => projects.get(each)!)))).get(project.root)!
+        : await entryPoints[entry](project);
+    if (process.env['PARITY_LOG']) (await import('node:fs')).appendFileSync(process.env['PARITY_LOG'], `\n#### ${row.title} | ${entry} | ${exitCode}\n${text}`);
+    expect(exitCode, text).toBe(expectedExit(row, entry));
+    for (const part of row.says ?? []) expect(text).toMatch(part);
+  }
+
+  // Vitest comes last, when the other entry points have filled the cache.
+  const cells = chosen.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
+  cells.sort((a, b) => Number(a.entry === 'vitest') - Number(b.entry === 'vitest'));
+  for (const { row, entry } of cells) {
+    const title = `${row.title}: ${entry}`;
+    // `verify` cannot be stopped yet.
+    if (title === 'code that never returns: verify') it.todo(title);
+    else (disagreements.includes(title) ? it.fails : it)(title, () => check(row, entry));
+  }
+});

@@ -1,0 +1,161 @@
+/** Every entry point of the toolkit, as a function from a project to an exit code and a text. */
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { openTargets } from '../../conformance/explore/results/openTargets.ts';
+import { Session } from '../../conformance/explore/server/session.ts';
+import { replayBinding } from '../../conformance/index.ts';
+import { bindingFiles } from '../../conformance/model/bindingFiles.ts';
+import { taskError } from '../../conformance/model/taskError.ts';
+import { exitCodes } from '../../conformance/report/exitCodes.ts';
+import { commandHere } from './commandHere.ts';
+import { ended } from './toyProject.ts';
+
+export const repository = fileURLToPath(new URL('../..', import.meta.url));
+
+export interface Project {
+  readonly root: string;
+  readonly temporary: string;
+  readonly cache: string;
+  /** The time limit for the code, in seconds. */
+  readonly timeout: number;
+}
+
+export interface Observation {
+  readonly exitCode: number | null;
+  /** Everything that the user can read. */
+  readonly text: string;
+}
+
+const spec = 'specs/Dial.tla';
+const binding = 'binding.ts';
+
+const command =
+  (...args: string[]) =>
+  async (project: Project): Promise<Observation> => {
+    const given = args.map((arg) => arg.replace('SECONDS', String(project.timeout)));
+    const { exitCode, stdout, stderr } = await commandHere(project, given);
+    return { exitCode, text: stdout + stderr };
+  };
+
+/** An exception of the library is what a command prints as its error. */
+async function orError(work: () => Promise<Observation>): Promise<Observation> {
+  try {
+    return await work();
+  } catch (error) {
+    const { exit, message } = taskError('parity', error);
+    return { exitCode: exitCodes[exit], text: message };
+  }
+}
+
+function stringsOf(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsOf) : [];
+}
+
+function library({ root, timeout }: Project): Promise<Observation> {
+  return orError(async () => {
+    const warnings: string[] = [];
+    const { report } = await replayBinding(await bindingFiles({ path: binding, from: root }), {
+      from: root,
+      timeoutMs: timeout * 1_000,
+      onWarning: (warning) => warnings.push(warning),
+    });
+    const codes: Record<string, number> = { ok: 0, violation: 1, unknown: 4 };
+    const text = [...warnings, ...stringsOf(report)].join('\n');
+    return { exitCode: codes[report.verdict] ?? null, text };
+  });
+}
+
+/** Does what a user of the page would: searches for a violation, and turns the dial up with the code. */
+function explore({ root: cwd }: Project): Promise<Observation> {
+  return orError(async () => {
+    const { signal } = new AbortController();
+    const targets = await openTargets([binding], { cwd });
+    const session = await Session.open({ ...targets, cwd, signal, watches: [] });
+    try {
+      let search = await session.search({ from: 0 });
+      while (search.status === 'running') search = await session.search({ from: 0 });
+      const problems = search.status === 'found' ? [search.note ?? ''] : await turnUp(session);
+      return { exitCode: problems.length === 0 ? 0 : 1, text: problems.join('\n') };
+    } finally {
+      await session.close();
+    }
+  });
+}
+
+async function turnUp(session: Session): Promise<string[]> {
+  for (let node = 0; ; ) {
+    const { actions, codeOnly } = await session.view({ node, limit: 1 });
+    const action = node === 0 ? actions[0] : actions.find(({ name }) => name === 'Raise');
+    const [next] = action?.firstPage?.items ?? codeOnly;
+    if (next === undefined) return [];
+    const [step] = (await session.follow({ from: node, keys: [next.key] })).steps;
+    if (step!.problem !== undefined) return [step!.problem];
+    node = step!.node;
+  }
+}
+
+interface VitestReport {
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly status: string;
+    readonly message: string;
+    readonly assertionResults: readonly { readonly failureMessages: readonly string[] }[];
+  }[];
+}
+
+/** Runs the suites of all these projects in one process, because its start costs more than they do. */
+export async function runVitest(
+  folder: string,
+  projects: readonly Project[],
+): Promise<Map<string, Observation>> {
+  const output = join(folder, 'vitest.json');
+  const options = ['--reporter=json', '--reporter=default', `--outputFile=${output}`];
+  const files = projects.map(({ root }) => join(root, 'dial.test.ts'));
+  const child = spawn(
+    process.execPath,
+    [join(repository, 'node_modules/vitest/vitest.mjs'), 'run', ...options, ...files],
+    { cwd: folder, env: { ...process.env, NO_COLOR: '1' }, timeout: 170_000, killSignal: 'SIGKILL' },
+  );
+  await ended(child);
+  const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as VitestReport;
+  const observed = projects.map(({ root }, index) => {
+    const { status, message, assertionResults } = testResults.find(
+      ({ name }) => name === files[index],
+    )!;
+    const failures = assertionResults.flatMap(({ failureMessages }) => failureMessages);
+    const printed = readFileSync(join(root, 'stderr.txt'), 'utf8');
+    const text = [printed, message, ...failures].join('\n');
+    return [root, { exitCode: status === 'passed' ? 0 : 1, text }] as const;
+  });
+  return new Map(observed);
+}
+
+/** The test file that `runVitest` runs. It saves its warnings, which the JSON report omits. */
+export const suiteText = (timeout: number): string => `
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { conformanceSuite } from '${join(repository, 'dist/conformance/vitest.js')}';
+import { dial } from './binding.ts';
+const log = new URL('./stderr.txt', import.meta.url);
+writeFileSync(log, '');
+process.stderr.write = (text) => (appendFileSync(log, text), true);
+conformanceSuite(dial, { timeoutMs: ${timeout * 1_000} });
+`;
+
+/** All but Vitest, which runs once for the whole table. */
+export const entryPoints = {
+  check: command('check', spec),
+  simulate: command('simulate', spec, '--num', '20', '--depth', '12'),
+  graph: command('graph', spec),
+  types: command('types', spec, '--out', 'types.txt'),
+  validate: command('validate', spec, 'run.ndjson'),
+  explore,
+  replay: command('replay', binding, '--timeout', 'SECONDS'),
+  mutate: command('mutate', binding, '--code', '--max', '1', '--parallel', '1'),
+  verify: command('verify'),
+  library,
+} as const;
+
+export type EntryPoint = keyof typeof entryPoints | 'vitest';
