@@ -2,14 +2,13 @@
  * One history held to any of the consistency models. Only the checker that is asked for is
  * loaded: a cold check of an easy history costs little more than the start of node.
  */
-import type { Columns } from './columns.ts';
-import { operationsOf } from './columns.ts';
+import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
-import { checkStore } from './checkStore.ts';
 import type { CheckOptions, HistoryResult } from './linearizability.ts';
-import type { Model } from './model.ts';
+import type { Machine, Model, Partition, ValueSteps } from './model.ts';
 import { HistoryError } from './operation.ts';
-import { inTurns } from './turns.ts';
+import { settledRows } from './search/timeOrder.ts';
+import { inTurns, type Turns } from './turns.ts';
 
 interface HistoryCheckOptions extends CheckOptions {
   readonly signal?: AbortSignal;
@@ -118,4 +117,52 @@ async function staleness(columns: Columns, bound: number, init: unknown): Promis
     ...(reason === undefined ? {} : { reason }),
     ...(involved ? { key: worst.read.key, operationsInvolved: [worst.read] } : {}),
   };
+}
+
+interface StoreCheckOptions extends CheckOptions {
+  readonly signal?: AbortSignal;
+}
+
+/** Up to this many operations, a second pass is cheap. */
+const shortMax = 5000;
+
+/**
+ * The common case: linearizability of a key-value store. Modules are imported only when needed,
+ * because loading them costs more than checking a short history.
+ */
+async function checkStore(
+  given: Columns,
+  model: Model,
+  options: StoreCheckOptions,
+): Promise<HistoryResult> {
+  const { registers, partitionColumn, valueSteps } = model;
+  if (registers === undefined || partitionColumn === undefined || given.eventual.includes(1)) {
+    const { checkLinearizableAsync } = await import('./linearizability.ts');
+    return checkLinearizableAsync(given, model, options);
+  }
+  const columns = { ...given };
+  const by = partitionColumn(columns);
+  const operations = columns.count;
+  const isKnown = columns.names.every((name) => model.operations.includes(name));
+  if (isKnown && operations <= shortMax && options.order !== true && valueSteps !== undefined) {
+    const plain = await inTurns(isPlain(columns, by, valueSteps(columns)), options.signal);
+    if (plain) return { verdict: 'ok', operations, steps: 0 };
+  }
+  const { allOn } = await import('./search/switches.ts');
+  const { decidedTurns } = await import('./search/decided.ts');
+  const { registerMachine } = await import('./models/kvMachine.ts');
+  const machineOf = (all: Columns, partition: Partition): Turns<Machine> =>
+    registerMachine(all, partition, registers);
+  const means = { ...options, switches: allOn, by, machineOf };
+  const decided = await inTurns(decidedTurns(columns, model, means), options.signal);
+  const { verdict, steps } = decided.outcome;
+  if (verdict === 'ok' && options.order !== true) return { verdict, operations, steps };
+  const { toldTurns } = await import('./linearizability.ts');
+  return inTurns(toldTurns(columns, model, decided, options), options.signal);
+}
+
+/** Whether every key is legal in the order of its returns. */
+function* isPlain(columns: Columns, by: Int32Array, steps: ValueSteps): Turns<boolean> {
+  const settled = yield* settledRows(columns, by, steps);
+  return settled.every((row, at) => row === 1 || columns.status[at] === FAIL);
 }

@@ -3,15 +3,14 @@
  * the exit code, unknown is never a pass, and what cannot be read whole gives no verdict.
  */
 import { resolve } from 'node:path';
-import { consistencyNamed } from '../history/consistency.ts';
-import { exitCodeOf, headText, together } from '../history/linearizeFiles.ts';
-import type { FileResult } from '../history/linearizeFiles.ts';
+import { consistencyNamed, isOfTransactions } from '../history/consistency.ts';
+import { exitCodeOf, headText, together, type FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
+import { shellWord } from '../sources/shellWord.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { checkFiles } from './checkFiles.ts';
-import { repeatCommand } from './repeat.ts';
-import { specFlagsOf, type SpecFlags } from './specFlags.ts';
+import { specArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
 
 export interface LinearizeRequest extends SpecFlags {
   readonly files: readonly string[];
@@ -151,4 +150,29 @@ function caseOf(result: FileResult, text: string, repeat: string): ReportCase {
   const details = `${text}To repeat: ${repeat}\n`;
   const told = reason === undefined ? {} : { message: reason, details, file };
   return { group: 'linearize', name: file, verdict: passed, seconds, ...told };
+}
+
+/** The command that repeats a check, as one can paste it into a shell. */
+interface Repeated {
+  readonly files: readonly string[];
+  readonly model?: string;
+  readonly specFlags?: SpecFlags;
+  readonly init?: string;
+  readonly consistency: string;
+  readonly limit?: string;
+  readonly recover: boolean;
+}
+
+/** The shell command that repeats a check. */
+function repeatCommand(o: Repeated): string {
+  const parts = ['bisim', 'linearize', ...o.files.map(shellWord)];
+  if (o.model !== undefined && !isOfTransactions(o.consistency)) {
+    parts.push('--model', shellWord(o.model));
+  }
+  parts.push(...specArguments(o.specFlags ?? {}).map(shellWord));
+  if (o.init !== undefined) parts.push('--init', shellWord(o.init));
+  if (o.consistency !== 'linearizable') parts.push('--consistency', shellWord(o.consistency));
+  if (o.limit !== undefined) parts.push('--limit', shellWord(o.limit));
+  if (o.recover) parts.push('--recover');
+  return parts.join(' ');
 }

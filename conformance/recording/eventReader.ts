@@ -6,16 +6,9 @@ import { UsageError } from '../sources/usageError.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { ChangeKind, PartChange } from './change.ts';
-import { withLanes } from './lanes.ts';
-import { mayBeOwn, misspeltIn } from './misspelt.ts';
 import { BadValueError, decodeValue, type Decoding } from './decodeValue.ts';
-import type {
-  RecordedChange,
-  RecordedEvent,
-  Recording,
-  RecordedStart,
-  Values,
-} from './recording.ts';
+import { withLanes } from './lanes.ts';
+import type { RecordedChange, RecordedEvent, RecordedStart, Recording, Values } from './recording.ts';
 import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
@@ -412,4 +405,41 @@ export class EventReader {
       throw error;
     }
   }
+}
+
+const otherNames = {
+  args: ['args', 'arg', 'argument', 'arguments', 'params', 'parameters'],
+  changed: ['changed', 'change', 'changes', 'state'],
+  heardFrom: ['heardFrom'],
+};
+
+/** Programs also use these names for their own fields. */
+const mayBeOwn: readonly string[] = ['params', 'parameters', 'state'];
+
+/** Ignores case, separators and the order of letters. */
+const lettersOf = (name: string): string =>
+  [...name.toLowerCase().replace(/[-_ ]/g, '')].sort().join('');
+
+const meantBy = new Map(
+  Object.entries(otherNames).flatMap(([meant, names]) =>
+    names.map((name) => [lettersOf(name), meant] as const),
+  ),
+);
+
+const isByName = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/**
+ * Finds a field that was probably meant as one of the format's. Programs may add their own fields,
+ * so one is suspect only if its name and shape match a field that the event lacks.
+ */
+function misspeltIn(
+  event: Readonly<Record<string, unknown>>,
+): { readonly name: string; readonly meant: string } | undefined {
+  for (const [name, value] of Object.entries(event)) {
+    if (name in otherNames || ![value].flat().some(isByName)) continue;
+    const meant = meantBy.get(lettersOf(name));
+    if (meant !== undefined && !(meant in event)) return { name, meant };
+  }
+  return undefined;
 }

@@ -5,21 +5,14 @@
  */
 import type { Hash } from 'node:crypto';
 import { basename } from 'node:path';
+import { createContext, Script, type Context } from 'node:vm';
 import { UsageError } from '../sources/usageError.ts';
 import { isModelValue } from '../value/value.ts';
-import { BadValueError } from './decodeValue.ts';
-import {
-  eventFields,
-  EventReader,
-  eventsMax,
-  headerFields,
-  isWhole,
-  type ReaderOptions,
-} from './eventReader.ts';
-import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Change } from './change.ts';
+import { BadValueError } from './decodeValue.ts';
+import { eventFields, EventReader, eventsMax, headerFields, isWhole, type ReaderOptions } from './eventReader.ts';
+import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Recording } from './recording.ts';
-import { finishesWithin } from './timeLimit.ts';
 
 type Json = Record<string, unknown>;
 
@@ -251,4 +244,25 @@ function frameIn(path: string, error: unknown): string {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   const line = /^\d+/.exec(stack.split(`${path}:`)[1] ?? '');
   return line === null ? '' : ` (${basename(path)}:${line[0]})`;
+}
+
+const call = new Script('work()');
+let context: Context | undefined;
+
+/**
+ * Stops synchronous user code that never returns, which would also block every signal handler.
+ * Returns false if `work` was stopped. Each call starts a thread, so batch short tasks.
+ */
+function finishesWithin(timeoutMs: number, work: () => void): boolean {
+  context ??= createContext();
+  context['work'] = work;
+  try {
+    call.runInContext(context, { timeout: timeoutMs, displayErrors: false });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;
+    throw error;
+  } finally {
+    context['work'] = undefined;
+  }
 }

@@ -3,15 +3,16 @@
  * and a page for the summary of the job. What must hold: no text of a spec, a history or an error
  * can end a command, begin another, or leave its place in the summary.
  */
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { repositoryPath, type Surroundings } from './repositoryPath.ts';
 
 /** One command a line; a case without a file is shown with the job. */
-export function githubAnnotations(outcome: Outcome, surroundings?: Surroundings): string {
+export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
   const cases = outcome.cases.map((one) => {
     const { file } = one;
-    const isMoved = file !== undefined && surroundings !== undefined;
-    return isMoved ? { ...one, file: repositoryPath(file, surroundings) } : one;
+    const isMoved = file !== undefined && workspace !== undefined;
+    return isMoved ? { ...one, file: repositoryPath(file, workspace) } : one;
   });
   const failed = cases.filter(isFailure).map(annotation);
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
@@ -126,4 +127,28 @@ function plain(text: string): string {
   return text.replace(/[^\p{L}\p{N} .,;/()%='-]/gu, (c) =>
     /\s/.test(c) ? ' ' : `&#${c.codePointAt(0)};`,
   );
+}
+
+interface Workspace {
+  /** The folder that paths are relative to. */
+  readonly cwd: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+/**
+ * GitHub annotates a line only if its path is relative to the repository's root. A path outside the
+ * repository is returned unchanged.
+ */
+function repositoryPath(file: string, { cwd, environment }: Workspace): string {
+  const root = rootAbove(cwd) ?? environment['GITHUB_WORKSPACE'];
+  if (root === undefined || root === '') return file;
+  const path = relative(root, resolve(cwd, file));
+  const isInside = path !== '' && !path.startsWith('..') && !isAbsolute(path);
+  return isInside ? path.split(sep).join('/') : file;
+}
+
+function rootAbove(folder: string): string | undefined {
+  if (existsSync(join(folder, '.git'))) return folder;
+  const above = dirname(folder);
+  return above === folder ? undefined : rootAbove(above);
 }

@@ -2,27 +2,24 @@
  * What a result came to, in words, by the verb it is of. What must hold: nothing is said that the
  * result does not hold; whatever failed has its place and the command that repeats it.
  */
+import { behaviourText } from '../../report/behaviourText.ts';
 import { guidedSummary } from '../../report/guidedText.ts';
+import { failureParagraphs, nextSteps, proofSummary, proofWarnings } from '../../report/proofText.ts';
+import type { ReportingCommand } from '../../report/reportSchemas.ts';
 import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
 import type { DoctorReport } from '../../report/schemas/doctorReport.ts';
 import type { ErrorReport } from '../../report/schemas/errorReport.ts';
 import type { ExplainReport, Finding } from '../../report/schemas/explainReport.ts';
 import type { LinearizeReport } from '../../report/schemas/linearizeReport.ts';
 import type { MutateReport } from '../../report/schemas/mutateReport.ts';
-import {
-  failureParagraphs,
-  nextSteps,
-  proofSummary,
-  proofWarnings,
-} from '../../report/proofText.ts';
 import type { ProveReport } from '../../report/schemas/proveReport.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
-import type { ReportingCommand } from '../../report/reportSchemas.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import type { ValidateReport } from '../../report/schemas/validateReport.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
-import { behaviourOf } from './behaviourOf.ts';
-import { command } from './command.ts';
+import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { shellWord } from '../../sources/shellWord.ts';
+import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../tlc/result.ts';
 import { rejectionText } from './rejectionText.ts';
 
 type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
@@ -232,4 +229,60 @@ function ofAny(verb: string, report: object): Explanation {
   const said = [message, reason].filter((each) => typeof each === 'string');
   const findings = said.map((text) => ({ title: verb, text, repeat: null }));
   return { summary: inWords(String(verdict)), findings, next: [] };
+}
+
+/** The fields that all reports of TLC runs share. */
+interface TlcReport {
+  readonly verdict: TlcVerdict;
+  readonly kind: string | null;
+  readonly property: string | null;
+  readonly message: string | null;
+  readonly lasso: 'stuttering' | number | null;
+  readonly back?: Pick<Step, 'action' | 'args'> | null | undefined;
+}
+
+interface Step {
+  readonly action: string;
+  readonly args?: readonly string[] | undefined;
+  readonly state: Readonly<Record<string, string>>;
+}
+
+/** The counterexample of a result, as text. */
+function behaviourOf(report: TlcReport, trace: readonly Step[]): string {
+  const { verdict, kind, property, message, lasso, back } = report;
+  const steps = trace.map(({ action, args, state }, index): TlcTraceStep => {
+    // Reports give the initial state an action name.
+    const named = index === 0 && action === 'Init' ? {} : { action };
+    return { ...named, ...(args === undefined ? {} : { args }), state };
+  });
+  return behaviourText(
+    shownBehaviour({
+      verdict,
+      ...(kind === null ? {} : { kind: kind as TlcKind }),
+      ...(property === null ? {} : { property }),
+      ...(message === null ? {} : { message }),
+      ...(lasso === null ? {} : { lasso }),
+      ...(back ? { back: withoutState(back) } : {}),
+      trace: steps,
+    }),
+  );
+}
+
+function withoutState({
+  action,
+  args,
+}: Pick<Step, 'action' | 'args'>): Pick<TlcTraceStep, 'action' | 'args'> {
+  return { action, ...(args === undefined ? {} : { args }) };
+}
+
+/** The shell command that repeats a run. */
+function command(
+  verb: string,
+  subject: string | undefined,
+  rest: readonly string[] = [],
+): string {
+  // A path that begins with a dash would be taken for a flag.
+  const own = subject?.startsWith('-') === true ? `./${subject}` : subject;
+  const words = ['bisim', verb, ...(own === undefined ? [] : [own]), ...rest];
+  return words.map(shellWord).join(' ');
 }

@@ -7,10 +7,8 @@
 import { isUtf8 } from 'node:buffer';
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import type { Columns } from '../columns.ts';
-import { HistoryFileError, LineReader, MisshapenLine } from './lineReader.ts';
-import type { ReadOptions } from './lineReader.ts';
 import { HistoryError } from '../operation.ts';
-import { peeked } from './peeked.ts';
+import { HistoryFileError, LineReader, MisshapenLine, type ReadOptions } from './lineReader.ts';
 
 /** Longest line taken; beyond it one value would be larger than any report can show. */
 const lineBytesMax = 64 * 1024 * 1024;
@@ -169,4 +167,45 @@ export async function readHistoryFile(path: string, options: ReadOptions = {}): 
     const message = cause instanceof Error ? cause.message : String(cause);
     throw new HistoryError(`${named.name}: cannot be read: ${message}`, { cause });
   }
+}
+
+interface Peeked {
+  /** The first bytes: as many as were asked for, or all there are. */
+  readonly head: Buffer;
+  /** The whole stream, the first bytes included. */
+  readonly all: AsyncIterable<Buffer>;
+}
+
+/** Reads the start of a stream without consuming it, so that its format can be detected. */
+async function peeked(source: AsyncIterable<Uint8Array>, bytes: number): Promise<Peeked> {
+  const iterator = source[Symbol.asyncIterator]();
+  const begun: Buffer[] = [];
+  let size = 0;
+  let ended = false;
+  while (size < bytes && !ended) {
+    const step = await iterator.next();
+    if (step.done === true) ended = true;
+    else {
+      begun.push(bufferOf(step.value));
+      size += step.value.length;
+    }
+  }
+  async function* all(): AsyncIterable<Buffer> {
+    try {
+      yield* begun;
+      while (!ended) {
+        const step = await iterator.next();
+        if (step.done === true) return;
+        yield bufferOf(step.value);
+      }
+    } finally {
+      await iterator.return?.();
+    }
+  }
+  const [first = Buffer.alloc(0)] = begun;
+  return { head: begun.length > 1 ? Buffer.concat(begun) : first, all: all() };
+}
+
+function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -4,12 +4,11 @@
  * whose result is false has only read: it saw a value other than its `from`. The result of put,
  * append and delete is not looked at. append joins texts; anything else becomes a list.
  */
-import { appended } from './append.ts';
-import type { Columns } from '../columns.ts';
+import { INFO, type Columns } from '../columns.ts';
 import { sameValue } from '../interner.ts';
-import type { Model, RegisterKind, Registers } from '../model.ts';
+import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../operation.ts';
-import { valueSteps } from './valueSteps.ts';
+import { appended } from './append.ts';
 
 const kvKinds = {
   get: 'get',
@@ -98,3 +97,48 @@ export function registerModel(init: unknown = null): Model {
 export const kv: Model = kvModel();
 /** A register per key, initially null, with `read`, `write` and `cas`. */
 export const register: Model = registerModel();
+
+const impossible = -1;
+/** Building a longer string or list costs more than the search that it avoids. */
+const lengthMax = 512;
+
+/**
+ * The register steps on interned values, for one pass over the operations in their given order. A
+ * search takes so many steps that it builds a machine instead.
+ */
+function valueSteps(
+  columns: Columns,
+  kinds: Readonly<Record<string, RegisterKind>>,
+  { init, missing }: { readonly init: unknown; readonly missing: unknown },
+): ValueSteps {
+  const { op, value, to, result, status, table } = columns;
+  const kindOf = columns.names.map((name) => kinds[name]);
+  const deleted = table.intern(missing);
+  const [yes, no] = [table.intern(true), table.intern(false)];
+
+  const append = (state: number, piece: number): number => {
+    const old = table.value(state);
+    const isLong = (typeof old === 'string' || Array.isArray(old)) && old.length > lengthMax;
+    return isLong ? impossible : table.intern(appended(old, table.value(piece)));
+  };
+
+  return {
+    initial: table.intern(init),
+    reads: (row) => {
+      const kind = kindOf[op[row] as number];
+      return kind === 'get' || (kind === 'cas' && result[row] === no && status[row] !== INFO);
+    },
+    after: (state, row) => {
+      const kind = kindOf[op[row] as number];
+      if (kind === 'get') return state === result[row] ? state : impossible;
+      if (kind === 'put') return value[row] as number;
+      if (kind === 'delete') return deleted;
+      if (kind === 'append') return append(state, value[row] as number);
+      const swaps = state === value[row];
+      if (status[row] === INFO || result[row] === yes) {
+        return swaps ? (to[row] as number) : impossible;
+      }
+      return result[row] === no && !swaps ? state : impossible;
+    },
+  };
+}

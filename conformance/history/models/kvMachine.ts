@@ -4,16 +4,12 @@
  * by what they do: put v, get v, failed cas on v, append a piece, cas of a pair. delete is put
  * of what a missing key reads as. Operations with one effect are interchangeable but for their times.
  */
-import { INFO } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { INFO, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { KnownEffects, Machine, Partition, RegisterKind, Registers, Start } from '../model.ts';
-import { onlySteps } from './onlyAppend.ts';
 import { HistoryError } from '../operation.ts';
-import { appendSteps } from './relevantValues.ts';
-import type { Step } from './relevantValues.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { betweenPieces, betweenYields, type Turns } from '../turns.ts';
+import { appendSteps, type Step } from './relevantValues.ts';
 
 interface RegisterDialect extends Registers {
   /** Appends are not held to the one step that the reads leave them. */
@@ -280,4 +276,69 @@ class KvMachine implements Machine {
     const unread = this.#unread;
     return { states, unread, needs, sets, observes, ...lists };
   }
+}
+
+interface MakerCounts {
+  /** By interned value: puts of it and cas to it, of any outcome but a failed one. */
+  readonly written: ReadonlyMap<number, number>;
+  /** By interned piece: how many operations append it. */
+  readonly appended: ReadonlyMap<number, number>;
+}
+
+/**
+ * Maps each appended piece to the step that its only append must be.
+ *
+ * If only one append can have produced a value that a definite operation needs, it took effect, and
+ * from the one state that leads there. It then acts as a cas, which is illegal anywhere else. Its
+ * previous state is needed in turn, so chains of appends are ordered without search. Writes with an
+ * unknown outcome count as producers too.
+ *
+ * If two needed values can only come from the same append, one of them never existed. Steps from
+ * unreachable values may show which.
+ */
+function* onlySteps(
+  needed: ReadonlySet<number>,
+  steps: readonly Step[],
+  counts: MakerCounts,
+  initial: number,
+): Turns<Map<number, Step>> {
+  const byTarget = new Map<number, Step[]>();
+  let looked = 0;
+  for (const step of steps) {
+    if ((++looked & betweenPieces) === 0) yield;
+    const there = byTarget.get(step.to);
+    if (there === undefined) byTarget.set(step.to, [step]);
+    else there.push(step);
+  }
+  const forced = new Map<number, Step>();
+  const claimedTwice = new Set<number>();
+  const queue = new Set(needed);
+  for (const value of queue) {
+    if ((++looked & betweenPieces) === 0) yield;
+    const ways = byTarget.get(value);
+    const [only] = ways ?? [];
+    if (only === undefined || ways?.length !== 1 || value === initial) continue;
+    if (counts.written.has(value) || counts.appended.get(only.piece) !== 1) continue;
+    if (forced.has(only.piece)) {
+      claimedTwice.add(only.piece);
+      continue;
+    }
+    forced.set(only.piece, only);
+    queue.add(only.from);
+  }
+  if (claimedTwice.size === 0) return forced;
+  const possible = possibleSteps(steps, counts, initial);
+  if (possible.length < steps.length) return yield* onlySteps(needed, possible, counts, initial);
+  for (const piece of claimedTwice) forced.delete(piece);
+  return forced;
+}
+
+/** Drops the steps that start from a value that no operation can have produced. */
+function possibleSteps(steps: readonly Step[], { written }: MakerCounts, initial: number): Step[] {
+  const left = new Set([initial, ...written.keys()]);
+  for (let before = -1; before < left.size;) {
+    before = left.size;
+    for (const { from, to } of steps) if (left.has(from)) left.add(to);
+  }
+  return steps.filter(({ from }) => left.has(from));
 }

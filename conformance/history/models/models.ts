@@ -1,26 +1,241 @@
-/** The built-in models by the name the command line takes. */
+/** The small built-in data types, and all built-in models by their name on the command line. */
+import { Interner, sameValue } from '../interner.ts';
+import type { Model, Shape } from '../model.ts';
+import type { Operation } from '../operation.ts';
 import { bank } from './bankModel.ts';
-import { counter } from './counterModel.ts';
-import { kv, register } from './kv.ts';
 import { etcd } from './etcdModel.ts';
-import type { Model } from '../model.ts';
-import { numbers } from './numbersModel.ts';
-import { mutex } from './mutexModel.ts';
-import { queue } from './queueModel.ts';
-import { set } from './setModel.ts';
-import { stack } from './stackModel.ts';
+import { kv, register } from './kv.ts';
+
+const isRead = (op: string): boolean => op === 'read' || op === 'get';
+
+function counterStep(count: number, { op, value, result, status }: Operation): number | undefined {
+  if (isRead(op)) return status === 'info' || result === count ? count : undefined;
+  const by = op === 'add' ? Number(value) : op === 'increment' ? 1 : -1;
+  const after = count + by;
+  if (status === 'ok' && typeof result === 'number' && result !== after) return undefined;
+  return after;
+}
+
+/**
+ * A counter per key, initially 0, with `add` (which may be negative), `increment`, `decrement` and
+ * `read` or `get`. A numeric result of a change is the value after it.
+ */
+export const counter: Model<number> = {
+  name: 'counter',
+  operations: ['add', 'increment', 'decrement', 'read', 'get'],
+  init: 0,
+  step: counterStep,
+  partition: (operation) => operation.key,
+  pure: ({ op }) => isRead(op),
+  refuses: ({ op, value, result, status }) => {
+    if (op === 'add' && typeof value !== 'number') return 'field "value": expected a number';
+    const seen = !isRead(op) || status !== 'ok' || typeof result === 'number';
+    return seen ? undefined : `field "result": expected a number, as the operation is ${op}`;
+  },
+  requires: (op) => (isRead(op) ? ['result'] : op === 'add' ? ['value'] : []),
+};
+
+function mutexStep(isHeld: boolean, { op, result, status }: Operation): boolean | undefined {
+  const changes = op === 'acquire' ? !isHeld : isHeld;
+  // An operation with an unknown outcome may have found nothing to do.
+  if (status === 'info') return changes ? !isHeld : isHeld;
+  return changes === (result !== false) ? (changes ? !isHeld : isHeld) : undefined;
+}
+
+/**
+ * A lock per key, initially free, with `acquire` and `release`. A result of false means that the
+ * lock was already held, or free, and that nothing changed.
+ */
+const mutex: Model<boolean> = {
+  name: 'mutex',
+  operations: ['acquire', 'release'],
+  init: false,
+  step: mutexStep,
+  partition: ({ key }) => key,
+  pure: ({ status, result }) => status === 'ok' && result === false,
+  requires: () => [],
+};
+
+const reads = ['get', 'read'];
+const puts = ['put', 'write'];
+
+function numbersStep(now: number | null, operation: Operation): number | null | undefined {
+  const { op, value, result, status } = operation;
+  if (reads.includes(op)) return status === 'info' || numberIn(result) === now ? now : undefined;
+  if (op === 'delete') return null;
+  if (puts.includes(op)) return numberIn(value) as number | null;
+  const by = op === 'add' ? (numberIn(value) as number) : op === 'increment' ? 1 : -1;
+  const after = (now ?? 0) + by;
+  const told = numberIn(result);
+  return status === 'ok' && typeof told === 'number' && told !== after ? undefined : after;
+}
+
+function numberIn(given: unknown): unknown {
+  const isText = typeof given === 'string' && /^-?\d+(?:\.\d+)?$/.test(given);
+  return isText ? Number(given) : (given ?? null);
+}
+
+function refuses({ op, value, result, status }: Shape): string | undefined {
+  const isNumber = (given: unknown): boolean => typeof numberIn(given) === 'number';
+  if (reads.includes(op) && status === 'ok' && (result ?? null) !== null && !isNumber(result)) {
+    return `field "result": expected a number or null, as the operation is ${op}`;
+  }
+  const gives = op === 'add' || puts.includes(op);
+  return gives && !isNumber(value) ? 'field "value": expected a number' : undefined;
+}
+
+/**
+ * A numeric key-value store with `get`, `put`, `delete`, `increment`, `decrement` and `add`. A
+ * missing key reads as null and counts from 0. A numeric result of a change is the value after it.
+ * Numeric strings count as numbers, because some stores return them.
+ */
+export const numbers: Model<number | null> = {
+  name: 'numbers',
+  operations: [...reads, ...puts, 'delete', 'increment', 'decrement', 'add'],
+  init: null,
+  step: numbersStep,
+  partition: ({ key }) => key,
+  pure: ({ op }) => reads.includes(op),
+  requires: (op) => (reads.includes(op) ? ['result'] : puts.includes(op) ? ['value'] : []),
+  refuses,
+};
+
+type Queue = readonly unknown[];
+
+function queueStep(items: Queue, operation: Operation): Queue | undefined {
+  const { op, value, result, status } = operation;
+  if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
+  if (op === 'enqueue') return [...line, value];
+  const [first = null, ...rest] = items;
+  if (status === 'info') return rest;
+  if (!sameValue(first, result)) return undefined;
+  return rest;
+}
+
+/**
+ * A FIFO queue per key with `enqueue`, `dequeue` (null if empty), `size` and `empty`. A dequeue
+ * with an unknown outcome may have removed a value.
+ */
+export const queue: Model<Queue> = {
+  name: 'queue',
+  operations: ['enqueue', 'dequeue', ...sizes],
+  init: [],
+  step: queueStep,
+  partition: (operation) => operation.key,
+  pure: ({ op }) => sizes.includes(op),
+  requires: (op) => (op === 'enqueue' ? ['value'] : ['result']),
+};
+
+type Stack = readonly unknown[];
+
+function stackStep(items: Stack, operation: Operation): Stack | undefined {
+  const { op, value, result, status } = operation;
+  if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
+  if (op === 'push') return [...pile, value];
+  return status === 'info' || sameValue(items.at(-1) ?? null, result)
+    ? items.slice(0, -1)
+    : undefined;
+}
+
+/**
+ * A stack per key with `push`, `pop` (null if empty), `size` and `empty`. A pop with an unknown
+ * outcome may have removed a value.
+ */
+export const stack: Model<Stack> = {
+  name: 'stack',
+  operations: ['push', 'pop', ...sizes],
+  init: [],
+  step: stackStep,
+  partition: (operation) => operation.key,
+  pure: ({ op }) => sizes.includes(op),
+  requires: (op) => (op === 'push' ? ['value'] : ['result']),
+};
+
+type Members = readonly unknown[];
+
+function has(members: Members, value: unknown): boolean {
+  return members.some((member) => sameValue(member, value));
+}
+
+function changed(operation: Operation, changes: boolean): boolean {
+  const told = operation.status === 'ok' && typeof operation.result === 'boolean';
+  return !told || operation.result === changes;
+}
+
+function setStep(members: Members, operation: Operation): Members | undefined {
+  const { op, value, result, status } = operation;
+  if (sizes.includes(op)) return isOfSize(members, operation) ? members : undefined;
+  if (op === 'add' || op === 'write') {
+    const fresh = !has(members, value);
+    if (!changed(operation, fresh)) return undefined;
+    return fresh ? [...members, value] : members;
+  }
+  if (op === 'remove') {
+    const there = has(members, value);
+    if (!changed(operation, there)) return undefined;
+    return there ? members.filter((member) => !sameValue(member, value)) : members;
+  }
+  if (status === 'info') return members;
+  if (op === 'contains') return has(members, value) === result ? members : undefined;
+  const all = Array.isArray(result) ? (result as Members) : [];
+  const same = all.length === members.length && all.every((member) => has(members, member));
+  return same ? members : undefined;
+}
+
+const table = new Interner();
+
+/** Members in any order are one state. */
+function hash(members: Members): string {
+  const ids = members.map((member) => table.intern(member));
+  return ids.sort((a, b) => a - b).join();
+}
+
+/**
+ * A set per key with `add` or `write`, `remove`, `contains`, `read` (all members, in any order),
+ * `size` and `empty`. A boolean result of `add` or `remove` says whether the set changed.
+ */
+export const set: Model<Members> = {
+  name: 'set',
+  operations: ['add', 'write', 'remove', 'contains', 'read', ...sizes],
+  init: [],
+  step: setStep,
+  hash,
+  partition: (operation) => operation.key,
+  pure: ({ op }) => op === 'contains' || op === 'read' || sizes.includes(op),
+  refuses: ({ op, result, status }) => {
+    if (status !== 'ok') return undefined;
+    if (op === 'read' && !Array.isArray(result)) return 'field "result": expected all members';
+    const told = op !== 'contains' || typeof result === 'boolean';
+    return told ? undefined : 'field "result": expected true or false';
+  },
+  requires: (op) =>
+    op === 'read' || sizes.includes(op)
+      ? ['result']
+      : op === 'contains'
+        ? ['value', 'result']
+        : ['value'],
+};
+
+/**
+ * The queries that sets, queues and stacks share: `size` returns a number, and `empty` a boolean.
+ */
+const sizes: readonly string[] = ['size', 'empty'];
+
+function isOfSize(held: readonly unknown[], { op, result, status }: Operation): boolean {
+  return status === 'info' || result === (op === 'size' ? held.length : held.length === 0);
+}
 
 const all: Readonly<Record<string, Model>> = {
   kv,
   register,
-  set: set,
-  queue: queue,
-  stack: stack,
-  counter: counter,
-  numbers: numbers,
-  bank: bank,
-  mutex: mutex,
-  etcd: etcd,
+  set,
+  queue,
+  stack,
+  counter,
+  numbers,
+  bank,
+  mutex,
+  etcd,
 };
 
 /** The names of the built-in models. */

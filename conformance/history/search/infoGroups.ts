@@ -1,6 +1,6 @@
 /**
  * Operations of unknown outcome. They return never, so they are collapsed to (effect, how many
- * used): of one effect the earliest called goes first (symmetry.ts). And they are tried only where
+ * used): of one effect the earliest called goes first (see search.ts). And they are tried only where
  * something observes them.
  *
  * Why on demand loses nothing: take a way to finish. If an info operation in it is followed at

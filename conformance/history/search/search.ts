@@ -4,18 +4,13 @@
  * takes all definite operations. The ideas that make it fast stand in files of their own
  * (switches.ts lists them). It can be paused and taken up again (rounds.ts).
  */
-import { CallList } from './callList.ts';
+import type { Machine, Partition } from '../model.ts';
+import { betweenYields, type Turns } from '../turns.ts';
 import { DominanceMemory } from './dominance.ts';
 import { InfoGroups } from './infoGroups.ts';
 import { LastMaker } from './lastMaker.ts';
-import { takenAtOnce } from './legalReads.ts';
-import type { Machine, Partition } from '../model.ts';
 import type { Switches } from './switches.ts';
-import { sharedEffects } from './symmetry.ts';
-import type { Turns } from '../turns.ts';
-import { ExactMemory, Visited } from './visited.ts';
-import type { Memory } from './visited.ts';
-import { zobrist } from './zobrist.ts';
+import { ExactMemory, Visited, type Memory } from './visited.ts';
 
 export type SearchVerdict = 'ok' | 'violation' | 'paused';
 
@@ -316,4 +311,124 @@ function doubled(old: Int32Array): Int32Array {
   const grown = new Int32Array(2 * old.length);
   grown.set(old);
   return grown;
+}
+
+/**
+ * The calls and returns that are not yet linearized, in time order, as a doubly linked list in two
+ * Int32Arrays. An operation may be linearized next iff its call precedes the first return:
+ * otherwise some unlinearized operation ended before it began. Removing and restoring an operation
+ * cost O(1), but must be undone in reverse order (Knuth's dancing links).
+ */
+class CallList {
+  readonly next: Int32Array;
+  readonly prev: Int32Array;
+  /** The entry before the first and after the last. */
+  readonly head: number;
+  readonly #call: Int32Array;
+  readonly #back: Int32Array;
+
+  private constructor(partition: Partition) {
+    this.head = 2 * partition.definite;
+    this.next = new Int32Array(this.head + 1);
+    this.prev = new Int32Array(this.head + 1);
+    this.#call = partition.callEntry;
+    this.#back = partition.returnEntry;
+  }
+
+  static *of(partition: Partition): Turns<CallList> {
+    const list = new CallList(partition);
+    const { head, next, prev } = list;
+    for (let entry = 0; entry <= head; entry += 1) {
+      if ((entry & betweenYields) === betweenYields) yield;
+      next[entry] = entry === head ? 0 : entry + 1;
+      prev[entry] = entry === 0 ? head : entry - 1;
+    }
+    return list;
+  }
+
+  get empty(): boolean {
+    return this.next[this.head] === this.head;
+  }
+
+  lift(op: number): void {
+    const { next, prev } = this;
+    const call = this.#call[op] as number;
+    const back = this.#back[op] as number;
+    const before = prev[call] as number;
+    const after = next[call] as number;
+    next[before] = after;
+    prev[after] = before;
+    const left = prev[back] as number;
+    const right = next[back] as number;
+    next[left] = right;
+    prev[right] = left;
+  }
+
+  unlift(op: number): void {
+    const { next, prev } = this;
+    const call = this.#call[op] as number;
+    const back = this.#back[op] as number;
+    next[prev[back] as number] = back;
+    prev[next[back] as number] = back;
+    next[prev[call] as number] = call;
+    prev[next[call] as number] = call;
+  }
+}
+
+/**
+ * Marks the effects that change no state, such as a get or a failed cas. If one is legal, the
+ * search takes it without branching.
+ *
+ * This loses no linearization. Take any way to finish, and move the read to its front. It is legal
+ * there, it breaks no real-time order because it is in the window, and every other operation sees
+ * the same state as before. A put of the current value does not qualify: later it might change
+ * something.
+ */
+function takenAtOnce(machine: Machine, on: boolean): Uint8Array {
+  return on ? machine.pure : new Uint8Array(machine.pure.length);
+}
+
+/**
+ * Marks the effects that several operations share. Of such operations in the window, the search
+ * tries only the one that returns first.
+ *
+ * This loses no linearization. Take a way to finish that uses p2 now and p1 later, where p1 returns
+ * first, and swap them. The states are the same. p1 may come now, because it is in the window. p2
+ * may take p1's place, because whatever p2 must precede was called after p1's return too. Info
+ * operations return last, in the order of their calls, so none is tried beside a definite operation
+ * with its effect.
+ */
+function sharedEffects(machine: Machine, on: boolean): Uint8Array {
+  const shared = new Uint8Array(machine.pure.length);
+  if (!on) return shared;
+  const seen = new Uint8Array(machine.pure.length);
+  for (const effect of machine.effect) {
+    if (effect < 0) continue;
+    if (seen[effect] === 1) shared[effect] = 1;
+    seen[effect] = 1;
+  }
+  return shared;
+}
+
+/**
+ * One random 64-bit key per operation. The hash of a set is the exclusive or of its keys, so adding
+ * or removing an operation costs O(1) (Zobrist 1970). Two sets collide with probability 2^-64.
+ * Another seed gives unrelated keys, so a false violation does not repeat.
+ */
+function* zobrist(size: number, seed: number): Turns<Int32Array> {
+  const keys = new Int32Array(2 * size);
+  const salt = mix(seed ^ 0x51ed270b);
+  for (let op = 0; op < size; op += 1) {
+    if ((op & betweenYields) === betweenYields) yield;
+    keys[2 * op] = mix(Math.imul(op + 1, 0x9e3779b1) + seed);
+    keys[2 * op + 1] = mix(Math.imul(op + 1, 0x85ebca77) ^ salt);
+  }
+  return keys;
+}
+
+function mix(value: number): number {
+  let h = value | 0;
+  h = Math.imul(h ^ (h >>> 16), 0x7feb352d);
+  h = Math.imul(h ^ (h >>> 15), 0x846ca68b);
+  return h ^ (h >>> 16);
 }

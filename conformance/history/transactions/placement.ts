@@ -13,7 +13,6 @@
  */
 import { NullReads } from './nullReads.ts';
 import { OpenItems } from './openItems.ts';
-import { StateHash } from './stateHash.ts';
 import type { Arc } from './transactionCycles.ts';
 import type { VersionTable } from './versionTable.ts';
 
@@ -372,5 +371,33 @@ class Placement {
     const first = 2 * this.#table.size;
     this.#hash.toggle(first + version);
     this.#hash.toggle(first + (this.#over[version] as number));
+  }
+}
+
+/** An order-independent hash of a set of small integers. */
+class StateHash {
+  /** Two random words for each member. */
+  readonly #names: Int32Array;
+  #high = 0;
+  #low = 0;
+
+  constructor({ members, seed }: { readonly members: number; readonly seed: number }) {
+    let state = seed | 1;
+    this.#names = Int32Array.from({ length: 2 * members }, () => {
+      state ^= state << 13;
+      state ^= state >>> 17;
+      state ^= state << 5;
+      return state;
+    });
+  }
+
+  get value(): number {
+    return (this.#high & 0x1fffff) * 2 ** 32 + (this.#low >>> 0);
+  }
+
+  /** Adds a member, or removes it if it is present. */
+  toggle(member: number): void {
+    this.#high ^= this.#names[2 * member] as number;
+    this.#low ^= this.#names[2 * member + 1] as number;
   }
 }

@@ -2,7 +2,10 @@
  * An order that respects dependencies. Among those that may come next, the one that ended first goes
  * first, as databases mostly order commits so.
  */
+import type { Operation } from '../operation.ts';
+import { momentsOf } from './isolation.ts';
 import type { Arc } from './transactionCycles.ts';
+import type { Edge } from './transactionEdges.ts';
 
 /** An order that respects the edges, else by time; shorter than all where they are cyclic. */
 export function orderOf(ends: Float64Array, edges: Iterable<Arc>): number[] {
@@ -70,4 +73,25 @@ class Ready {
   #before(a: number, b: number): boolean {
     return (this.#ends[a] as number) < (this.#ends[b] as number);
   }
+}
+
+/**
+ * Each transaction's position in a likely commit order for snapshot isolation, from which
+ * repairedOrder.ts starts. The order respects the edges between begins and commits, and otherwise
+ * follows time.
+ */
+export function likelyCommits(
+  transactions: readonly Operation[],
+  edges: readonly Edge[],
+): Int32Array {
+  const times = new Float64Array(2 * transactions.length);
+  transactions.forEach((transaction, at) => {
+    times[2 * at] = transaction.invoke;
+    times[2 * at + 1] = transaction.return ?? Infinity;
+  });
+  const place = new Int32Array(transactions.length);
+  orderOf(times, momentsOf(transactions.length, edges)).forEach((node, index) => {
+    if (node % 2 === 1) place[node >> 1] = index;
+  });
+  return place;
 }

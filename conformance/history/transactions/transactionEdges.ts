@@ -4,15 +4,11 @@
  * cycle is an anomaly in every order of the versions; versions whose order nothing tells stay
  * unordered, so an anomaly between them may be missed.
  */
-import { AppendedLists, misplaced, withoutOwn } from './appendedLists.ts';
-import type { ListFault } from './appendedLists.ts';
-import { uncommittedWrites } from './dirtyReads.ts';
-import { printable } from '../printable.ts';
 import { Interner, sameValue, showValue } from '../interner.ts';
-import { keyWriters, pushTo } from './keyWriters.ts';
-import type { Access, KeyWriters, Write } from './keyWriters.ts';
-import { HistoryError, OperationError } from '../operation.ts';
-import type { Operation } from '../operation.ts';
+import { HistoryError, OperationError, type Operation } from '../operation.ts';
+import { printable } from '../printable.ts';
+import { AppendedLists, misplaced, withoutOwn, type ListFault } from './appendedLists.ts';
+import { keyWriters, pushTo, type Access, type KeyWriters, type Write } from './keyWriters.ts';
 
 /** What orders two transactions: versions, or that one was over before the other began. */
 type EdgeKind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
@@ -428,3 +424,22 @@ function holdsLists(history: readonly Operation[]): boolean {
 
 /** Reads of initial versions make an edge to every writer of the key, at most so many in all. */
 const initialMax = 2_000_000;
+
+/**
+ * For read uncommitted, where reads may see writes that are later rolled back: returns whether a
+ * value of a key was written only by transactions that may have aborted.
+ */
+function uncommittedWrites(
+  history: readonly Operation[],
+): (key: unknown, value: unknown) => boolean {
+  const table = new Interner();
+  const isCommitted = new Map<number, boolean>();
+  for (const { value: parts, status } of history) {
+    for (const [kind, key, value] of Array.isArray(parts) ? (parts as unknown[][]) : []) {
+      if (kind === 'r') continue;
+      const write = table.intern([key, value]);
+      isCommitted.set(write, status === 'ok' || isCommitted.get(write) === true);
+    }
+  }
+  return (key, value) => isCommitted.get(table.intern([key, value])) === false;
+}

@@ -10,15 +10,13 @@ import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
+import { anyOrder, foundOrder, type Search } from './foundOrder.ts';
 import { forbiddenCycle, isSnapshot } from './isolation.ts';
+import type { KeyWriters } from './keyWriters.ts';
 import { isInTimeOnKeys, timeEdges } from './realTime.ts';
-import { anyOrder, foundOrder } from './foundOrder.ts';
-import type { Search } from './foundOrder.ts';
-import { likelyCommits } from './likelyCommits.ts';
-import { lostWrite } from './lostWrite.ts';
 import { repairedOrder } from './repairedOrder.ts';
-import { DependencyReader } from './transactionEdges.ts';
-import type { DirectAnomaly, Edge } from './transactionEdges.ts';
+import { likelyCommits } from './serialOrder.ts';
+import { DependencyReader, type DirectAnomaly, type Edge } from './transactionEdges.ts';
 import type { Contradiction } from './versionOrder.ts';
 
 type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item';
@@ -266,4 +264,71 @@ function why({ kind, key }: Edge): string {
   return kind === 'ww'
     ? `wrote ${on} a version overwritten by`
     : `read ${on} a version overwritten by`;
+}
+
+interface LostWrite {
+  readonly reason: string;
+  readonly operations: readonly Operation[];
+}
+
+type Moment = (operation: Operation) => number;
+
+const begins: Moment = ({ invoke }) => invoke;
+const ends: Moment = ({ return: end }) => end ?? Infinity;
+
+/**
+ * Finds a read of null after a completed write of its key, with no possible delete between them.
+ * Only valid for levels that respect real time on each key.
+ *
+ * Such a read names no version, so it lies on no dependency cycle, and a search would have to try
+ * every order to reject it.
+ */
+function lostWrite(
+  transactions: readonly Operation[],
+  keys: readonly KeyWriters[],
+): LostWrite | undefined {
+  const named = (all: readonly number[]): Operation[] =>
+    all.map((at) => transactions[at] as Operation);
+  for (const { key, writers, emptied, sawNothing } of keys) {
+    if (sawNothing.length === 0) continue;
+    const deleters = new Set(emptied);
+    const puts = named(writers.filter((writer) => !deleters.has(writer)));
+    const lastPut = latestAmong(puts, { sortedBy: ends, latestBy: begins });
+    const lastDelete = latestAmong(named(emptied), { sortedBy: begins, latestBy: ends });
+    for (const reader of named(sawNothing)) {
+      const put = lastPut((each) => ends(each) < begins(reader));
+      const deleted = lastDelete((each) => begins(each) <= ends(reader));
+      if (put === undefined || (deleted !== undefined && ends(deleted) >= begins(put))) continue;
+      const reason =
+        `${operationText(reader)} read the initial value of ${showValue(key)} after ${operationText(put)} ` +
+        'had ended, and no delete can be ordered between them';
+      return { reason, operations: [put, reader] };
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Returns the latest of the operations that are early enough, which must be a prefix of the sorted
+ * ones.
+ */
+function latestAmong(
+  all: readonly Operation[],
+  { sortedBy, latestBy }: { readonly sortedBy: Moment; readonly latestBy: Moment },
+): (isEarly: (operation: Operation) => boolean) => Operation | undefined {
+  const sorted = all.toSorted((a, b) => sortedBy(a) - sortedBy(b) || 0);
+  const latest: Operation[] = [];
+  for (const each of sorted) {
+    const before = latest.at(-1) ?? each;
+    latest.push(latestBy(each) > latestBy(before) ? each : before);
+  }
+  return (isEarly) => {
+    let [low, high] = [0, sorted.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (isEarly(sorted[middle] as Operation)) low = middle + 1;
+      else high = middle;
+    }
+    return latest[low - 1];
+  };
 }

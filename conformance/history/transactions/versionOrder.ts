@@ -9,7 +9,6 @@
  * complete; deciding it is NP-hard, so it has a budget.
  */
 import { momentOf } from './isolation.ts';
-import { Reach } from './reach.ts';
 import type { KeyWriters } from './keyWriters.ts';
 import type { Edge } from './transactionEdges.ts';
 
@@ -140,4 +139,43 @@ function fits({ snapshot }: OpenOrder, reach: Reach, edges: readonly Edge[]): bo
 function added({ snapshot }: OpenOrder, reach: Reach, edge: Edge): boolean {
   const { from, to } = snapshot ? momentOf(edge) : edge;
   return reach.add(from, to);
+}
+
+/** The transitive closure of a growing acyclic graph, with one bit for each pair of nodes. */
+class Reach {
+  readonly #size: number;
+  readonly #words: number;
+  readonly #bits: Int32Array;
+
+  constructor(size: number, bits?: Int32Array) {
+    this.#size = size;
+    this.#words = (size + 31) >> 5;
+    this.#bits = bits ?? new Int32Array(size * this.#words);
+  }
+
+  copy(): Reach {
+    return new Reach(this.#size, this.#bits.slice());
+  }
+
+  has(from: number, to: number): boolean {
+    return (((this.#bits[from * this.#words + (to >> 5)] as number) >>> (to & 31)) & 1) === 1;
+  }
+
+  /** Returns false and adds nothing if the edge would close a cycle. */
+  add(from: number, to: number): boolean {
+    if (from === to || this.has(to, from)) return false;
+    if (this.has(from, to)) return true;
+    const bits = this.#bits;
+    const target = to * this.#words;
+    for (let node = 0; node < this.#size; node += 1) {
+      if (node !== from && !this.has(node, from)) continue;
+      const row = node * this.#words;
+      for (let word = 0; word < this.#words; word += 1) {
+        bits[row + word] = (bits[row + word] as number) | (bits[target + word] as number);
+      }
+      const at = row + (to >> 5);
+      bits[at] = (bits[at] as number) | (1 << (to & 31));
+    }
+    return true;
+  }
 }

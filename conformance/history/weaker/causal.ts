@@ -13,18 +13,14 @@
  * - causal-memory: besides, each session can explain all its reads in one order. Forbidden:
  *   WriteHBInitRead and CyclicHB, in the order that the reads of one session force (sessionView).
  */
-import { causalEdges, CausalOrder } from './causalOrder.ts';
-import type { CausalEdge, CausalEdges } from './causalOrder.ts';
-import { CausalPatterns } from './causalPatterns.ts';
-import type { BadPattern } from './causalPatterns.ts';
 import type { CausalLevel } from '../consistency.ts';
-import { operationText } from '../why/operationText.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Operation } from '../operation.ts';
-import { sessionView } from './sessionView.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';
-import { inOneGo } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { inOneGo, type Turns } from '../turns.ts';
+import { operationText } from '../why/operationText.ts';
+import { causalEdges, CausalOrder, type CausalEdge, type CausalEdges } from './causalOrder.ts';
+import { CausalPatterns, type BadPattern } from './causalPatterns.ts';
 import { versionsOf } from './versions.ts';
 
 /** Beyond this many numbers the causal order does not fit: operations times sessions. */
@@ -124,3 +120,44 @@ const meaning: Record<BadPattern['name'], string> = {
   WriteCORead: 'returns a value that was overwritten in its causal past',
   WriteHBInitRead: 'returns the initial value, though its session must have seen a write',
 };
+
+/**
+ * Checks that one order of the writes that a session knows explains all its reads. Returns a
+ * pattern, the edges of a cycle, `late` on timeout, or undefined.
+ *
+ * The forced order is the least fixed point that contains the causal order before the session's
+ * last operation, and puts a write before another write of its key whenever it precedes a read of
+ * that write. The last operation forces all that earlier ones do, so only it is examined.
+ */
+function* sessionView(
+  patterns: CausalPatterns,
+  causal: CausalOrder,
+  session: number,
+  untilMs: number,
+): Turns<BadPattern | CausalEdge[] | 'late' | undefined> {
+  const { graph, versions } = patterns;
+  const members = graph.sessions[session] as readonly number[];
+  const last = members.at(-1);
+  if (last === undefined) return undefined;
+  const reads = members.filter((at) => versions.source[at] !== undefined);
+  const edges = graph.edges.filter(({ to }) => to === last || causal.before(to, last));
+  for (;;) {
+    const order = yield* CausalOrder.of(graph, edges);
+    if (order === undefined) return edges;
+    let grown = false;
+    for (const read of reads) {
+      const source = versions.source[read] as number;
+      for (const write of patterns.known(order, read)) {
+        if (source === -1) {
+          return { name: 'WriteHBInitRead', edges: [], operations: [read, write] };
+        }
+        if (write === source || order.before(write, source)) continue;
+        edges.push({ from: write, to: source, because: 'conflict' });
+        grown = true;
+      }
+    }
+    if (!grown) return undefined;
+    if (performance.now() > untilMs) return 'late';
+    yield;
+  }
+}

@@ -4,7 +4,7 @@
  * 64-bit hash of what is taken and of the state of every partition. Keys cannot be checked apart:
  * sequential consistency of each key does not give it for the whole.
  *
- * What is legal and changes nothing is taken at once, for the reason of legalReads.ts: moved to
+ * What is legal and changes nothing is taken at once, as in the linearizability search: moved to
  * the front it keeps its process's order, as it is the next of its process. An operation of
  * unknown outcome comes after what its process did before, at any time, or never.
  */

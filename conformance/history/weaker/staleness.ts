@@ -7,14 +7,11 @@
  * held to the freshest; one that none can have served is left out.
  */
 import type { SessionGuarantee } from '../consistency.ts';
-import { brokenPairs } from './brokenPairs.ts';
-import type { BrokenPair } from './brokenPairs.ts';
-import { NextWrites } from './nextWrites.ts';
-import { operationText } from '../why/operationText.ts';
 import type { Operation } from '../operation.ts';
+import { operationText } from '../why/operationText.ts';
+import { brokenPairs, type BrokenPair } from './brokenPairs.ts';
 import { brokenOrder, searchAmbiguousKeys } from './sessions.ts';
-import { overMakers, versionsOf, withoutRetries } from './versions.ts';
-import type { Versions } from './versions.ts';
+import { endOf, overMakers, versionsOf, withoutRetries, type Versions } from './versions.ts';
 
 /** The requirements that {@link checkStaleness} enforces. */
 export interface StalenessBounds {
@@ -128,4 +125,68 @@ function breach({ guarantee, earlier, later }: BrokenPair): BrokenGuarantee {
 function tooStale(worst: StalenessReport['worst'], bound = Infinity): string | undefined {
   if (worst === undefined || worst.staleness <= bound) return undefined;
   return `${operationText(worst.read)} is stale by ${worst.staleness}, the bound is ${bound}`;
+}
+
+interface Column {
+  /** Ascending. */
+  readonly at: Float64Array;
+  /** The earliest end from here to the last one. */
+  readonly end: Float64Array;
+}
+
+/**
+ * Finds the earliest time at which a version of one key was certainly overwritten, in O(log n).
+ * Writes are sorted by log position, if they have one, and by call time.
+ */
+class NextWrites {
+  readonly #writes: Operation[] = [];
+  #columns: { placed: Column; called: Column; unplaced: Column } | undefined;
+
+  /** The write must have completed. */
+  add(write: Operation): void {
+    this.#writes.push(write);
+  }
+
+  /**
+   * The end of the first write that is certainly newer. `undefined` stands for the initial value.
+   */
+  after(version: Operation | undefined): number {
+    this.#columns ??= this.#sorted();
+    const { placed, called, unplaced } = this.#columns;
+    if (version === undefined) return called.end[0] ?? Infinity;
+    const ended = endOf(version);
+    if (version.position === undefined) return beyond(called, ended);
+    // Positions decide if both writes have one, and time otherwise.
+    return Math.min(beyond(placed, version.position), beyond(unplaced, ended));
+  }
+
+  #sorted() {
+    const placed = this.#writes.filter(({ position }) => position !== undefined);
+    const unplaced = this.#writes.filter(({ position }) => position === undefined);
+    return {
+      placed: column(placed, ({ position }) => position as number),
+      called: column(this.#writes, ({ invoke }) => invoke),
+      unplaced: column(unplaced, ({ invoke }) => invoke),
+    };
+  }
+}
+
+function column(writes: readonly Operation[], by: (write: Operation) => number): Column {
+  const sorted = [...writes].sort((a, b) => by(a) - by(b));
+  const end = Float64Array.from(sorted, (write) => write.return as number);
+  for (let i = end.length - 2; i >= 0; i -= 1) {
+    end[i] = Math.min(end[i] as number, end[i + 1] as number);
+  }
+  return { at: Float64Array.from(sorted, by), end };
+}
+
+/** The earliest end among those past `bound`. */
+function beyond({ at, end }: Column, bound: number): number {
+  let [low, high] = [0, at.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((at[middle] as number) > bound) high = middle;
+    else low = middle + 1;
+  }
+  return end[low] ?? Infinity;
 }

@@ -1,16 +1,13 @@
 /** The longest legal beginning as people read it, and the states it goes through. */
-import type { Columns } from '../columns.ts';
-import { operationAt } from '../columns.ts';
+import { operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { Model } from '../model.ts';
 import { seenByModel } from '../models/seenByModel.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import type { Operation } from '../operation.ts';
+import { betweenYields, type Turns } from '../turns.ts';
 import { tailMax } from './contradiction.ts';
 import type { LongestPrefix, Refused } from './explain.ts';
-import { candidates } from './frontier.ts';
-import type { Frontier } from './frontier.ts';
-import { operationsAt } from './operationsAt.ts';
+import { candidates, type Frontier } from './frontier.ts';
 import type { Describe } from './sentence.ts';
 
 export interface Beginning {
@@ -63,4 +60,14 @@ export function* beginningOf(
   const told = model.describe === undefined ? {} : { told: operations.map(describe) };
   const prefix = { operations, placed: order.length, ...told, state: shown, refused };
   return { prefix, earlier, ...(changed === undefined ? {} : { last: changed }) };
+}
+
+/** Yields regularly, because it allocates an object for each row. */
+export function* operationsAt(columns: Columns, rows: ArrayLike<number>): Turns<Operation[]> {
+  const operations: Operation[] = [];
+  for (let at = 0; at < rows.length; at += 1) {
+    if ((at & betweenYields) === betweenYields) yield;
+    operations.push(operationAt(columns, rows[at] as number));
+  }
+  return operations;
 }

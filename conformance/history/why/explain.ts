@@ -11,7 +11,7 @@ import type { Decision } from '../search/decide.ts';
 import type { Turns } from '../turns.ts';
 import { beginningOf } from './beginning.ts';
 import { frontierOf } from './frontier.ts';
-import { operationsAt } from './operationsAt.ts';
+import { operationsAt } from './beginning.ts';
 import { operationText } from './operationText.ts';
 import type { Describe } from './sentence.ts';
 import { whatIsWrong } from './whatIsWrong.ts';

@@ -3,21 +3,17 @@
  * sentence is true of the whole history, not only of the operations beside it, as leaving out a
  * write makes a read of it illegal that was right.
  */
-import { OK, operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
-import type { Model } from '../model.ts';
+import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import type { Model, Partition } from '../model.ts';
 import type { Decision } from '../search/decide.ts';
+import { partitionIds } from '../search/partitionIds.ts';
 import type { Turns } from '../turns.ts';
 import type { Beginning } from './beginning.ts';
-import { CoreFinder, tailMax, verdictOn } from './contradiction.ts';
-import type { Core } from './contradiction.ts';
-import { operationText } from './operationText.ts';
+import { CoreFinder, tailMax, verdictOn, type Core } from './contradiction.ts';
 import type { LongestPrefix } from './explain.ts';
-import { failedAfterAll } from './failedAfterAll.ts';
 import type { Frontier } from './frontier.ts';
-import { lostAppend } from './lostAppend.ts';
-import { sentence } from './sentence.ts';
-import type { Describe } from './sentence.ts';
+import { operationText } from './operationText.ts';
+import { sentence, type Describe } from './sentence.ts';
 import { withSources } from './sources.ts';
 
 export interface Wrong {
@@ -124,4 +120,102 @@ function* shown(
     });
     return { rows: before.slice(-tailMax), minimal: false };
   }
+}
+
+interface FailedAfterAll {
+  readonly reason: string;
+  /** The row that is recorded as failed. */
+  readonly row: number;
+}
+
+/** Only the latest failed operations are tried, and the latest that wrote the observed value. */
+const triedMax = 12;
+
+/**
+ * Finds a failed operation that would explain a violation had it taken effect, since timeouts are
+ * often recorded as failures. This is only a possibility: if values repeat, some failed write
+ * explains almost any stale read.
+ */
+function* failedAfterAll(
+  { columns, model, describe, frontier }: Violation,
+  finder: CoreFinder,
+): Turns<FailedAfterAll | undefined> {
+  if (!columns.status.includes(FAIL)) return undefined;
+  const blocked = frontier.partition.rows[frontier.blocked] as number;
+  const ids = partitionIds(columns, model);
+  const until = columns.end[blocked] as number;
+  const failed: number[] = [];
+  for (let row = 0; row < columns.count; row += 1) {
+    if (columns.status[row] !== FAIL || (columns.invoke[row] as number) > until) continue;
+    if (ids === undefined || ids[row] === frontier.partition.key) failed.push(row);
+  }
+  const seen = columns.result[blocked] as number;
+  const wrote = failed.filter((row) => columns.value[row] === seen || columns.to[row] === seen);
+  const tried = new Set([...wrote.slice(-triedMax), ...failed.slice(-triedMax)]);
+  if (tried.size === 0 || !(yield* finder.allows([...tried]))) return undefined;
+  for (const row of tried) {
+    if (!(yield* finder.allows([row]))) continue;
+    const [read, write] = [blocked, row].map((each) => describe(operationAt(columns, each)));
+    const reason =
+      `Possibly ${read} saw the effect of ${write}, which is recorded as failed; ` +
+      'record "info" only if its outcome was really unknown, as after a timeout';
+    return { reason, row };
+  }
+  return undefined;
+}
+
+interface LostAppend {
+  readonly append: number;
+  readonly read: number;
+  /** The rows of the read, the append and the appends that the read saw, in call order. */
+  readonly rows: readonly number[];
+}
+
+/** After this many comparisons of a read with an append, the search's explanation is used. */
+const comparisonsMax = 2_000_000;
+
+/** Only the last pieces that the read saw are shown. */
+const shownMax = 12;
+
+/**
+ * Finds a get that misses a completed append, on a key that is only appended to. No order explains
+ * that. The search would only report that some value cannot have been produced.
+ */
+function* lostAppend(columns: Columns, { rows }: Partition): Turns<LostAppend | undefined> {
+  const reads: number[] = [];
+  const appends: number[] = [];
+  for (const row of rows) {
+    const name = columns.names[columns.op[row] as number];
+    if (columns.status[row] === FAIL) continue;
+    if (name === 'append') appends.push(row);
+    else if (name !== 'get') return undefined;
+    else if (columns.status[row] !== INFO) reads.push(row);
+  }
+  if (reads.length * appends.length > comparisonsMax) return undefined;
+  reads.sort((a, b) => (columns.end[a] as number) - (columns.end[b] as number));
+  for (const read of reads) {
+    yield;
+    const before = (append: number): boolean =>
+      (columns.end[append] as number) < (columns.invoke[read] as number);
+    const append = appends.find((each) => before(each) && !holds(columns, read, each));
+    if (append === undefined) continue;
+    const seen = appends.filter((each) => {
+      return (
+        (columns.invoke[each] as number) <= (columns.end[read] as number) &&
+        holds(columns, read, each)
+      );
+    });
+    const shown = [...seen.slice(-shownMax), append, read];
+    shown.sort((a, b) => (columns.invoke[a] as number) - (columns.invoke[b] as number));
+    return { append, read, rows: shown };
+  }
+  return undefined;
+}
+
+function holds({ table, result, value }: Columns, read: number, append: number): boolean {
+  const whole = table.value(result[read] as number);
+  const piece = table.value(value[append] as number);
+  if (typeof whole === 'string' && typeof piece === 'string') return whole.includes(piece);
+  if (!Array.isArray(whole)) return whole !== null;
+  return whole.some((part) => table.intern(part) === value[append]);
 }

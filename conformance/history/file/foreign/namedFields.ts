@@ -2,14 +2,12 @@
  * Records in fields of other names (fieldNames.ts): one a line for an operation with both its
  * times, or one for its begin and one for its end.
  */
-import type { Adapter, Fields } from './adapter.ts';
-import { fieldsNamed } from './fieldNames.ts';
-import type { Field } from './fieldNames.ts';
 import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
 import { asking } from '../lineReader.ts';
+import type { Adapter, Fields } from './adapter.ts';
+import { fieldsNamed, type Field } from './fieldNames.ts';
 import { operationNamed } from './operationNames.ts';
-import { withoutTags } from './taggedFields.ts';
 import { ToldFields } from './toldFields.ts';
 
 const begins = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];
@@ -216,3 +214,74 @@ function plain(word: unknown): string {
     .toLowerCase()
     .replace(/[^a-z]/g, '');
 }
+
+const calls = ['op', 'operation', 'request', 'command', 'input', 'kind', 'action', 'f'];
+const answers = ['result', 'output', 'response', 'outcome', 'ret'];
+const tags = ['type', 'kind', 'op', 'method'];
+const failures = /^(?:err|error|timeout|timedout|unknown|failed|failure)$/i;
+
+interface Tagged {
+  readonly tag: string;
+  readonly content: unknown;
+}
+
+/**
+ * Flattens nested calls and results into the record: `{"op": {"Put": {"key": "a"}}}`, as Rust
+ * writes enums, and `{"request": {"type": "put", "key": "a"}}`.
+ */
+function withoutTags(record: Fields): Fields {
+  let flat = record;
+  for (const [name, given] of Object.entries(record)) {
+    if (typeof given !== 'object' || given === null) continue;
+    const { [name]: _, ...others } = flat;
+    if (calls.includes(name.toLowerCase())) {
+      const told = isObject(given) ? taggedIn(given) : undefined;
+      if (told !== undefined) flat = { ...ofCall(told), ...others };
+    } else if (answers.includes(name.toLowerCase())) flat = { ...others, ...answerIn(name, given) };
+  }
+  return flat;
+}
+
+function answerIn(name: string, given: object): Fields {
+  if (isObject(given)) {
+    const told = taggedIn(given);
+    if (told !== undefined) return ofAnswer(told, name);
+    const isAlone = Object.keys(given).every((field) => field === 'value');
+    return { [name]: isAlone ? (given['value'] ?? null) : given };
+  }
+  // `"ret": [25, {"Value": 1}]` includes the end time.
+  const [at, answer] = given as unknown[];
+  const isTimed = typeof at === 'number' && (typeof answer === 'string' || isTagged(answer));
+  if (!isTimed || (given as unknown[]).length !== 2) return { [name]: given };
+  return { return: at, ...(isObject(answer) ? answerIn('result', answer) : { result: answer }) };
+}
+
+function ofCall({ tag, content }: Tagged): Fields {
+  if (isObject(content)) return { op: tag, ...content };
+  return { op: tag, ...(content === null ? {} : { value: content }) };
+}
+
+/** An error means that the outcome is unknown. */
+function ofAnswer({ tag, content }: Tagged, name: string): Fields {
+  if (failures.test(tag)) return { status: 'info' };
+  const inner = isObject(content) ? taggedIn(content) : undefined;
+  if (inner !== undefined) return ofAnswer(inner, name);
+  const isWhole = isObject(content) && 'value' in content;
+  return { [name]: isWhole ? content['value'] : content };
+}
+
+/** The tag is the only field, if that is capitalized, or else the value of a tag field. */
+function taggedIn(given: Fields): Tagged | undefined {
+  const names = Object.keys(given);
+  const [only = ''] = names;
+  if (names.length === 1 && /^[A-Z]/.test(only)) return { tag: only, content: given[only] };
+  const tag = tags.find((name) => typeof given[name] === 'string');
+  if (tag === undefined) return undefined;
+  const { [tag]: word, ...content } = given;
+  return { tag: word as string, content };
+}
+
+const isTagged = (given: unknown): boolean => isObject(given) && taggedIn(given) !== undefined;
+
+const isObject = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -4,11 +4,12 @@
  * etcd model. Other programs' inputs are read where their fields have names that say what they are.
  */
 import type { Suggested } from '../../columns.ts';
-import type { Adapter, Fields } from './adapter.ts';
-import { answeredIn, calledIn, isZero } from './goFields.ts';
-import { NamedRecords } from './namedFields.ts';
-import { asking } from '../lineReader.ts';
 import { HistoryError } from '../../operation.ts';
+import { asking } from '../lineReader.ts';
+import type { Adapter, Fields } from './adapter.ts';
+import { fieldsNamed } from './fieldNames.ts';
+import { NamedRecords } from './namedFields.ts';
+import { operationNamed } from './operationNames.ts';
 
 export function isPorcupine(record: Fields): boolean {
   return 'Input' in record && 'Call' in record && 'Return' in record;
@@ -178,4 +179,58 @@ function rangeResult({ op }: Fields, { KVs, Count = 0 }: Fields): Fields {
   if (op === 'range') return { kvs: found, count: Count };
   const { key: _key, ...one } = found[0] ?? { key: null, value: null, modRevision: 0 };
   return one;
+}
+
+/** The operation that each flag selects when it is set, and when it is not. */
+const flags: Readonly<Record<string, readonly [set: string, unset: string]>> = {
+  write: ['write', 'read'],
+  iswrite: ['write', 'read'],
+  read: ['read', 'write'],
+  isread: ['read', 'write'],
+  put: ['put', 'get'],
+  isput: ['put', 'get'],
+  get: ['get', 'put'],
+  isget: ['get', 'put'],
+};
+
+const unknowns = ['unknown', 'indeterminate', 'timeout', 'timedout', 'pending', 'ambiguous'];
+const founds = ['found', 'exists', 'present', 'ok'];
+
+/** A read of zero may have found nothing, so keys start at zero. */
+const isZero = (value: unknown): boolean => value === '' || value === 0;
+
+/**
+ * Normalizes a call that was written as a Go struct. All fields are present, unused ones as zero,
+ * and a flag often selects the operation: `{Put: true, Key: "a", Value: "x"}`. The result names the
+ * operation, and has no value for a read.
+ */
+function calledIn(input: Fields): Fields {
+  const named = fieldsNamed(Object.keys(input));
+  const flag = Object.keys(input).find((name) => {
+    return flags[name.toLowerCase()] !== undefined && typeof input[name] === 'boolean';
+  });
+  const isNamed = named.has('op') || named.has('type');
+  const call = isNamed || flag === undefined ? input : withoutFlag(input, flag);
+  const { op, type } = Object.fromEntries(fieldsNamed(Object.keys(call)));
+  const value = named.get('value');
+  const asks = asking.includes(operationNamed(String(call[op ?? type ?? '']).toLowerCase()));
+  if (!asks || value === undefined || !isZero(call[value])) return call;
+  return Object.fromEntries(Object.entries(call).filter(([name]) => name !== value));
+}
+
+function withoutFlag(input: Fields, flag: string): Fields {
+  const { [flag]: isSet, ...others } = input;
+  const [set, unset] = flags[flag.toLowerCase()] as readonly [string, string];
+  return { op: isSet === true ? set : unset, ...others };
+}
+
+/** Extracts the result of a Go struct, or a `status` if the outcome is unknown. */
+function answeredIn(output: Fields): Fields {
+  const names = Object.keys(output);
+  const isSet = (some: readonly string[], is: boolean): boolean =>
+    names.some((name) => some.includes(name.toLowerCase()) && output[name] === is);
+  if (isSet(unknowns, true)) return { status: 'info' };
+  const fields = fieldsNamed(names);
+  const name = fields.get('value') ?? fields.get('result') ?? names[0] ?? '';
+  return { result: isSet(founds, false) ? null : output[name] };
 }
