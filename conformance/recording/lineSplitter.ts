@@ -1,14 +1,13 @@
 /** Splits UTF-8 chunks into lines, holding an incomplete line until its newline arrives. */
+import { LineRuns, linesOfRun } from '../sources/lineRuns.ts';
 import { UsageError } from '../sources/usageError.ts';
 
 const lineBytesMax = 16 << 20;
-const newline = 10;
 const decoder = new TextDecoder('utf-8');
 
 export class LineSplitter {
   readonly #name: string;
-  #pending: Buffer[] = [];
-  #pendingBytes = 0;
+  readonly #runs = new LineRuns();
   #line = 1;
 
   constructor(name: string) {
@@ -17,20 +16,13 @@ export class LineSplitter {
 
   /** The lines that `bytes` completes. */
   *lines(bytes: Buffer): Generator<string> {
-    let from = 0;
-    for (let end = bytes.indexOf(newline); end >= 0; end = bytes.indexOf(newline, from)) {
-      const piece = bytes.subarray(from, end);
-      const whole = this.#pendingBytes === 0 ? piece : Buffer.concat([...this.#pending, piece]);
-      this.#pending = [];
-      this.#pendingBytes = 0;
-      this.#line += 1;
-      from = end + 1;
-      yield decoded(whole);
+    for (const run of this.#runs.runs(bytes)) {
+      for (const line of linesOfRun(run)) {
+        this.#line += 1;
+        yield decoded(line);
+      }
     }
-    if (from === bytes.length) return;
-    this.#pending.push(Buffer.from(bytes.subarray(from)));
-    this.#pendingBytes += bytes.length - from;
-    if (this.#pendingBytes > lineBytesMax) {
+    if (this.#runs.rest.length > lineBytesMax) {
       const message = `${this.#name}:${this.#line}: the line is longer than ${lineBytesMax} bytes`;
       throw new UsageError('bad-trace', message, 'Write one event per line.');
     }
@@ -38,8 +30,8 @@ export class LineSplitter {
 
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
-    if (this.#pendingBytes === 0) return undefined;
-    const text = decoded(Buffer.concat(this.#pending));
+    if (this.#runs.rest.length === 0) return undefined;
+    const text = decoded(this.#runs.rest);
     // A mapping would receive the whole log as one line, and might check only its first event.
     if (this.#line === 1 && text.includes('\r')) {
       const message = `${this.#name}: lines end with a carriage return alone`;

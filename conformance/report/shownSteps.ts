@@ -4,7 +4,7 @@
  * this toolkit cannot read; such a value is shown whole.
  */
 import { isMessage, messagesIn } from '../value/message.ts';
-import { partDifferences, type PartDifference } from '../value/partDifference.ts';
+import { partDifferences, type ValueDifference } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
@@ -112,7 +112,7 @@ export function shownStep(
 interface Difference {
   readonly variable: string;
   /** Absent where a side cannot be read: then the texts are compared. */
-  readonly part?: PartDifference;
+  readonly part?: ValueDifference;
   readonly before?: string | undefined;
   readonly after?: string | undefined;
 }

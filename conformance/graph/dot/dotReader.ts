@@ -8,7 +8,7 @@
 import { ByteMemo, finishHash, hashSeed } from '../../value/byteMemo.ts';
 import { ValueTable } from '../../value/table.ts';
 import { ValueError } from '../../value/valueError.ts';
-import { LineRuns } from './dotLines.ts';
+import { LineRuns } from '../../sources/lineRuns.ts';
 import { Fingerprints } from './fingerprints.ts';
 import type { EdgeLabel, StateGraph } from '../graph.ts';
 import { GraphBuilder } from '../graphBuilder.ts';
@@ -32,7 +32,9 @@ export interface DotReaderOptions {
 
 export class DotReader {
   private readonly options: DotReaderOptions;
-  private readonly lines = new LineRuns((bytes, start, end) => this.run(bytes, start, end));
+  /** Drops TLC's rank lines, which start with `{` and can be megabytes long. */
+  private readonly lines = new LineRuns('{'.charCodeAt(0));
+  private isEmpty = true;
   private readonly values = new ValueTable();
   private readonly nodes = new Fingerprints();
   private readonly slices = new ByteMemo(sliceBytesMax);
@@ -52,16 +54,17 @@ export class DotReader {
   }
 
   push(chunk: Uint8Array): void {
-    this.lines.push(chunk);
+    this.isEmpty &&= chunk.length === 0;
+    for (const run of this.lines.runs(chunk)) this.run(run, 0, run.length);
   }
 
   /** The graph, once all chunks were pushed. */
   finish(): StateGraph {
-    const rest = this.lines.rest();
+    const rest = this.lines.rest.toString('utf8');
     if (rest.trim() === '}') this.depth--;
     else if (rest.trim() !== '')
       this.fail('cut-short', `the dump ends inside a line: ${excerpt(rest)}`);
-    if (!this.lines.started) this.fail('no-states', 'the dump is empty');
+    if (this.isEmpty) this.fail('no-states', 'the dump is empty');
     if (!this.opened || this.depth !== 0) {
       this.fail('cut-short', 'the dump ends before its closing brace');
     }

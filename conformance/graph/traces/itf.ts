@@ -9,11 +9,11 @@
  */
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
-import { parseExactJson, type Json } from './exactJson.ts';
+import type { Json } from '../../value/exactJson.ts';
 import type { Trace } from './simulation.ts';
 import { encodedLoop, isAddedVariable } from './temporalEncoding.ts';
 import { ItfValueError, ItfValueReader, ItfValueWriter, type IntegerForm } from './itfValue.ts';
-import {
+import { parseExactJson,
   columnsOf,
   labelOf,
   ownNames,

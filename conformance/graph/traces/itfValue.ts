@@ -22,7 +22,7 @@ import {
   STRING,
   type ValueStore,
 } from '../../value/valueStore.ts';
-import type { Json } from './exactJson.ts';
+import type { Json } from '../../value/exactJson.ts';
 
 /** A part of a JSON value that is no TLA+ value; `at` is the way to it. */
 export class ItfValueError extends Error {

@@ -5,9 +5,9 @@
  * What must hold: what was written reads back; a last line that was cut short is an error.
  */
 import { fieldsOf, factsOf, StatesReader, stepsWriter, textsOf } from './itf.ts';
-import { parseExactJson, type Json } from './exactJson.ts';
+import type { Json } from '../../value/exactJson.ts';
 import type { Trace } from './simulation.ts';
-import {
+import { parseExactJson,
   refuseTrace,
   traceCharsMax,
   type NamedTrace,

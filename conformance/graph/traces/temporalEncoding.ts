@@ -4,7 +4,7 @@
  * `__InLoop` becomes true with the step after the state that the behaviour comes back to, which is
  * also its last one; `__saved_x` keeps what x was there; the others judge parts of the formula.
  */
-import type { Json } from './exactJson.ts';
+import type { Json } from '../../value/exactJson.ts';
 
 type State = { readonly [name: string]: Json };
 

@@ -2,6 +2,7 @@
  * What trace files of every form share: what a trace that was read holds beside its states, and the
  * one way a broken file is refused. Files come from anywhere: nothing in them is trusted.
  */
+import { withExactIntegers, type Json } from '../../value/exactJson.ts';
 import type { TlaValue } from '../../value/value.ts';
 import type { ValueTable } from '../../value/table.ts';
 import type { EdgeLabel } from '../graph.ts';
@@ -122,4 +123,16 @@ export function columnsOf(names: readonly string[], o: ReadTraceOptions): readon
     code: 'variables',
     next: 'Give a trace of this spec, or the binding of the trace’s own spec.',
   });
+}
+
+/** Parses JSON without rounding any number. `at` prefixes the error message with a location. */
+export function parseExactJson(text: string, file: string | undefined, at = ''): Json {
+  try {
+    // JSON allows no byte-order mark, but many tools write one.
+    return JSON.parse(withExactIntegers(text.replace(/^\ufeff/, ''))) as Json;
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const message = `${at}not JSON: ${reason.replaceAll(/\s+/g, ' ').slice(0, 200)}`;
+    return refuseTrace(file, message, { cause });
+  }
 }

@@ -6,6 +6,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
+import { LineRuns, linesOfRun } from '../../sources/lineRuns.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../operation.ts';
 import { HistoryFileError, LineReader, MisshapenLine, type ReadOptions } from './lineReader.ts';
@@ -84,35 +85,27 @@ function isPlain(head: Buffer): boolean {
 }
 
 async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Promise<void> {
-  let rest: Buffer = Buffer.alloc(0);
-  let begun = false;
+  const lines = new LineRuns();
+  let isFirst = true;
   for await (const chunk of source) {
-    const last = chunk.lastIndexOf(newline);
-    if (last === -1) {
-      rest = Buffer.concat([rest, chunk]);
-      if (rest.length > lineBytesMax) reader.tooLong(lineBytesMax);
-      continue;
+    for (const run of lines.runs(chunk)) {
+      takeLines(reader, isFirst ? withoutMark(run) : run);
+      isFirst = false;
     }
-    const whole = Buffer.concat([rest, chunk.subarray(0, last)]);
-    takeLines(reader, begun ? whole : withoutMark(whole));
-    begun = true;
-    rest = Buffer.from(chunk.subarray(last + 1));
+    if (lines.rest.length > lineBytesMax) reader.tooLong(lineBytesMax);
   }
-  if (!begun) rest = withoutMark(rest);
+  const rest = isFirst ? withoutMark(lines.rest) : lines.rest;
   if (rest.length > 0) reader.lastLine(isUtf8(rest) ? rest.toString('utf8') : rest);
 }
 
-function takeLines(reader: LineReader, whole: Buffer): void {
-  if (isUtf8(whole)) {
-    for (const line of whole.toString('utf8').split('\n')) reader.line(line);
+function takeLines(reader: LineReader, run: Buffer): void {
+  if (isUtf8(run)) {
+    for (const line of run.toString('utf8', 0, run.length - 1).split('\n')) reader.line(line);
     return;
   }
-  for (let from = 0; from <= whole.length;) {
-    const next = whole.indexOf(newline, from);
-    const line = whole.subarray(from, next === -1 ? whole.length : next);
+  for (const line of linesOfRun(run)) {
     if (!isUtf8(line)) reader.notText();
     reader.line(line.toString('utf8'));
-    from += line.length + 1;
   }
 }
 

@@ -9,7 +9,7 @@ import { HistoryError } from '../operation.ts';
 import type { Operation, ProcessName, Status } from '../operation.ts';
 import { sortByTime } from '../search/partition.ts';
 import { Times } from './times.ts';
-import { withExactNumbers } from './exactNumbers.ts';
+import { withExactNumbers } from '../../value/exactJson.ts';
 import { seenByModel } from '../models/seenByModel.ts';
 import { shareClass } from '../../value/sharedClass.ts';
 

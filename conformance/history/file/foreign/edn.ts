@@ -1,7 +1,7 @@
 /**
  * One value of EDN, which Jepsen, Knossos and Elle write. Keywords, symbols and characters become
  * texts (`:append` is "append"), lists and sets arrays, maps objects; the tag of a tagged value is
- * dropped. Integers beyond 2^53 stay whole, in the form exactNumbers.ts gives them. Written by
+ * dropped. Integers beyond 2^53 stay whole, in the form exactJson.ts gives them. Written by
  * hand as the packages for it round such integers and take unbalanced brackets.
  */
 

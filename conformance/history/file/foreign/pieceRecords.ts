@@ -1,5 +1,5 @@
 /** The records of a file of JSON or EDN, however they are laid out. */
-import { withExactNumbers } from '../exactNumbers.ts';
+import { withExactNumbers } from '../../../value/exactJson.ts';
 import { HistoryFileError } from '../lineReader.ts';
 import { SeveralHistories } from '../severalHistories.ts';
 import { HistoryError } from '../../operation.ts';

@@ -3,7 +3,7 @@
  * of Plume, PolySI and others, and dbcop's JSON. They tell no times, only what came after what in a
  * session, so that places there stand for times.
  */
-import { withExactNumbers } from '../exactNumbers.ts';
+import { withExactNumbers } from '../../../value/exactJson.ts';
 import { sessionLine } from '../formatOf.ts';
 import { HistoryFileError } from '../lineReader.ts';
 import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';

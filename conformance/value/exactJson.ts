@@ -1,0 +1,126 @@
+/**
+ * Keeps `JSON.parse` from rounding numbers, by rewriting them in the text first, in linear time. An
+ * integer beyond 2^53 becomes ITF's `{"#bigint": "9007199254740993"}`, so neighbours stay distinct.
+ */
+export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+
+const quote = 34;
+const backslash = 92;
+
+/** Replaces each number outside strings for which `replacement` returns a text. */
+function replaceNumbers(text: string, replacement: (token: string) => string | undefined): string {
+  const pieces: string[] = [];
+  let copied = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    const c = text.charCodeAt(at);
+    if (c === quote) at = stringEnd(text, at + 1);
+    else if (startsNumber(c)) {
+      const start = at;
+      while (at + 1 < text.length && continuesNumber(text.charCodeAt(at + 1))) at += 1;
+      const replaced = replacement(text.slice(start, at + 1));
+      if (replaced === undefined) continue;
+      pieces.push(text.slice(copied, start), replaced);
+      copied = at + 1;
+    }
+  }
+  return pieces.length === 0 ? text : pieces.join('') + text.slice(copied);
+}
+
+/** For traces. TLA+ has no fractions, so they become `{"#unserializable": "…"}`, as in ITF. */
+export function withExactIntegers(text: string): string {
+  return replaceNumbers(text, (token) => {
+    if (!/^-?\d+$/.test(token))
+      return decimal.test(token) ? `{"#unserializable":"${token}"}` : undefined;
+    const large = largeInteger(token);
+    return large && `{"#bigint":"${large}"}`;
+  });
+}
+
+/** Sixteen digits, with or without a point, or a possible exponent. It also matches in strings. */
+const suspicious = /\d[\d.]{15}|\d[eE]/;
+
+/**
+ * For histories, which may hold fractions. `lost` is the first number that has no exact form, such
+ * as `1e400` or a fraction with too many digits. The caller must then reject the text.
+ */
+export function withExactNumbers(text: string): { text: string; lost?: string } {
+  if (!suspicious.test(text)) return { text };
+  let lost: string | undefined;
+  const exact = replaceNumbers(text, (token) => {
+    const large = largeInteger(token);
+    if (large === undefined && !isExact(token)) lost ??= shortened(token);
+    return large && `{"#bigint":"${large}"}`;
+  });
+  return lost === undefined ? { text: exact } : { text, lost };
+}
+
+function isExact(token: string): boolean {
+  if (token.length < 16 && !/[eE]/.test(token)) return true;
+  const value = Number(token);
+  if (Number.isNaN(value)) return true; // The parser rejects it.
+  if (Number.isSafeInteger(value) && /^-?\d+$/.test(token)) return true;
+  return Number.isFinite(value) && isRendered(token, value);
+}
+
+const decimal = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+
+/** From here on, JavaScript and Go also write an exponent, as Python does from 1e16. */
+const digitsEnd = 1e21;
+
+/** The digits of an integer beyond 2^53 in any notation: `1e+20` equals 1 followed by 20 zeros. */
+function largeInteger(token: string): string | undefined {
+  const value = Number(token);
+  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return undefined;
+  const [, sign = '', whole = '', part = '', exponent = '0'] = decimal.exec(token) ?? [];
+  if (whole === '') return undefined;
+  const point = whole.length + Number(exponent);
+  const isInteger = !/[1-9]/.test((whole + part).slice(point));
+  if (!isInteger || (!/^-?\d+$/.test(token) && Math.abs(value) >= digitsEnd)) return undefined;
+  const digits = (whole + part).slice(0, point).padEnd(point, '0');
+  return `${sign}${digits.replace(/^0+/, '')}`;
+}
+
+/** A double preserves any decimal with this many digits. */
+const digitsSure = 15;
+
+/** The limit of `toExponential`. */
+const digitsMax = 100;
+
+/**
+ * Whether the token is how its value prints with that many digits, so that no other token equals
+ * it.
+ */
+function isRendered(token: string, value: number): boolean {
+  const digits = digitsOf(token);
+  if (digits.length <= digitsSure) return value !== 0 || digits === '';
+  if (digits.length > digitsMax) return false;
+  const shortest = digitsOf(value.toExponential());
+  if (digits.length === shortest.length) return digits === shortest;
+  return digitsOf(value.toExponential(digits.length - 1)) === digits;
+}
+
+function digitsOf(token: string): string {
+  return token
+    .replace(/[eE].*$/, '')
+    .replace(/\D/g, '')
+    .replace(/^0+/, '');
+}
+
+/** The index of the closing quote, or the length of the text if there is none. */
+function stringEnd(text: string, from: number): number {
+  for (let at = from; at < text.length; at += 1) {
+    const c = text.charCodeAt(at);
+    if (c === backslash) at += 1;
+    else if (c === quote) return at;
+  }
+  return text.length;
+}
+
+const startsNumber = (c: number): boolean => c === 45 || (c >= 48 && c <= 57);
+
+const continuesNumber = (c: number): boolean =>
+  startsNumber(c) || c === 43 || c === 46 || c === 69 || c === 101;
+
+function shortened(token: string): string {
+  return token.length > 40 ? `${token.slice(0, 40)}…` : token;
+}
