@@ -17,7 +17,7 @@ async function asksForProposals(word = ''): Promise<boolean> {
 }
 
 /** A reader such as `head` may stop before the end: the verdict is the same. */
-function unlessNobodyReads(error: NodeJS.ErrnoException): void {
+function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
 
@@ -46,7 +46,7 @@ export async function runCommandLine(typed: readonly string[]): Promise<void> {
     },
   );
   const { stdout, stderr, env } = process;
-  for (const stream of [stdout, stderr]) stream.on('error', unlessNobodyReads);
+  for (const stream of [stdout, stderr]) stream.off('error', ignoreClosedPipe).on('error', ignoreClosedPipe);
   const seen: StricliProcess = { stdout, stderr, env };
   if (await asksForProposals(typed[0])) {
     const { proposals } = await import('./completion.ts');

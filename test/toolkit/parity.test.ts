@@ -32,7 +32,6 @@ Never == FALSE
 Post == TRUE
 Shown == [height |-> level]
 Report == TRUE
-Searching == [](level < 9 => [](TLCGet("queue") >= 0))
 ====
 `;
 
@@ -75,7 +74,7 @@ const rows: readonly Row[] = [
     title: 'code that misses a step',
     raise: 'level < 2 ? level + 1 : undefined',
     verdict: 'violation',
-    says: ['Raise', /refuse/],
+    says: ['Raise', 'not enabled in the code'],
     appliesTo: [...replayers, 'explore'],
   },
   {
@@ -141,6 +140,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a property that only the engine evaluates',
+    spec: ['Post ==', 'Searching == [](level < 9 => [](TLCGet("queue") >= 0))\nPost =='],
     cfg: 'PROPERTY Searching',
     verdict: 'ok',
     appliesTo: searchers,
