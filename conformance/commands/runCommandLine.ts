@@ -46,7 +46,8 @@ export async function runCommandLine(typed: readonly string[]): Promise<void> {
     },
   );
   const { stdout, stderr, env } = process;
-  for (const stream of [stdout, stderr]) stream.off('error', ignoreClosedPipe).on('error', ignoreClosedPipe);
+  for (const stream of [stdout, stderr])
+    stream.off('error', ignoreClosedPipe).on('error', ignoreClosedPipe);
   const seen: StricliProcess = { stdout, stderr, env };
   if (await asksForProposals(typed[0])) {
     const { proposals } = await import('./completion.ts');

@@ -8,7 +8,13 @@ import type { TlaValue } from '../value/value.ts';
 import type { ChangeKind, PartChange } from './change.ts';
 import { BadValueError, decodeValue, type Decoding } from './decodeValue.ts';
 import { withLanes } from './lanes.ts';
-import type { RecordedChange, RecordedEvent, RecordedStart, Recording, Values } from './recording.ts';
+import type {
+  RecordedChange,
+  RecordedEvent,
+  RecordedStart,
+  Recording,
+  Values,
+} from './recording.ts';
 import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;

@@ -10,7 +10,14 @@ import { UsageError } from '../sources/usageError.ts';
 import { isModelValue } from '../value/value.ts';
 import type { Change } from './change.ts';
 import { BadValueError } from './decodeValue.ts';
-import { eventFields, EventReader, eventsMax, headerFields, isWhole, type ReaderOptions } from './eventReader.ts';
+import {
+  eventFields,
+  EventReader,
+  eventsMax,
+  headerFields,
+  isWhole,
+  type ReaderOptions,
+} from './eventReader.ts';
 import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Recording } from './recording.ts';
 

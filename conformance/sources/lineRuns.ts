@@ -51,7 +51,7 @@ export class LineRuns {
 
 /** The lines of a run, without their newlines. */
 export function* linesOfRun(run: Buffer): Generator<Buffer> {
-  for (let start = 0; start < run.length; ) {
+  for (let start = 0; start < run.length;) {
     const end = run.indexOf(newline, start);
     yield run.subarray(start, end);
     start = end + 1;

@@ -190,7 +190,8 @@ function filesOf(row: Row, timeout: number): Record<string, string> {
     'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [room] })};`,
     'specs/Dial.tla': dial.replace(find, replacement),
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
-    'specs/models.json': '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true}]}',
+    'specs/models.json':
+      '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true}]}',
     'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
     'dial.ts': 'export const lower = (level: number) => (level > 0 ? level - 1 : undefined);\n',
     'dial.test.ts': suiteText(timeout),
@@ -250,9 +251,18 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     const suites = chosen.filter(({ appliesTo }) => appliesTo.includes('vitest'));
     const { exitCode, text } =
       entry === 'vitest'
-        ? (await (byVitest ??= runVitest(folder, suites.map((each) => projects.get(each)!)))).get(project.root)!
+        ? (
+            await (byVitest ??= runVitest(
+              folder,
+              suites.map((each) => projects.get(each)!),
+            ))
+          ).get(project.root)!
         : await entryPoints[entry](project);
-    if (process.env['PARITY_LOG']) (await import('node:fs')).appendFileSync(process.env['PARITY_LOG'], `\n#### ${row.title} | ${entry} | ${exitCode}\n${text}`);
+    if (process.env['PARITY_LOG'])
+      (await import('node:fs')).appendFileSync(
+        process.env['PARITY_LOG'],
+        `\n#### ${row.title} | ${entry} | ${exitCode}\n${text}`,
+      );
     expect(exitCode, text).toBe(expectedExit(row, entry));
     for (const part of row.says ?? []) expect(text).toMatch(part);
   }

@@ -86,7 +86,7 @@ function explore({ root: cwd }: Project): Promise<Observation> {
 }
 
 async function turnUp(session: Session): Promise<string[]> {
-  for (let node = 0; ; ) {
+  for (let node = 0; ;) {
     const { actions, codeOnly } = await session.view({ node, limit: 1 });
     const action = node === 0 ? actions[0] : actions.find(({ name }) => name === 'Raise');
     const [next] = action?.firstPage?.items ?? codeOnly;
@@ -117,7 +117,12 @@ export async function runVitest(
   const child = spawn(
     process.execPath,
     [join(repository, 'node_modules/vitest/vitest.mjs'), 'run', ...options, ...files],
-    { cwd: folder, env: { ...process.env, NO_COLOR: '1' }, timeout: 170_000, killSignal: 'SIGKILL' },
+    {
+      cwd: folder,
+      env: { ...process.env, NO_COLOR: '1' },
+      timeout: 170_000,
+      killSignal: 'SIGKILL',
+    },
   );
   await ended(child);
   const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as VitestReport;

@@ -4,7 +4,12 @@
  */
 import { behaviourText } from '../../report/behaviourText.ts';
 import { guidedSummary } from '../../report/guidedText.ts';
-import { failureParagraphs, nextSteps, proofSummary, proofWarnings } from '../../report/proofText.ts';
+import {
+  failureParagraphs,
+  nextSteps,
+  proofSummary,
+  proofWarnings,
+} from '../../report/proofText.ts';
 import type { ReportingCommand } from '../../report/reportSchemas.ts';
 import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
 import type { DoctorReport } from '../../report/schemas/doctorReport.ts';
@@ -276,11 +281,7 @@ function withoutState({
 }
 
 /** The shell command that repeats a run. */
-function command(
-  verb: string,
-  subject: string | undefined,
-  rest: readonly string[] = [],
-): string {
+function command(verb: string, subject: string | undefined, rest: readonly string[] = []): string {
   // A path that begins with a dash would be taken for a flag.
   const own = subject?.startsWith('-') === true ? `./${subject}` : subject;
   const words = ['bisim', verb, ...(own === undefined ? [] : [own]), ...rest];

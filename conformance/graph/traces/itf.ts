@@ -13,7 +13,8 @@ import type { Json } from '../../value/exactJson.ts';
 import type { Trace } from './simulation.ts';
 import { encodedLoop, isAddedVariable } from './temporalEncoding.ts';
 import { ItfValueError, ItfValueReader, ItfValueWriter, type IntegerForm } from './itfValue.ts';
-import { parseExactJson,
+import {
+  parseExactJson,
   columnsOf,
   labelOf,
   ownNames,

@@ -7,7 +7,8 @@
 import { fieldsOf, factsOf, StatesReader, stepsWriter, textsOf } from './itf.ts';
 import type { Json } from '../../value/exactJson.ts';
 import type { Trace } from './simulation.ts';
-import { parseExactJson,
+import {
+  parseExactJson,
   refuseTrace,
   traceCharsMax,
   type NamedTrace,

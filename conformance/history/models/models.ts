@@ -100,12 +100,21 @@ export const numbers: Model<number | null> = {
   refuses,
 };
 
+/**
+ * The queries that sets, queues and stacks share: `size` returns a number, and `empty` a boolean.
+ */
+const sizes: readonly string[] = ['size', 'empty'];
+
+function isOfSize(held: readonly unknown[], { op, result, status }: Operation): boolean {
+  return status === 'info' || result === (op === 'size' ? held.length : held.length === 0);
+}
+
 type Queue = readonly unknown[];
 
 function queueStep(items: Queue, operation: Operation): Queue | undefined {
   const { op, value, result, status } = operation;
   if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
-  if (op === 'enqueue') return [...line, value];
+  if (op === 'enqueue') return [...items, value];
   const [first = null, ...rest] = items;
   if (status === 'info') return rest;
   if (!sameValue(first, result)) return undefined;
@@ -131,7 +140,7 @@ type Stack = readonly unknown[];
 function stackStep(items: Stack, operation: Operation): Stack | undefined {
   const { op, value, result, status } = operation;
   if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
-  if (op === 'push') return [...pile, value];
+  if (op === 'push') return [...items, value];
   return status === 'info' || sameValue(items.at(-1) ?? null, result)
     ? items.slice(0, -1)
     : undefined;
@@ -215,15 +224,6 @@ export const set: Model<Members> = {
         ? ['value', 'result']
         : ['value'],
 };
-
-/**
- * The queries that sets, queues and stacks share: `size` returns a number, and `empty` a boolean.
- */
-const sizes: readonly string[] = ['size', 'empty'];
-
-function isOfSize(held: readonly unknown[], { op, result, status }: Operation): boolean {
-  return status === 'info' || result === (op === 'size' ? held.length : held.length === 0);
-}
 
 const all: Readonly<Record<string, Model>> = {
   kv,

@@ -175,7 +175,7 @@ interface LostAppend {
 const comparisonsMax = 2_000_000;
 
 /** Only the last pieces that the read saw are shown. */
-const shownMax = 12;
+const piecesShownMax = 12;
 
 /**
  * Finds a get that misses a completed append, on a key that is only appended to. No order explains
@@ -205,7 +205,7 @@ function* lostAppend(columns: Columns, { rows }: Partition): Turns<LostAppend | 
         holds(columns, read, each)
       );
     });
-    const shown = [...seen.slice(-shownMax), append, read];
+    const shown = [...seen.slice(-piecesShownMax), append, read];
     shown.sort((a, b) => (columns.invoke[a] as number) - (columns.invoke[b] as number));
     return { append, read, rows: shown };
   }
