@@ -240,7 +240,7 @@ export class DotReader {
       const match = /^(?:(?:\\n)?\/\\\\ )?([A-Za-z0-9_!]+) = $/.exec(text);
       if (match === null) this.failLine(bytes, line);
       printed.push(match[1]!);
-      prefixes.push(bytes.slice(from, at + 2));
+      prefixes.push(Uint8Array.from(bytes.subarray(from, at + 2)));
       at = this.valueEnd(bytes, line, at + 2);
       if (bytes[at] === 34) break;
     }
