@@ -128,6 +128,8 @@ export interface CheckContext {
   readonly jar: Jar;
 }
 
+const noGraph = (): undefined => undefined;
+
 export async function checkModel(files: ModelFiles, given: CheckOptions): Promise<ModelResult> {
   const context = await contextOf(files, given);
   const { written, jar } = context;
@@ -152,7 +154,7 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
     tlc: { ...final, warnings },
     trace: stepsOf(final),
     parameterNames: found.parameterNames ?? {},
-    graph: verdict === 'ok' ? graph : () => undefined,
+    graph: verdict === 'ok' ? graph : noGraph,
     traces: verdict === 'ok' ? (found.traces ?? []) : [],
     warnings: [...warnings, ...notes],
     ...(examined && { secondOpinion: examined.opinion }),

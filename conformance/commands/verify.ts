@@ -1,5 +1,4 @@
 /** `bisim verify` on the command line. */
-import { delayOptimization } from './v8Tuning.ts';
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   cache,
@@ -9,9 +8,9 @@ import {
   secondOpinionFlags,
   text,
   toggle,
-  withDefault,
   type FlagsOf,
 } from './options.ts';
+import { delayOptimization } from './v8Tuning.ts';
 
 const flags = {
   cache,
@@ -19,9 +18,9 @@ const flags = {
     'Save the state graphs of small models to recorded/, so that verify can run without Java',
     false,
   ),
-  tier: withDefault(
-    'fast',
-    choice(['fast', 'long'], 'Which models to check: long adds the large models that fast skips'),
+  tier: choice(
+    ['fast', 'long'],
+    'Which models to check: long adds the large models that fast skips (default: fast, and any model that --only names)',
   ),
   config: projectConfig,
   only: text(

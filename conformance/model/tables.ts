@@ -20,7 +20,10 @@ const anyRow = z.strictObject({
   /** The root module's name, where it is not the model's. */
   module: z.string().min(1).optional(),
   cfg: z.string().endsWith('.cfg'),
-  mode: z.enum(['check', 'simulate', 'liveness', 'guided']),
+  mode: z.preprocess(
+    (mode) => (mode === 'simulation' ? 'simulate' : mode),
+    z.enum(['check', 'simulate', 'liveness', 'guided']),
+  ),
   replay: z.boolean().default(false),
   /** Are histories of tours over the graph checked for linearizability? */
   tours: z.boolean().default(false),

@@ -3,17 +3,19 @@
  * names and this run does not do is listed as skipped with a reason.
  */
 import { basename } from 'node:path';
-import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
+import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import { planCombinations } from './planCombinations.ts';
-import { longTier, planProofs } from './planProofs.ts';
+import { planProofs } from './planProofs.ts';
 import type { Scheduled } from './schedule.ts';
+import { longTier, requireSelection, whyNotSelected } from './selection.ts';
 import { directoryOf, type Task } from './task.ts';
 
 export interface PlanOptions {
   readonly tier: 'fast' | 'long';
   /** Models whose name or room holds this text, and the mutants they kill. */
   readonly only?: string;
+  readonly isTierExplicit?: boolean;
   readonly java: boolean;
 }
 
@@ -23,7 +25,8 @@ export interface Plan {
 }
 
 export function plan(project: Project, options: PlanOptions): Plan {
-  const chosen = project.models.filter((model) => isChosen(model, options));
+  requireSelection([...project.models, ...project.proofs, ...project.combinations], options);
+  const chosen = project.models.filter((model) => whyNotSelected(model, options) === undefined);
   const names = new Set(chosen.map(({ name }) => name));
   const mutants = project.mutants.filter(({ model }) => names.has(model.name));
   // A mutant's control runs too, else its killing would prove nothing.
@@ -63,11 +66,6 @@ function inConfigOrder(
 }
 
 const isSpec = ({ kind }: Mutant): boolean => kind === 'spec';
-
-function isChosen({ name, room, row }: Model, { tier, only }: PlanOptions): boolean {
-  if (only !== undefined) return `${room}/${name}`.includes(only);
-  return tier === 'long' || row.tier === 'fast';
-}
 
 // Seconds where the table says them, else a guess from the states TLC generates.
 function costOf({ row }: Model): number {
@@ -144,17 +142,13 @@ interface LeftOut {
 
 function leftOut(project: Project, { names, mutants, options }: LeftOut): VerifyReport['skipped'] {
   const skipped: VerifyReport['skipped'] = [];
-  const byOnly = options.only === undefined ? undefined : `not chosen by --only ${options.only}`;
-  for (const { name } of project.models) {
-    if (names.has(name)) continue;
-    skipped.push({
-      what: name,
-      reason: byOnly ?? longTier,
-    });
+  const reasonFor = (model: Model): string => whyNotSelected(model, options) ?? longTier;
+  for (const model of project.models) {
+    if (!names.has(model.name)) skipped.push({ what: model.name, reason: reasonFor(model) });
   }
   for (const mutant of project.mutants) {
     if (mutants.includes(mutant)) continue;
-    const reason = byOnly ?? longTier;
+    const reason = reasonFor(mutant.model);
     skipped.push({ what: `mutant ${mutant.row.id} (${mutant.row.file})`, reason });
   }
   const specMutants = mutants.filter(isSpec);

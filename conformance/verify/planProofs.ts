@@ -2,26 +2,17 @@ import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { Plan, PlanOptions } from './plan.ts';
 import type { Scheduled } from './schedule.ts';
+import { longTier, whyNotSelected } from './selection.ts';
 import type { Task } from './task.ts';
-
-export const longTier = 'long tier: npm run long, or --tier long';
-
-function reasonToSkip(
-  { name, room, row }: DeclaredProof,
-  { tier, only, java }: PlanOptions,
-): string | undefined {
-  if (only !== undefined && !`${room}/${name}`.includes(only))
-    return `not chosen by --only ${only}`;
-  if (only === undefined && tier === 'fast' && row.tier === 'long') return longTier;
-  return java ? undefined : 'no Java: SANY reads the specs of proofs';
-}
 
 export function planProofs(proofs: readonly DeclaredProof[], options: PlanOptions): Plan {
   const tasks: Scheduled<Task>[] = [];
   const skipped: VerifyReport['skipped'] = [];
   for (const proof of proofs) {
     const { name } = proof;
-    const reason = reasonToSkip(proof, options);
+    const reason =
+      whyNotSelected(proof, options) ??
+      (options.java ? undefined : 'no Java: SANY reads the specs of proofs');
     const mutants = proof.mutants.filter(
       ({ tier }) => reason === undefined && (tier !== 'long' || options.tier === 'long'),
     );

@@ -39,6 +39,8 @@ export interface VerifyOptions {
   readonly config?: string;
   readonly tier: 'fast' | 'long';
   readonly only?: string;
+  /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
+  readonly isTierExplicit?: boolean;
   /** Set to false to neither read nor write cached results. */
   readonly cache: boolean;
   readonly record: boolean;

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Model, Mutant, Project } from '../../../conformance/model/project.ts';
 import { modelRow } from '../../../conformance/model/tables.ts';
-import { plan } from '../../../conformance/verify/plan.ts';
+import { plan, type PlanOptions } from '../../../conformance/verify/plan.ts';
 import { schedule } from '../../../conformance/verify/schedule.ts';
 import { isSampled } from '../../../conformance/mutate/seeded.ts';
 
@@ -103,4 +103,34 @@ describe('the spec mutants that TLC judges too', () => {
     const ever = new Set(Array.from({ length: 80 }, (_, edit) => drawn(`edit ${edit}`)).flat());
     expect(ever.size).toBe(ids.length);
   });
+});
+
+describe('--only', () => {
+  const models = [small, modelOf('Huge', { tier: 'long' })];
+  const project = {
+    models,
+    mutants: [],
+    proofs: [],
+    combinations: [],
+  } as Partial<Project> as Project;
+  const names = (options: Partial<PlanOptions>): string[] =>
+    plan(project, { tier: 'fast', java: false, ...options }).tasks.map(({ task }) => task.name);
+
+  it.each([
+    [{ only: 'specs' }, ['Small']],
+    [{ only: 'specs/', isTierExplicit: true }, ['Small']],
+    [{ only: 'specs', tier: 'long' }, ['Small', 'Huge']],
+    [{ only: 'Hug' }, ['Huge']],
+  ] as const)('with %j selects %j', (options, expected) => {
+    expect(names(options)).toEqual(expected);
+  });
+
+  it('is a usage error if it selects nothing', () => {
+    expect(() => names({ only: 'Smal1' })).toThrow('--only Smal1 matches no model');
+    expect(() => names({ only: 'Huge', isTierExplicit: true })).toThrow('long tier');
+  });
+});
+
+it('reads the mode simulation as simulate', () => {
+  expect(modelOf('Walked', { mode: 'simulation' }).row.mode).toBe('simulate');
 });
