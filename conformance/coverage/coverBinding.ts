@@ -1,7 +1,6 @@
-/**
- * What of its spec the runs of one binding reach: a replay, or traces. States of a trace are looked up
- * in the state graph; recordings of events are validated first, and then led through it.
- */
+// Measures what the runs of one binding reach of its spec: a replay, or traces. Traces are matched on
+// the state graph. Recordings are validated first, which also finds the order of their events.
+
 import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
@@ -13,16 +12,17 @@ import { replayBinding, type ReplayBindingOptions } from '../replay/replayBindin
 import { modelValuesIn } from '../replay/modelTraces.ts';
 import { readTraceFiles } from '../replay/traceFiles.ts';
 import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
+import { GraphSystem } from '../system/graphSystem.ts';
+import { GraphMatch, runOf, seenSteps } from '../validate/graphTrace.ts';
 import { readTraces } from '../validate/readTraces.ts';
 import {
+  rulesOf,
   validateTraces,
   type MatchedStep,
   type ValidateOutcome,
 } from '../validate/validateTraces.ts';
 import { defaultLimits } from '../runtime/limits.ts';
-import { GraphFinder } from './onGraph.ts';
 import { reachedOf } from './reached.ts';
-import { RecordingFollower } from './recordingOnGraph.ts';
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
@@ -102,7 +102,7 @@ async function byFiles(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   };
   const events = o.files.filter((file) => isRecording(resolve(from, file)));
   const states = o.files.filter((file) => !events.includes(file));
-  followStates(states, from, gathered);
+  followStates(bound, states, from, gathered);
   if (events.length > 0) await addRecordings(bound, events, { o, from, gathered });
   return gathered;
 }
@@ -131,24 +131,27 @@ function isRecording(path: string): boolean {
   return /^\s*\{\s*"(bisim|clock)"/.test(head.toString('utf8'));
 }
 
-function followStates(files: readonly string[], from: string, gathered: Gathered): void {
+function followStates({ binding }: BoundModel, files: readonly string[], from: string, gathered: Gathered): void {
   const { model, taken, recorded, problems } = gathered;
   const { graph, facts } = model;
-  const finder = new GraphFinder(graph);
+  const system = new GraphSystem(graph, facts.parameterNames);
   const { variables, values, labels } = graph;
   const modelValues = modelValuesIn({ facts, values, labels });
   const { parameterNames } = facts;
   const read = readTraceFiles(files, { from, values, variables, parameterNames, modelValues });
   for (const [i, { trace }] of read.entries()) {
-    const { edges, strayAt } = finder.follow(trace);
-    for (const edge of edges) {
+    const match = new GraphMatch(system, runOf(seenSteps(trace, parameterNames)), rulesOf(binding));
+    // A step that does not name its action may have been several edges.
+    for (const edge of match.edges().flat()) {
       taken[edge] = 1;
       const { action } = labels[graph.edgeLabel[edge]!]!;
       recorded.set(action, (recorded.get(action) ?? 0) + 1);
     }
-    if (strayAt === undefined) continue;
-    gathered.verdict = 'violation';
-    problems.push(`${files[i]!}: state ${strayAt + 1} is not allowed by the model at that point`);
+    const { verdict, matched } = match.result;
+    if (verdict === 'accepted') continue;
+    if (gathered.verdict !== 'violation') gathered.verdict = verdict === 'rejected' ? 'violation' : verdict;
+    const problem = verdict === 'rejected' ? 'is not allowed by the model at that point' : 'has too many paths to it';
+    problems.push(`${files[i]!}: state ${matched + 2} ${problem}`);
   }
 }
 
@@ -192,10 +195,7 @@ async function takeEdges(
   const modelValues = new Set(modelValuesIn({ facts, values, labels }));
   const { traces } = await readTraces(files, { from: o.from, modelValues });
   let passed = 0;
-  const { hidden = [], silent = [], silentMax = 2, composed = {}, optional = [] } = binding;
-  const { parameterNames } = facts;
-  const rules = { parameterNames, hidden, silent, silentMax, composed, optional };
-  const follower = new RecordingFollower(graph, rules);
+  const system = new GraphSystem(graph, facts.parameterNames);
   for (const [i, merged] of traces.entries()) {
     const matched = o.validated.traces[i]?.matched ?? 0;
     const steps = o.validated.matchedSteps.slice(passed, (passed += matched));
@@ -207,8 +207,10 @@ async function takeEdges(
       );
       continue;
     }
-    const { edges, followed } = follower.follow(trace, matched);
-    for (const edge of edges) taken[edge] = 1;
+    const match = new GraphMatch(system, trace, rulesOf(binding));
+    // One edge for each step, so that coverage is never more than one run of the model can have.
+    for (const [edge] of match.edges()) if (edge !== undefined) taken[edge] = 1;
+    const followed = Math.max(0, match.result.matched);
     if (followed === matched) continue;
     const { file, line } = trace.events[followed]!;
     problems.push(

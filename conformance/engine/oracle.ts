@@ -1,10 +1,10 @@
-// Says of a step, given the states before and after it, which action of the spec it was; or what the nearest one
-// lacks. What must hold: it allows what TLC would reach in one step, and nothing else; the bounds of a model, which
-// constraints set, are none of its business.
+// Finds the action that leads from one given state to another, or the nearest one that does not. It
+// allows exactly the steps that TLC would take, regardless of the model's constraints.
 
 import type { Span } from '../spec/syntax.ts';
 import type { Allowed, Program, Reason } from './program.ts';
 import { LimitReached } from './refused.ts';
+import { textOf } from './tlaValues.ts';
 import type { Value } from './value/value.ts';
 
 export interface Refusal {
@@ -13,6 +13,34 @@ export interface Refusal {
   readonly args: readonly Value[];
   /** Its first conjunct that is false. */
   readonly at: Span;
+}
+
+export interface Called {
+  readonly action?: string | undefined;
+  /** As TLA+ text, where they are known. */
+  readonly args?: readonly string[] | undefined;
+}
+
+export const falseIn = ({ conjuncts, held }: Reason): readonly Span[] =>
+  conjuncts.filter((_, i) => held[i] !== true);
+
+export const calledText = ({ action, args }: Allowed): string =>
+  args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
+
+export const isOf = (reason: Reason, { action, args }: Called): boolean =>
+  reason.action === action &&
+  (args === undefined || reason.args.map(textOf).join() === args.join());
+
+/**
+ * The action with the fewest false conjuncts, and among those the one that fails first: guards precede
+ * effects, and an action whose effects all hold is more likely the intended one.
+ */
+export function nearestReason(reasons: readonly Reason[]): Reason | undefined {
+  const firstFalse = ({ conjuncts, held }: Reason): number =>
+    conjuncts.findIndex((_, i) => held[i] !== true);
+  return reasons.toSorted(
+    (a, b) => falseIn(a).length - falseIn(b).length || firstFalse(a) - firstFalse(b),
+  )[0];
 }
 
 export class Oracle {
@@ -27,24 +55,16 @@ export class Oracle {
     return this.#program.judge(before, after);
   }
 
-  /** Of a step that none allows: the action of which least is false. */
+  /** For a step that no action allows. */
   against(before: readonly Value[], after: readonly Value[]): Refusal {
-    const all = this.#reasons(before, after);
-    const missing = ({ conjuncts, held }: Reason): number =>
-      conjuncts.length - held.filter(Boolean).length;
-    const [first, ...others] = all;
-    // All quantifiers of Next went over nothing, or no action was looked at to its end.
-    if (first === undefined) return { action: 'Next', args: [], at: this.#program.behaviour.next! };
-    const nearest = others.reduce(
-      (best, each) => (missing(each) < missing(best) ? each : best),
-      first,
-    );
-    const { action, args, conjuncts, held } = nearest;
-    const at = conjuncts.findIndex((_, i) => held[i] !== true);
-    return { action, args, at: conjuncts[Math.max(0, at)]! };
+    const nearest = nearestReason(this.#reasons(before, after));
+    // Every quantifier of Next had an empty set, or the evaluation ran out of time.
+    if (!nearest) return { action: 'Next', args: [], at: this.#program.behaviour.next! };
+    const { action, args, conjuncts } = nearest;
+    return { action, args, at: falseIn(nearest)[0] ?? conjuncts[0]! };
   }
 
-  /** They are of conjuncts behind a false one, too, which may take for ever: the step is refused all the same. */
+  /** These evaluate conjuncts behind a false one, which may never end. The step is refused either way. */
   #reasons(before: readonly Value[], after: readonly Value[]): readonly Reason[] {
     try {
       return this.#program.reasons(before, after);

@@ -4,7 +4,7 @@
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
 import { fromTla } from './fromTla.ts';
-import { calledText, falseIn, isOf, nearestReason, type Called } from './nearestReason.ts';
+import { calledText, falseIn, isOf, nearestReason, type Called } from './oracle.ts';
 import type { Program } from './program.ts';
 import { StateTable } from './stateTable.ts';
 import { parseValue } from './tlaValues.ts';
@@ -54,8 +54,7 @@ class Comparison {
   }
 
   idOf(state: State): number {
-    const id = this.#states.add(state);
-    return id < 0 ? -1 - id : id;
+    return this.#states.numberOf(state);
   }
 
   from(now: State | undefined): ReadonlyMap<number, Found> {

@@ -212,6 +212,14 @@ export function matchTrace<C>(
   return new Search(system, events, options).run();
 }
 
+/** Runs a search to its end without pausing. */
+export function runSync<T>(search: Generator<void, T>): T {
+  for (;;) {
+    const { done, value } = search.next();
+    if (done === true) return value;
+  }
+}
+
 interface Node extends Position {
   /** The lane of an event that is partly taken. */
   readonly lane: number;

@@ -53,6 +53,9 @@ export function rejectionLine({
   return tlc === undefined ? `${what} there` : `${what}: TLC cannot compare what it recorded`;
 }
 
+export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
+  `the guard that is false there: ${text} (${file}, line ${line})`;
+
 function callLines(title: string, calls: readonly NamedCall[]): string[] {
   if (calls.length === 0) return [];
   // Each action appears once before any appears twice.

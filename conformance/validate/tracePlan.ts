@@ -293,17 +293,12 @@ export class TracePlan {
   }
 
   #stepsOf(event: RecordedEvent): readonly ResolvedCall[] {
-    const { composed } = this.rules;
-    const named = event.actions.flatMap((action, i) => {
-      const isComposed =
-        Object.hasOwn(composed, action) && !this.spec.actions.some(({ name }) => name === action);
-      const args: Values = event.args[event.args.length > 1 ? i : 0] ?? new Map();
-      return (isComposed ? composed[action]! : [action]).map((name) => ({
-        name,
-        args,
-        action: this.model.actions.named(name),
-      }));
-    });
+    const isAction = (name: string): boolean => this.spec.actions.some((each) => each.name === name);
+    const named = namedSteps(event, this.rules, isAction).map(({ name, args }) => ({
+      name,
+      args,
+      action: this.model.actions.named(name),
+    }));
     if (named.length === 0) return [{ action: anyAction, args: [] }];
     const unknown = named.filter(({ name, action }) => action === undefined && name !== 'stutter');
     for (const { name } of unknown)
@@ -384,6 +379,19 @@ export class TracePlan {
       `Name things as the spec does: ${this.spec.declarations.module} has ${[...known].join('; ')}.`,
     );
   }
+}
+
+/** The actions of an event, with composed ones expanded. An action of the spec takes precedence. */
+export function namedSteps(
+  { actions, args }: RecordedEvent,
+  { composed }: TraceRules,
+  isAction: (name: string) => boolean,
+): { readonly name: string; readonly args: Values }[] {
+  return actions.flatMap((action, i) => {
+    const names = Object.hasOwn(composed, action) && !isAction(action) ? composed[action]! : [action];
+    const own: Values = args[args.length > 1 ? i : 0] ?? new Map();
+    return names.map((name) => ({ name, args: own }));
+  });
 }
 
 /** The arguments that no step of an event takes with the same value. */

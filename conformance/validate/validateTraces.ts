@@ -107,7 +107,7 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 768;
 
 /** A binding's model, or a spec alone: recordings then name things as it does. */
-export type HeldTo = BoundModel | BoundModel<RecordedSpec> | UnboundModel;
+export type HeldTo = Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
 
 export interface UnboundModel {
   readonly binding?: undefined;
@@ -132,7 +132,7 @@ function unboundRules(
   return { hidden, silent, silentMax: 2, composed: {}, optional: [] };
 }
 
-function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
+export function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
   const { hidden = [], silent = [], silentMax = 2, composed = {}, optional = [] } = binding;
   if (!Number.isSafeInteger(silentMax) || silentMax < 1 || silentMax > 100) {
     throw new UsageError('binding', `silentMax is ${silentMax}`, 'Give a whole number, 1 to 100.');
@@ -199,6 +199,26 @@ export async function validateTraces(
   if (o.cache && isFinished && (await isLasting(sourceOf(bound, o), model)))
     await o.cache.putJson(key, outcome);
   return outcome;
+}
+
+/**
+ * What `validate` makes of runs that another check has rejected, so that every entry point gives the
+ * same diagnosis. It never changes a verdict: the result is empty if the spec cannot be evaluated.
+ */
+export async function diagnoseRuns(
+  bound: HeldTo,
+  runs: readonly Pick<MergedTrace, 'starts' | 'events'>[],
+  options: ValidateOptions = {},
+): Promise<readonly ValidatedTrace[]> {
+  const o = { timeoutMs: 60_000, memoryMb: 512, skipProperties: true, ...options };
+  const traces = runs.map((run) => ({ ...run, name: 'a run', constants: new Map(), notes: [] }));
+  try {
+    const model = await modelFor(bound, o);
+    const plan = new TracePlan(model, rulesFor(bound, model, traces));
+    return (await validated(bound, plan, traces, o)).traces;
+  } catch {
+    return [];
+  }
 }
 
 const absolute = (paths: readonly string[], from = process.cwd()): string[] =>

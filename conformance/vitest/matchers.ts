@@ -16,8 +16,8 @@ import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayHere, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
 import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
-import { traceSteps, type GivenTrace } from './traceSteps.ts';
-import { walkTrace } from './traceWalk.ts';
+import { GraphSystem } from '../system/graphSystem.ts';
+import { traceFailure, traceSteps, type GivenTrace } from './traceSteps.ts';
 
 /** Options for the `toConform` matcher. */
 export interface ConformOptions {
@@ -71,16 +71,14 @@ async function toBeBehaviorOf(
   options: { readonly model?: string } = {},
 ): Promise<Answer> {
   const binding = asBinding(given, 'toBeBehaviorOf');
-  const { graph, facts, name, missing } = await explored(binding, options.model);
+  const { graph, facts, files, name, missing } = await explored(binding, options.model);
   if (graph === undefined || facts === undefined) {
     throw new ConformanceError(missing ?? facts?.message ?? `${name} could not be explored`);
   }
-  const { parameterNames } = facts;
-  const { variables } = graph;
-  const steps = traceSteps(received as GivenTrace, { variables, parameterNames });
-  const walked = walkTrace(graph, parameterNames, steps);
+  const system = new GraphSystem(graph, facts.parameterNames);
+  const steps = traceSteps(received as GivenTrace, system);
   const passed = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
-  return answer(walked.conforms ? undefined : walked.text, passed);
+  return answer(await traceFailure(steps, system, { binding, files }), passed);
 }
 
 function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'): Answer {

@@ -1,24 +1,76 @@
-/** What may be given as a trace: steps in memory, a trace of the toolkit, or a trace file (ITF, NDJSON). */
+/** The matcher `toBeBehaviorOf`, which takes steps in memory, a `Trace`, or a trace file (ITF, NDJSON). */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { readItf } from '../graph/traces/itf.ts';
 import { readNdjsonTrace } from '../graph/traces/ndjsonTrace.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
-import type { TlaValue } from '../value/value.ts';
+import type { BoundModel } from '../model/bindingFiles.ts';
+import type { GraphSystem } from '../system/graphSystem.ts';
+import { GraphMatch, runOf, seenSteps, type SeenStep } from '../validate/graphTrace.ts';
+import { falseGuardLine } from '../validate/rejectionText.ts';
+import { diagnoseRuns, rulesOf } from '../validate/validateTraces.ts';
+import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
-import type { SeenStep } from './traceWalk.ts';
 
 export type GivenTrace = string | Trace | readonly SeenStep[];
 
-interface TraceNames {
-  readonly variables: readonly string[];
-  readonly parameterNames: Readonly<Record<string, readonly string[]>>;
+/** Why the steps are not a behaviour of the model; undefined if they are. */
+export async function traceFailure(
+  steps: readonly SeenStep[],
+  system: GraphSystem,
+  bound: Pick<BoundModel, 'binding' | 'files'>,
+): Promise<string | undefined> {
+  if (steps.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
+  const rules = rulesOf(bound.binding);
+  for (const [at, step] of steps.entries()) {
+    const problem = unknownIn(step, system, ['stutter', ...Object.keys(rules.composed)]);
+    if (problem !== undefined) throw new ConformanceError(`step ${at + 1} of the trace: ${problem}`);
+  }
+  const run = runOf(steps);
+  const match = new GraphMatch(system, run, rules);
+  const { verdict, matched } = match.result;
+  if (verdict === 'accepted') return undefined;
+  if (verdict === 'unknown')
+    throw new ConformanceError('too many paths fit the trace: give more arguments or variables');
+  // A graph has no guards. With Java, the spec itself can say which one is false.
+  const [bySpec] = await diagnoseRuns(bound, [{ ...run, events: run.events.slice(0, matched + 1) }]);
+  const guard = bySpec?.matched === matched ? bySpec.rejection?.falseGuard : undefined;
+  return [
+    ...match.rejectionLines(),
+    ...(guard === undefined ? [] : [falseGuardLine(guard)]),
+    ...(bySpec?.verdict === 'accepted' ? ['the spec allows this step, but the bounds of the model do not'] : []),
+  ].join('\n');
 }
 
-export function traceSteps(given: GivenTrace, names: TraceNames): readonly SeenStep[] {
-  if (typeof given === 'string') return stepsOf(readTrace(given, names), names);
+/** A name that the spec lacks, or what is no value, would make any trace fail, also under `.not`. */
+function unknownIn(
+  { action, args = {}, state = {} }: SeenStep,
+  system: GraphSystem,
+  otherActions: readonly string[],
+): string | undefined {
+  const { variables, parameterNames } = system;
+  const unknown = Object.keys(state).filter((name) => !variables.includes(name));
+  if (unknown.length > 0)
+    return `the spec has no variable ${unknown.join(', ')}; it has ${variables.join(', ')}`;
+  if (action !== undefined && Object.hasOwn(parameterNames, action)) {
+    const others = Object.keys(args).filter((name) => !parameterNames[action]!.includes(name));
+    if (others.length > 0) return `${action} has no parameter ${others.join(', ')}`;
+  } else if (action !== undefined && !otherActions.includes(action))
+    return `the spec has no action ${action}; it has ${Object.keys(parameterNames).join(', ')}`;
+  try {
+    for (const value of [...Object.values(args), ...Object.values(state)]) system.valueOf(value);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ValueError) return error.message;
+    throw error;
+  }
+}
+
+export function traceSteps(given: GivenTrace, system: GraphSystem): readonly SeenStep[] {
+  const { parameterNames } = system;
+  if (typeof given === 'string') return seenSteps(readTrace(given, system), parameterNames);
   if (Array.isArray(given)) {
     for (const [at, step] of (given as readonly unknown[]).entries()) {
       const why = whyNoStep(step);
@@ -28,21 +80,21 @@ export function traceSteps(given: GivenTrace, names: TraceNames): readonly SeenS
       );
     }
     const steps = given as readonly SeenStep[];
-    if (steps.length === 0 || steps.some(tellsAnything)) return steps;
+    if (steps.length === 0 || steps.some(constrainsAnything)) return steps;
     throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
   }
   const { states, variables } = (given ?? {}) as Partial<Trace>;
-  if (states !== undefined && variables !== undefined) return stepsOf(given as Trace, names);
+  if (states !== undefined && variables !== undefined) return seenSteps(given as Trace, parameterNames);
   throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
 }
 
 const isByName = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value);
 
-const tellsAnything = ({ action, state = {} }: SeenStep): boolean =>
+const constrainsAnything = ({ action, state = {} }: SeenStep): boolean =>
   action !== undefined || Object.keys(state).length > 0;
 
-/** A step may have fields of its own; but what is not read of these would fit any model. */
+/** A step may have fields of its own, but ignoring these near misses would let it fit any model. */
 const meantBy = { changed: 'state', changes: 'state', arguments: 'args' };
 
 function whyNoStep(step: unknown): string | undefined {
@@ -55,7 +107,7 @@ function whyNoStep(step: unknown): string | undefined {
   return typeof action === 'string' ? undefined : 'its action is not a string';
 }
 
-function readTrace(path: string, { variables, parameterNames }: TraceNames): NamedTrace {
+function readTrace(path: string, { variables, parameterNames }: GraphSystem): NamedTrace {
   const file = [resolve(path), resolve(dirname(testFile()), path)].find((one) => existsSync(one));
   if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
   const text = readFileSync(file, 'utf8');
@@ -63,29 +115,4 @@ function readTrace(path: string, { variables, parameterNames }: TraceNames): Nam
   return /\.(nd)?jsonl?$/.test(path) && !/\.json$/.test(path)
     ? readNdjsonTrace(text, options)
     : readItf(text, options);
-}
-
-function stepsOf(trace: Trace | NamedTrace, { parameterNames }: TraceNames): SeenStep[] {
-  const { variables, values, states, labels, length } = trace;
-  const width = variables.length;
-  return Array.from({ length }, (_, at): SeenStep => {
-    const state = Object.fromEntries(
-      variables.map((name, i) => [name, values.value(states[at * width + i]!)]),
-    );
-    const named = 'named' in trace ? trace.named[at - 1] : undefined;
-    if (named !== undefined) {
-      return { action: named.action, args: Object.fromEntries(named.args), state };
-    }
-    const label = labels[at - 1];
-    if (label === undefined) return { state };
-    return { action: label.action, args: argumentsOf(label, parameterNames), state };
-  });
-}
-
-function argumentsOf(
-  { action, args }: { readonly action: string; readonly args: readonly TlaValue[] },
-  parameterNames: TraceNames['parameterNames'],
-): Record<string, TlaValue> {
-  const names = parameterNames[action] ?? [];
-  return Object.fromEntries(args.map((value, i) => [names[i] ?? String(i), value]));
 }

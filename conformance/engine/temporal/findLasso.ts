@@ -3,7 +3,7 @@
 // because each of them would multiply the size of the tableau.
 
 import { spend } from '../value/budget.ts';
-import { components, grouped, type Edge } from './components.ts';
+import { components, type Arc } from '../../value/components.ts';
 import { Tableau, type Fairness, type Formula, type Letter } from './tableau.ts';
 
 export interface LabelledStep {
@@ -94,7 +94,7 @@ function fairCycle(
     ({ taken }: Fairness): Goal =>
     ({ letter }) =>
       letter[taken]!;
-  for (const component of components(transitions)) {
+  for (const component of innerEdges(transitions)) {
     spend(component.length);
     if (!goals.every((goal) => component.some(goal))) continue;
     const due = strong.filter(({ enabled }) => component.some(({ letter }) => letter[enabled]));
@@ -139,4 +139,28 @@ export function* findLasso(
     prefix: prefix.map((node) => nodes[node]!.state),
     cycle: cycle.map(({ from }) => nodes[from]!.state),
   };
+}
+
+function grouped<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
+  const groups = new Map<number, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+/** The edges within each strongly connected component, in their given order. */
+function innerEdges<E extends Arc>(edges: readonly E[]): E[][] {
+  spend(edges.length);
+  const dense = new Map<number, number>();
+  const numberOf = (node: number): number => dense.get(node) ?? dense.set(node, dense.size).size - 1;
+  const arcs = edges.map(({ from, to }) => ({ from: numberOf(from), to: numberOf(to) }));
+  const roots = Int32Array.from(dense.values());
+  for (const members of components(dense.size, arcs))
+    for (const member of members) roots[member] = members[0]!;
+  const rootOf = (node: number): number => roots[dense.get(node)!]!;
+  const inner = edges.filter(({ from, to }) => rootOf(from) === rootOf(to));
+  return [...grouped(inner, ({ from }) => rootOf(from)).values()];
 }

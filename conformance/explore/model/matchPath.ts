@@ -1,5 +1,6 @@
 // Finds the steps of the spec that fit a list of partly known steps.
 
+import { matchTrace, runSync } from '../../validate/matchTrace.ts';
 import type { PartialState, State } from './compiled.ts';
 import type { GivenStep } from './givenPath.ts';
 import { outcomeOf } from './limits.ts';
@@ -89,39 +90,28 @@ export function foreignStep(
   };
 }
 
-interface Prefix {
-  readonly length: number;
-  readonly last?: { readonly step: MatchedStep; readonly before: Prefix };
-}
-
-/** Depth-first, since a choice of hidden values may turn out to be wrong many steps later. */
-function longestMatch(
-  model: Model,
-  from: State | undefined,
-  patterns: readonly Pattern[],
-): Matches {
-  let longest: Prefix = { length: 0 };
+/** The steps for the longest prefix that fits. Among several, the spec's first choice is preferred. */
+function longestMatch(model: Model, from: State | undefined, patterns: readonly Pattern[]): Matches {
   let doubt: string | undefined;
-  const open = [longest];
-  const visited = new Set<string>();
-  for (let prefix = open.pop(); prefix !== undefined; prefix = open.pop()) {
-    const { length, last } = prefix;
-    if (length > longest.length) longest = prefix;
-    if (length === patterns.length) break;
-    const place = `${length} ${last ? resultHash(last.step) : ''}`;
-    if (visited.has(place)) continue;
-    if (visited.add(place).size > longest.length + deadEndsMax) {
-      doubt = tooMany;
-      break;
-    }
-    const matches = matchingSteps(model, last?.step.state ?? from, patterns[length]!);
+  const tried = new Map(patterns.map((pattern) => [pattern, [] as [State, MatchedStep[]][]]));
+  const successors = (state: State | undefined, pattern?: Pattern): State[] => {
+    const matches = matchingSteps(model, state, pattern!);
     doubt ??= matches.doubt;
-    for (const step of matches.steps.reverse())
-      open.push({ length: length + 1, last: { step, before: prefix } });
-  }
-  const steps: MatchedStep[] = [];
-  for (let { last } = longest; last !== undefined; { last } = last.before) steps.push(last.step);
-  return { steps: steps.reverse(), doubt };
+    tried.get(pattern!)!.push([state ?? [], matches.steps]);
+    // The search tries the last successor first.
+    return matches.steps.map((step) => step.state).reverse();
+  };
+  const [first, ...rest] = patterns;
+  const events = rest.map((call) => ({ steps: [{ call }], changes: [] }));
+  const options = { starts: successors(from, first), stepsMax: rest.length + deadEndsMax, keepsPath: true };
+  const result = runSync(matchTrace({ variables: model.data.variables, successors }, events, options));
+  const states = [...result.pathBack()].reverse().map(({ state }) => state);
+  const steps = states.map((state, i) => {
+    const [, all] = tried.get(patterns[i]!)!.find(([before]) => hasValues(before, states[i - 1] ?? []))!;
+    // Nothing depends on the choices in the last step.
+    return i === states.length - 1 ? all[0]! : all.find((step) => hasValues(step.state, state))!;
+  });
+  return { steps, doubt: result.verdict === 'unknown' ? tooMany : doubt };
 }
 
 function rejectedStep(

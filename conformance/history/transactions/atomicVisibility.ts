@@ -4,13 +4,14 @@
  * does not depend on the commit order, so each read forces edges, and the level holds if they form
  * no cycle. Only reads of null on deleted keys need a search, because their source is ambiguous.
  */
+import { adjacency } from '../../value/components.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
 import type { Search } from './foundOrder.ts';
 import { sessionsOf } from './realTime.ts';
-import { adjacency, pathBetween, shortestCycle } from './transactionCycles.ts';
+import { pathBetween, shortestCycle } from './transactionCycles.ts';
 import type { Edge } from './transactionEdges.ts';
 import type { FoundAnomaly } from './transactions.ts';
 import { causallyVisible, directlyVisible } from './visibleWrites.ts';

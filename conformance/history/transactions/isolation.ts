@@ -12,7 +12,7 @@
 import type { IsolationLevel } from '../consistency.ts';
 import { isAtomicVisibility } from './atomicVisibility.ts';
 import { cycleWithOne, shortestCycle } from './transactionCycles.ts';
-import type { Arc } from './transactionCycles.ts';
+import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
 /** An edge between begins (2n) and commits (2n + 1), and the dependency it stands for. */

@@ -13,7 +13,7 @@
  */
 import { NullReads } from './nullReads.ts';
 import { OpenItems } from './openItems.ts';
-import type { Arc } from './transactionCycles.ts';
+import type { Arc } from '../../value/components.ts';
 import type { VersionTable } from './versionTable.ts';
 
 export interface Placing {

@@ -7,10 +7,9 @@
  * No cycle is the proof of an ok. A cluster that has no order on its own has none in the whole
  * either, as a whole order restricted to it would be one.
  */
+import { components, type Arc } from '../../value/components.ts';
 import { momentsOf } from './isolation.ts';
 import { orderOf } from './serialOrder.ts';
-import { components } from './transactionCycles.ts';
-import type { Arc } from './transactionCycles.ts';
 import type { KeyWriters } from './keyWriters.ts';
 import type { Edge } from './transactionEdges.ts';
 import { settle } from './versionOrder.ts';

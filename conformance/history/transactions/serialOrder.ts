@@ -4,7 +4,7 @@
  */
 import type { Operation } from '../operation.ts';
 import { momentsOf } from './isolation.ts';
-import type { Arc } from './transactionCycles.ts';
+import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
 /** An order that respects the edges, else by time; shorter than all where they are cyclic. */

@@ -5,9 +5,9 @@
  * way only, it narrows the moments of both, and so on until nothing changes. This holds for orders
  * in which transactions take effect one at a time.
  */
+import type { Arc } from '../../value/components.ts';
 import type { Operation } from '../operation.ts';
 import { orderOf } from './serialOrder.ts';
-import type { Arc } from './transactionCycles.ts';
 import type { KeyWriters } from './keyWriters.ts';
 
 /** Rounds of narrowing; most histories need a handful. */

@@ -1,65 +1,10 @@
-/**
- * Cycles in a graph of transactions, operations or versions: strongly connected components first (Tarjan, without recursion),
- * then in each the shortest cycle, by breadth-first search.
- */
+// Shortest cycles in a graph of transactions, operations or versions, by a breadth-first search in each
+// strongly connected component.
 
-/** What a graph needs of its edges; whoever asks gets its own kind of edges back. */
-export interface Arc {
-  readonly from: number;
-  readonly to: number;
-}
+import { adjacency, components, type Arc } from '../../value/components.ts';
 
 /** Searches start from at most so many members of a component. */
 const startsMax = 100;
-
-/** Edges by source. */
-export function adjacency<E extends Arc>(size: number, edges: readonly E[]): E[][] {
-  const out: E[][] = Array.from({ length: size }, () => []);
-  for (const edge of edges) (out[edge.from] as E[]).push(edge);
-  return out;
-}
-
-/** Components of two members or more. */
-export function components(size: number, edges: readonly Arc[]): number[][] {
-  const out = adjacency(size, edges);
-  const index = new Int32Array(size).fill(-1);
-  const low = new Int32Array(size);
-  const onStack = new Uint8Array(size);
-  const at = new Int32Array(size);
-  const stack: number[] = [];
-  const found: number[][] = [];
-  let count = 0;
-  for (let root = 0; root < size; root += 1) {
-    if (index[root] !== -1) continue;
-    const path = [root];
-    while (path.length > 0) {
-      const node = path.at(-1) as number;
-      if (index[node] === -1) {
-        index[node] = low[node] = count;
-        count += 1;
-        stack.push(node);
-        onStack[node] = 1;
-      }
-      const edge = (out[node] as Arc[])[at[node] as number];
-      if (edge !== undefined) {
-        at[node] = (at[node] as number) + 1;
-        if (index[edge.to] === -1) path.push(edge.to);
-        else if (onStack[edge.to] === 1)
-          low[node] = Math.min(low[node] as number, index[edge.to] as number);
-        continue;
-      }
-      path.pop();
-      const parent = path.at(-1);
-      if (parent !== undefined) low[parent] = Math.min(low[parent] as number, low[node] as number);
-      if (low[node] === index[node]) {
-        const members = stack.splice(stack.lastIndexOf(node));
-        for (const member of members) onStack[member] = 0;
-        if (members.length > 1) found.push(members);
-      }
-    }
-  }
-  return found;
-}
 
 /** The shortest cycle of a graph, as its edges in order; undefined where there is none. */
 export function shortestCycle<E extends Arc>(size: number, edges: readonly E[]): E[] | undefined {

@@ -1,6 +1,6 @@
 /** Determines which writes a transaction must see under read atomic and causal consistency. */
+import { adjacency } from '../../value/components.ts';
 import { pushTo } from './keyWriters.ts';
-import { adjacency } from './transactionCycles.ts';
 import type { Edge } from './transactionEdges.ts';
 
 /** A read of another transaction's write. Keys and transactions are indexes. */

@@ -3,7 +3,7 @@
  * depth-first search for an order of the writes. Reads need no branching: a read only ever holds
  * back later operations, so the earliest version that can serve it is always the best choice.
  */
-import type { Arc } from '../transactions/transactionCycles.ts';
+import type { Arc } from '../../value/components.ts';
 import { canServe, endOf } from './versions.ts';
 import type { Makers, Versions } from './versions.ts';
 

@@ -6,8 +6,8 @@
  */
 import type { SessionGuarantee } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
-import { adjacency, components, pathBetween } from '../transactions/transactionCycles.ts';
-import type { Arc } from '../transactions/transactionCycles.ts';
+import { pathBetween } from '../transactions/transactionCycles.ts';
+import { adjacency, components, type Arc } from '../../value/components.ts';
 
 export type Because = SessionGuarantee | 'position' | 'real time' | 'initial';
 

@@ -1,6 +1,7 @@
 /** What of a spec is reached: the arithmetic on a small graph, and the verb's refusals. */
 import { describe, expect, it } from 'vitest';
-import { GraphFinder } from '../../../conformance/coverage/onGraph.ts';
+import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
+import { GraphMatch, runOf, seenSteps } from '../../../conformance/validate/graphTrace.ts';
 import { reachedOf } from '../../../conformance/coverage/reached.ts';
 import { runCoverage } from '../../../conformance/commands/runCoverage.ts';
 import type { CoverageFlags } from '../../../conformance/commands/coverage.ts';
@@ -38,15 +39,22 @@ describe('what was reached', () => {
 
   it('is found by the states of a trace, with or without labels, up to where it strays', () => {
     const trace = traceOf(graph, tour!);
-    const finder = new GraphFinder(graph);
-    expect(finder.follow(trace)).toEqual({ edges: [...tour!.edges] });
+    const system = new GraphSystem(graph, parameterNames);
+    const rules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
+    const follow = (given: typeof trace, first = 0) => {
+      const match = new GraphMatch(system, runOf(seenSteps(given, parameterNames).slice(first)), rules);
+      return { edges: match.edges().flat(), matched: match.result.matched };
+    };
+    expect(follow(trace)).toEqual({ edges: [...tour!.edges], matched: tour!.edges.length });
     const bare = { ...trace, labels: trace.labels.map(() => undefined) };
-    expect(finder.follow(bare).edges).toEqual(expect.arrayContaining([...tour!.edges]));
+    expect(follow(bare).edges).toEqual(expect.arrayContaining([...tour!.edges]));
     const states = trace.states.slice();
     states.set(states.subarray(0, graph.variables.length), graph.variables.length * 3);
-    const strays = finder.follow({ ...trace, states });
-    expect(strays.strayAt).toBe(3);
+    const strays = follow({ ...trace, states });
+    expect(strays.matched).toBe(2);
     expect(strays.edges).toEqual([...tour!.edges.subarray(0, 2)]);
+    // As in `validate`, a trace must begin in an initial state.
+    expect(follow(bare, 1)).toEqual({ edges: [], matched: -1 });
   });
 });
 

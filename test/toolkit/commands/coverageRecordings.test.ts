@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { stateOf } from '../../../conformance/graph/graph.ts';
 import { edgeTours, type Path } from '../../../conformance/graph/tour.ts';
-import { RecordingFollower } from '../../../conformance/coverage/recordingOnGraph.ts';
-import type { RecordingRules } from '../../../conformance/coverage/recordingOnGraph.ts';
-import type { MergedTrace } from '../../../conformance/recording/mergeRecordings.ts';
+import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
+import { GraphMatch } from '../../../conformance/validate/graphTrace.ts';
+import type { TraceRules } from '../../../conformance/validate/tracePlan.ts';
 import type { RecordedChange, RecordedEvent } from '../../../conformance/recording/recording.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { parameterNames, votingGraph } from '../replay/voting.ts';
@@ -15,9 +15,7 @@ const [tour] = [...edgeTours(graph, { maxLength: 12 })].sort(
 ) as [Path];
 const tourEdges = [...tour.edges];
 const names: Readonly<Record<string, readonly string[]>> = parameterNames;
-const plain: RecordingRules = {
-  ...{ parameterNames, hidden: [], silent: [], silentMax: 2, composed: {} },
-};
+const plain: TraceRules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
 
 /** An event as the recorder writes it: the action, its arguments, the variables that changed. */
 function eventOf(edge: number, before: number, line: number): RecordedEvent {
@@ -39,11 +37,11 @@ function eventOf(edge: number, before: number, line: number): RecordedEvent {
 const events = tourEdges.map((edge, i) =>
   eventOf(edge, i === 0 ? tour.start : graph.edgeTarget[tourEdges[i - 1]!]!, i + 1),
 );
-const traceOf = (all: readonly RecordedEvent[]): MergedTrace => ({
-  ...{ name: 't', constants: new Map(), starts: [], events: all, notes: [] },
-});
-const followed = (all: readonly RecordedEvent[], rules: Partial<RecordingRules> = {}) =>
-  new RecordingFollower(graph, { ...plain, ...rules }).follow(traceOf(all), all.length);
+function followed(all: readonly RecordedEvent[], rules: Partial<TraceRules> = {}) {
+  const system = new GraphSystem(graph, parameterNames);
+  const match = new GraphMatch(system, { starts: [], events: all }, { ...plain, ...rules });
+  return { edges: match.edges().flatMap((each) => each.slice(0, 1)), followed: match.result.matched };
+}
 const end = { edges: tourEdges, followed: events.length };
 
 describe('a recording on the state graph', () => {
@@ -59,7 +57,15 @@ describe('a recording on the state graph', () => {
     const wrong = { kind: 'is', value: 'nothing of the kind' } as const;
     const strayed = events.with(3, { ...events[3]!, changed: new Map([['msgs', wrong]]) });
     expect(followed(strayed)).toEqual({ edges: tourEdges.slice(0, 3), followed: 3 });
-    expect(new RecordingFollower(graph, plain).follow(traceOf(events), 2).followed).toBe(2);
+  });
+
+  it('matches partly observed values, as validate does', () => {
+    const sized = (size: number): RecordedEvent => ({
+      ...events[0]!,
+      changed: new Map([['msgs', { kind: 'is', value: { '#size': size } }]]),
+    });
+    expect(followed([sized(1)])).toEqual({ edges: tourEdges.slice(0, 1), followed: 1 });
+    expect(followed([sized(2)]).followed).toBe(0);
   });
 
   it('takes silent steps between events, and several for a composed one', () => {

@@ -35,6 +35,7 @@ describe.skipIf(!hasJava)('what a mutant breaks', () => {
       effect(7),
     ],
     ['what is to stay unchanged', 'forbidden', free, { holder: '"b"', turn: '"b"' }, effect(8)],
+    ['an effect of the wrong type', 'forbidden', free, { holder: '"b"', turn: '1' }, effect(8)],
     ['no guard, where it lacks a step', 'missing', free, {}, refusal],
     ['no guard, where it throws for a step', 'threw', free, {}, refusal],
     ['the guard behind which it throws', 'threw', held, {}, guard],

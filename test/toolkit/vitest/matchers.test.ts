@@ -116,6 +116,22 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     expect(message).toMatch(/the model allows there: .*Obey\("rm3"\)/);
   });
 
+  it('names the false guard, as validate does', async () => {
+    const message = await messageOf(expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model }));
+    expect(message).toMatch(/the guard that is false there: votes = RMs \(TwoPhase\.tla, line \d+\)/);
+  });
+
+  it('names the arguments for which a refused action is enabled', async () => {
+    const twice = [steps[0]!, steps[0]!];
+    const message = await messageOf(expect(twice).toBeBehaviorOf(bound, { model }));
+    expect(message).toContain('here, only for rm in {"rm1", "rm3"}');
+  });
+
+  it('accepts a stuttering step, as validate does', async () => {
+    const state = { rmState: { rm1: 'working', rm2: 'working', rm3: 'working' }, decision: 'none' };
+    await expect([{ state }, { state }, ...steps]).toBeBehaviorOf(bound, { model });
+  });
+
   it('refuses a step that is not enabled, an unknown action and an unknown variable', async () => {
     expect(
       await messageOf(expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model })),

@@ -1,0 +1,163 @@
+// Matches traces on a stored state graph, which needs no Java, by the same rules as on the engine.
+
+import { isSame } from '../engine/filters.ts';
+import { textOf } from '../engine/tlaValues.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import type { NamedTrace } from '../graph/traces/traceFile.ts';
+import { patternOf } from '../recording/pattern.ts';
+import type { RecordedEvent, RecordedStart } from '../recording/recording.ts';
+import type { ParameterNames } from '../spec/parameterNames.ts';
+import type { GraphSystem } from '../system/graphSystem.ts';
+import type { Call, State } from '../system/transitionSystem.ts';
+import type { TlaValue } from '../value/value.ts';
+import { comparisonOf, filterOf } from './matching.ts';
+import { matchTrace, runSync, Stepper, type EventStep, type MatchResult, type TraceEvent } from './matchTrace.ts';
+import { recordedStarts } from './runModel.ts';
+import { namedSteps, type TraceRules } from './tracePlan.ts';
+
+/** One step, as far as it was observed. */
+export interface SeenStep {
+  readonly action?: string;
+  readonly args?: Readonly<Record<string, TlaValue>>;
+  /** Variables after the step: all of them, or those that were seen. */
+  readonly state?: Readonly<Record<string, TlaValue>>;
+}
+
+export interface Run {
+  readonly starts: readonly RecordedStart[];
+  readonly events: readonly RecordedEvent[];
+}
+
+export function seenSteps(trace: Trace | NamedTrace, parameterNames: ParameterNames): SeenStep[] {
+  const { variables, values, states, labels, length } = trace;
+  return Array.from({ length }, (_, at): SeenStep => {
+    const state = Object.fromEntries(
+      variables.map((name, i) => [name, values.value(states[at * variables.length + i]!)]),
+    );
+    const named = 'named' in trace ? trace.named[at - 1] : undefined;
+    if (named !== undefined)
+      return { action: named.action, args: Object.fromEntries(named.args), state };
+    const label = labels[at - 1];
+    if (label === undefined) return { state };
+    const names = parameterNames[label.action] ?? [];
+    const args = Object.fromEntries(label.args.map((value, i) => [names[i] ?? String(i), value]));
+    return { action: label.action, args, state };
+  });
+}
+
+/** A first step without an action is the initial state. The `line` of an event is its step's number. */
+export function runOf(steps: readonly SeenStep[]): Run {
+  const file = 'the trace';
+  const events = steps.map(({ action, args = {}, state = {} }, i): RecordedEvent => ({
+    file, line: i + 1, clock: i + 1, process: file, partial: true,
+    actions: action === undefined ? [] : [action],
+    args: [new Map(Object.entries(args))],
+    changed: new Map(Object.entries(state).map(([name, value]) => [name, { kind: 'is', value }])),
+  }));
+  if (steps[0]?.action !== undefined) return { starts: [], events };
+  const values = new Map(Object.entries(steps[0]?.state ?? {}));
+  return { starts: [{ file, line: 1, values }], events: events.slice(1) };
+}
+
+const allowedMax = 20;
+
+export class GraphMatch {
+  readonly result: MatchResult;
+  readonly #events: readonly TraceEvent[];
+  readonly #silent: readonly Call[];
+
+  constructor(
+    private readonly system: GraphSystem,
+    private readonly run: Run,
+    private readonly rules: TraceRules,
+  ) {
+    this.#events = run.events.map((event) => this.#eventOf(event));
+    const silent = (this.#silent = rules.silent.map((action) => ({ action, args: new Map() })));
+    const starts = recordedStarts(system, run.starts);
+    const options = { starts, silent, silentMax: rules.silentMax, keepsPath: true };
+    this.result = runSync(matchTrace(system, this.#events, options));
+  }
+
+  #eventOf(event: RecordedEvent): TraceEvent {
+    const { rules, system } = this;
+    const isAction = (name: string): boolean => Object.hasOwn(system.parameterNames, name);
+    const steps = namedSteps(event, rules, isAction).map(({ name, args }): EventStep => {
+      if (name === 'stutter' && !isAction(name)) return name;
+      const filters = [...args].map(([param, value]) => [param, filterOf(patternOf(value))] as const);
+      const call = { action: name, args: new Map(filters) };
+      return { call, isOptional: rules.optional.includes(name) };
+    });
+    const changes = system.variables.map((name) => {
+      const change = event.changed?.get(name);
+      const isFree = !event.changed || event.partial || rules.hidden.includes(name);
+      return change === undefined && isFree ? undefined : comparisonOf(change);
+    });
+    return { steps: steps.length === 0 ? ['any'] : steps, changes };
+  }
+
+  /** For each step of one path that fits the matched events, the edges that it can have been. */
+  edges(): number[][] {
+    const path = [...this.result.pathBack()].reverse();
+    return path.slice(1).map((to, i) => {
+      const from = path[i]!;
+      const step = this.#events[from.matched]!.steps[from.part]!;
+      const own = step === 'stutter' ? [] : [step === 'any' ? undefined : step.call];
+      return (to.silent > from.silent ? this.#silent : own)
+        .flatMap((call) => this.system.transitions(from.state, call))
+        .filter(({ state }) => state.every((value, column) => isSame(value, to.state[column]!)))
+        .map(({ edge }) => edge);
+    });
+  }
+
+  /** Why a run that `runOf` made is rejected: the step, what differs, and what the model allows. */
+  rejectionLines(): string[] {
+    const { matched } = this.result;
+    const [last, event] = [this.run.events[matched - 1], this.run.events[matched]];
+    const states = event === undefined ? this.system.initial() : this.result.states;
+    const transitions = states.flatMap((state) => this.system.transitions(state));
+    const allowed = new Set(transitions.map(({ action, args }) => callText(action, [...args.values()].map(textOf))));
+    const more = allowed.size > allowedMax ? ` and ${allowed.size - allowedMax} more` : '';
+    const problem = event === undefined ? 'it is not an initial state' : this.#problem(event, states);
+    return [
+      `step ${event?.line ?? 1} of the trace (${this.#text(event)}) is not a step of the model: ${problem}`,
+      `last step that the model allows: ${last ? `step ${last.line}, ${this.#text(last)}` : 'the initial state'}`,
+      ...(states.length === 1
+        ? this.system.variables.map((name, i) => `  ${name} = ${textOf(states[0]![i]!)}`)
+        : [`the model can be in ${states.length} states there`]),
+      `the model allows there: ${[...allowed].slice(0, allowedMax).join(', ') || 'nothing'}${more}`,
+    ];
+  }
+
+  #problem(recorded: RecordedEvent, states: readonly State[]): string {
+    const { system } = this;
+    const event = this.#events[this.result.matched]!;
+    const stepper = new Stepper(system, { silent: this.#silent, silentMax: this.rules.silentMax });
+    const positions = stepper.approach(event, states);
+    const step = event.steps[positions[0]!.part]!;
+    const results = positions.flatMap(({ state }) => stepper.results(step, state));
+    if (results.length === 0 && typeof step === 'object') {
+      const { param, domain } = system.explain(states, step.call)?.argument ?? {};
+      const others = domain === undefined ? '' : `, only for ${param} in ${textOf(domain)}`;
+      return `the model does not allow ${this.#text(recorded)} here${others}`;
+    }
+    const lines = [...recorded.changed!].flatMap(([name, change]) => {
+      const column = system.variables.indexOf(name);
+      const values = [...new Set(results.map((state) => state[column]!))];
+      if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value))) return [];
+      const seen = textOf(system.valueOf(change.value));
+      return `  ${name}: trace ${seen}, model ${[...new Set(values.map(textOf))].join(' or ')}`;
+    });
+    const differences = lines.join('\n') || '  no single step produces all of these values';
+    return `${this.#text(recorded)} reaches a different state in the model\n${differences}`;
+  }
+
+  #text(event: RecordedEvent | undefined): string {
+    const args = [...(event?.args[0] ?? [])].map(
+      ([name, value]) => `${name} = ${textOf(this.system.valueOf(value))}`,
+    );
+    return event?.actions[0] === undefined ? 'a step' : callText(event.actions[0], args);
+  }
+}
+
+const callText = (action: string, args: readonly string[]): string =>
+  args.length === 0 ? action : `${action}(${args.join(', ')})`;
