@@ -78,7 +78,7 @@ const mocking = [
   'test/services/local/freePorts.test.ts',
   'test/simulation/transactionStep/holdTransactions.test.ts',
   'test/storage/log/plantedBugs.test.ts',
-  'test/toolkit/validate/judgedByTlc.test.ts',
+  'test/toolkit/validate/tlcValidator.test.ts',
 ];
 
 const inToolkit = (path: string): boolean => /^test\/(toolkit|case-studies)\//.test(path);

@@ -1,7 +1,7 @@
 // The expression on which the engine and TLC part, for the error that tells of a difference. What must hold: it changes
 // no verdict, and ends within its limits; where it finds no expression it says why.
 
-import { falseAssumption } from '../engine/assumed.ts';
+import { falseAssumption, type Program } from '../engine/program.ts';
 import type { Explored } from '../engine/explore.ts';
 import {
   partingAlong,
@@ -10,7 +10,6 @@ import {
   type Counterexample,
   type Parting,
 } from '../engine/parting.ts';
-import type { Program } from '../engine/program.ts';
 import { isForTlc } from '../engine/refused.ts';
 import { textOf } from '../engine/tlaValues.ts';
 import { inTurns, type Limits } from '../engine/turns.ts';

@@ -5,7 +5,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { checkModel } from '../check/checkModel.ts';
-import { falseAssumption } from '../engine/assumed.ts';
+import { falseAssumption } from '../engine/program.ts';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { readProgram } from '../engine/readProgram.ts';
 import { isEndless, LimitReached, NoValue, Refused } from '../engine/refused.ts';

@@ -12,13 +12,12 @@ import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import type { ReportPage, ShownBehaviour } from '../report/reportPage.ts';
 import type { ValidateReport } from '../report/schemas/validateReport.ts';
-import { followProgress } from '../validate/followProgress.ts';
-import { followTrace } from '../validate/followTrace.ts';
-import { rejectionLine, rejectionLines, traceLines } from '../validate/rejectionText.ts';
+import { followProgress, followTrace } from '../validate/followTrace.ts';
+import { rejectionLine, rejectionLines, traceLines } from '../validate/rejection.ts';
 import { coverageLines } from '../validate/traceCoverage.ts';
 import {
   validateTraces,
-  type HeldTo,
+  type ValidationTarget,
   type ValidatedTrace,
   type ValidateOptions,
   type ValidateOutcome,
@@ -73,7 +72,7 @@ export async function runValidate(
 
 /** Ctrl-C is the usual way to stop following, so it still produces a report. */
 async function follow(
-  bound: HeldTo,
+  bound: ValidationTarget,
   [log, ...others]: readonly string[],
   options: ValidateOptions,
   { signal, progress: sink, environment = {} }: Context,
@@ -92,7 +91,7 @@ async function follow(
   }
 }
 
-async function heldTo(path: string, flags: ValidateFlags, from: string): Promise<HeldTo> {
+async function heldTo(path: string, flags: ValidateFlags, from: string): Promise<ValidationTarget> {
   const { config, library, community, silent } = flags;
   const cfg = config === undefined ? {} : { cfg: config };
   if (path.endsWith('.tla')) {
@@ -117,7 +116,7 @@ async function heldTo(path: string, flags: ValidateFlags, from: string): Promise
 
 function verbOutcome(
   outcome: ValidateOutcome,
-  { binding, files }: HeldTo,
+  { binding, files }: ValidationTarget,
   exitCode = exits[outcome.verdict],
 ): Outcome {
   const report = reportOf(outcome, exitCode);

@@ -3,15 +3,18 @@
 
 import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Cache } from '../sources/cache.ts';
+import { modelGraph, type GraphSettings, type ModelGraph } from '../check/modelGraph.ts';
+import type { StateGraph } from '../graph/graph.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { requireFile } from '../model/specFiles.ts';
-import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
-import { replayBinding, type ReplayBindingOptions } from '../replay/replayBinding.ts';
+import { EdgeCoverage, labelText } from '../replay/coverage.ts';
 import { modelValuesIn } from '../replay/modelTraces.ts';
+import { replayBinding, type ReplayBindingOptions } from '../replay/replayBinding.ts';
 import { readTraceFiles } from '../replay/traceFiles.ts';
 import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
+import { defaultLimits } from '../runtime/limits.ts';
+import { Cache } from '../sources/cache.ts';
 import { GraphSystem } from '../system/graphSystem.ts';
 import { GraphMatch, runOf, seenSteps } from '../validate/graphTrace.ts';
 import { readTraces } from '../validate/readTraces.ts';
@@ -21,8 +24,6 @@ import {
   type MatchedStep,
   type ValidateOutcome,
 } from '../validate/validateTraces.ts';
-import { defaultLimits } from '../runtime/limits.ts';
-import { reachedOf } from './reached.ts';
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
@@ -131,7 +132,12 @@ function isRecording(path: string): boolean {
   return /^\s*\{\s*"(bisim|clock)"/.test(head.toString('utf8'));
 }
 
-function followStates({ binding }: BoundModel, files: readonly string[], from: string, gathered: Gathered): void {
+function followStates(
+  { binding }: BoundModel,
+  files: readonly string[],
+  from: string,
+  gathered: Gathered,
+): void {
   const { model, taken, recorded, problems } = gathered;
   const { graph, facts } = model;
   const system = new GraphSystem(graph, facts.parameterNames);
@@ -149,8 +155,12 @@ function followStates({ binding }: BoundModel, files: readonly string[], from: s
     }
     const { verdict, matched } = match.result;
     if (verdict === 'accepted') continue;
-    if (gathered.verdict !== 'violation') gathered.verdict = verdict === 'rejected' ? 'violation' : verdict;
-    const problem = verdict === 'rejected' ? 'is not allowed by the model at that point' : 'has too many paths to it';
+    if (gathered.verdict !== 'violation')
+      gathered.verdict = verdict === 'rejected' ? 'violation' : verdict;
+    const problem =
+      verdict === 'rejected'
+        ? 'is not allowed by the model at that point'
+        : 'has too many paths to it';
     problems.push(`${files[i]!}: state ${matched + 2} ${problem}`);
   }
 }
@@ -226,4 +236,92 @@ function inOrder(
 ): readonly RecordedEvent[] {
   const byPlace = new Map(events.map((event) => [`${event.file}:${event.line}`, event]));
   return steps.map(({ file, line }) => byPlace.get(`${file}:${line}`)!);
+}
+
+type Reached = Pick<
+  CoveredBinding,
+  'states' | 'statesReached' | 'edges' | 'reached' | 'actions' | 'guards' | 'never'
+>;
+
+/**
+ * What the taken edges reach, by action and by arguments. Each guard counts the reached states in which
+ * it is true and false: one that was never false has not been tested.
+ */
+export function reachedOf(
+  graph: StateGraph,
+  taken: Uint8Array,
+  o: {
+    readonly actions: readonly string[];
+    readonly ignored: readonly string[];
+    /** Steps of recorded traces, by action. */
+    readonly recorded: ReadonlyMap<string, number>;
+  },
+): Reached {
+  const coverage = new EdgeCoverage(graph, o.ignored);
+  coverage.merge(taken);
+  const states = statesOf(graph, taken);
+  const statesReached = states.reduce((sum, one) => sum + one, 0);
+  const allowed = allowedIn(graph, states);
+  const guards = coverage.labels().map(({ action, edges, replayed }, label) => ({
+    label: labelText(graph, label),
+    action,
+    edges,
+    reached: replayed,
+    allowedIn: allowed[label]!,
+    forbiddenIn: statesReached - allowed[label]!,
+  }));
+  const actions = coverage.actions(o.actions).map(({ action, edges, replayed, ignored }) => ({
+    action,
+    ignored: ignored === true,
+    edges,
+    reached: replayed,
+    recorded: o.recorded.get(action) ?? 0,
+  }));
+  const never = [
+    ...actions
+      .filter(({ reached, recorded }) => reached === 0 && recorded === 0)
+      .map(({ action, edges }) => (edges === 0 ? `${action}: never enabled in the model` : action)),
+    ...guards
+      .filter(({ reached, edges, action }) => {
+        const whole = actions.find((each) => each.action === action);
+        return reached === 0 && edges > 0 && (whole?.reached ?? 0) > 0;
+      })
+      .map(({ label }) => label),
+  ];
+  const { replayed } = coverage;
+  return {
+    states: graph.nodeCount,
+    statesReached,
+    edges: graph.edgeCount,
+    reached: replayed,
+    actions,
+    guards,
+    never,
+  };
+}
+
+/** By node: 1 where a taken edge begins or ends. */
+function statesOf(graph: StateGraph, taken: Uint8Array): Uint8Array {
+  const states = new Uint8Array(graph.nodeCount);
+  for (let node = 0; node < graph.nodeCount; node += 1) {
+    for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
+      if (taken[edge] !== 1) continue;
+      states[node] = 1;
+      states[graph.edgeTarget[edge]!] = 1;
+    }
+  }
+  return states;
+}
+
+/** By label: the reached states that have an edge of it. */
+function allowedIn(graph: StateGraph, states: Uint8Array): Int32Array {
+  const counts = new Int32Array(graph.labels.length);
+  for (let node = 0; node < graph.nodeCount; node += 1) {
+    if (states[node] !== 1) continue;
+    const labels = new Set<number>();
+    for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1)
+      labels.add(graph.edgeLabel[edge]!);
+    for (const label of labels) counts[label] = counts[label]! + 1;
+  }
+  return counts;
 }

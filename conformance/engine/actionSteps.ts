@@ -30,7 +30,7 @@ export interface ArgumentFilter {
   /** The elements of a quantifier's set that the argument may be. */
   narrow(set: Value): Value;
   /**
-   * Asked before the action, where an operand like `Head(queue)` may have no value because a guard
+   * BehaviourInfo before the action, where an operand like `Head(queue)` may have no value because a guard
    * is false. Computed operands are therefore checked again after it, with `isFinal`.
    */
   accepts(operand: () => Value, isFinal: boolean): boolean;

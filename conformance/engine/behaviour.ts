@@ -1,4 +1,4 @@
-// What a cfg asks for, as terms: how behaviours begin and go on, and what must hold of them. What must hold: each part
+// What a cfg asks for, as terms: how behaviours begin and go on, and what must hold of them. Invariants: each part
 // is one that safety decides, or stands among those that only TLC can judge.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
@@ -15,7 +15,7 @@ export interface Part {
   readonly instances: readonly Extract<Term, { kind: 'instance' }>[];
 }
 
-export interface Claim extends Part {
+export interface Property extends Part {
   /** Of the cfg. */
   readonly name: string;
 }
@@ -23,25 +23,25 @@ export interface Claim extends Part {
 export interface Behaviour {
   readonly initial: readonly Part[];
   readonly next: Part | undefined;
-  readonly invariants: readonly Claim[];
+  readonly invariants: readonly Property[];
   /** Of initial states alone. */
-  readonly beginnings: readonly Claim[];
+  readonly beginnings: readonly Property[];
   /** Of each step. */
-  readonly steps: readonly Claim[];
-  readonly constraints: readonly Claim[];
-  readonly stepConstraints: readonly Claim[];
+  readonly steps: readonly Property[];
+  readonly constraints: readonly Property[];
+  readonly stepConstraints: readonly Property[];
   /** With a host: evaluated after the search. */
-  readonly postconditions: readonly Claim[];
+  readonly postconditions: readonly Property[];
   /** The temporal conjuncts of the specification, other than [][Next]_v. */
   readonly fairness: readonly Part[];
   /** States of which these have the same value are one. */
-  readonly view: Claim | undefined;
+  readonly view: Property | undefined;
   /** Permutations of model values: what they turn into one another is one. */
-  readonly symmetry: Claim | undefined;
+  readonly symmetry: Property | undefined;
   /** What the cfg asks of a search that it does not do. */
   readonly beyond: readonly string[];
   /** Properties that speak of whole behaviours. */
-  readonly temporal: readonly Claim[];
+  readonly temporal: readonly Property[];
 }
 
 /** TLC knows them, and ends where it meets one. */
@@ -124,10 +124,10 @@ function nestedSafety(
 }
 
 class Reading {
-  readonly invariants: Claim[] = [];
-  readonly beginnings: Claim[] = [];
-  readonly steps: Claim[] = [];
-  readonly temporal: Claim[] = [];
+  readonly invariants: Property[] = [];
+  readonly beginnings: Property[] = [];
+  readonly steps: Property[] = [];
+  readonly temporal: Property[] = [];
 
   property(name: string, operator: Operator, bodyOf: BodyOf): void {
     const term = bodyOf(operator);
@@ -158,7 +158,7 @@ export function typedModelValue({ constants }: Cfg): string | undefined {
 }
 
 /** TLC takes none but an operator's value, and that only as a list of its elements. */
-function oddSymmetry(symmetry: Claim | undefined, declared: Declared): string | undefined {
+function oddSymmetry(symmetry: Property | undefined, declared: Declared): string | undefined {
   if (symmetry === undefined) return undefined;
   const { term, name } = symmetry;
   return 'args' in term && formOf(term, declared) === 'listed'
@@ -182,7 +182,7 @@ export function readBehaviour(
     if (operator === undefined) throw new Refused(`${name}, which the cfg names`);
     return operator;
   };
-  const claims = (names: readonly string[]): readonly Claim[] =>
+  const claims = (names: readonly string[]): readonly Property[] =>
     names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
   const reading = new Reading();
   for (const name of cfg.properties) reading.property(name, named(name), bodyOf);

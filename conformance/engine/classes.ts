@@ -1,5 +1,5 @@
 // Which states TLC counts as one: those with the same VIEW, and those that a permutation of model values turns into one
-// another. What must hold: a state is new if and only if it is the first of its class.
+// another. Invariants: a state is new if and only if it is the first of its class.
 
 import type { Program } from './program.ts';
 import { NoValue, Refused } from './refused.ts';

@@ -1,4 +1,4 @@
-// What constants are under a cfg, as text: without a start of Java once the spec was read. What must hold: it answers as
+// What constants are under a cfg, as text: without a start of Java once the spec was read. Invariants: it answers as
 // TLC would, or not at all.
 
 import { contentKey } from '../spec/contentKey.ts';

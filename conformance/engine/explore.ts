@@ -1,16 +1,56 @@
-// All states of a model, nearest first, as TLC goes through them. What must hold: where nothing is wrong, as many
-// states and levels as TLC counts; where something is, TLC finds it too.
+// Breadth-first search of a model. Without a violation it counts as many states and levels as TLC, and
+// TLC finds every violation that it finds.
 
-import { AskedBefore } from './askedBefore.ts';
-import { classesOf } from './classes.ts';
-import type { Program } from './program.ts';
 import { Int32List } from '../value/int32List.ts';
+import { classesOf } from './classes.ts';
+import { withPlace, type Program } from './program.ts';
 import { Refused } from './refused.ts';
-import { StateTable } from './stateTable.ts';
+import { StateTable, type Numbered } from './stateTable.ts';
 import { inTurns, type Limits } from './turns.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
-import { withPlace } from './whereFailed.ts';
+
+/** Beyond this many entries, the cache must save one evaluation for each further one. */
+const trialMax = 2_000;
+const keptMax = 200_000;
+
+/**
+ * The values on which a property has held. Most properties read few variables, which have few
+ * combinations, so a refinement would otherwise be evaluated alike for thousands of steps.
+ */
+class PropertyCache {
+  readonly #variables: readonly number[];
+  readonly #isOfSteps: boolean;
+  readonly #row: Value[] = [];
+  /** Undefined if caching does not pay. */
+  #table: StateTable | undefined;
+  #spared = 0;
+
+  constructor(reads: number, o: { width: number; isOfSteps: boolean; numbered: Numbered }) {
+    const all = Array.from({ length: o.width }, (_, i) => i);
+    this.#variables = all.filter((i) => (reads & variableBit(i)) !== 0);
+    this.#isOfSteps = o.isOfSteps;
+    const width = this.#variables.length * (o.isOfSteps ? 2 : 1);
+    if (this.#variables.length < o.width) this.#table = new StateTable(width, o.numbered);
+  }
+
+  /** Whether the values were seen before. They are recorded if not. */
+  was(now: readonly Value[], next: readonly Value[]): boolean {
+    const table = this.#table;
+    if (table === undefined) return false;
+    const variables = this.#variables;
+    const row = this.#row;
+    for (let i = 0; i < variables.length; i++) row[i] = next[variables[i]!]!;
+    if (this.#isOfSteps)
+      for (let i = 0; i < variables.length; i++) row[variables.length + i] = now[variables[i]!]!;
+    if (table.add(row) < 0) {
+      this.#spared++;
+      return true;
+    }
+    if (table.size > Math.min(keptMax, trialMax + this.#spared)) this.#table = undefined;
+    return false;
+  }
+}
 
 export interface Explored {
   readonly verdict: 'ok' | 'deadlock' | 'violated';
@@ -69,8 +109,8 @@ class Search {
   readonly #now: Value[] = [];
   /** Claims on steps that were asked of one from this state which leaves their variables alone. */
   #asked = 0;
-  readonly #invariantsAsked: readonly AskedBefore[];
-  readonly #stepsAsked: readonly AskedBefore[];
+  readonly #invariantsAsked: readonly PropertyCache[];
+  readonly #stepsAsked: readonly PropertyCache[];
   /** The state just found stands in the table: its values have their numbers. */
   #isNumbered = false;
   readonly #isWholeLevel: boolean;
@@ -82,8 +122,8 @@ class Search {
     const width = program.variables.length;
     this.#states = new StateTable(width);
     const { numbered } = this.#states;
-    const asked = (claims: Program['steps'], isOfSteps: boolean): AskedBefore[] =>
-      claims.map(({ reads }) => new AskedBefore(reads, { width, isOfSteps, numbered }));
+    const asked = (claims: Program['steps'], isOfSteps: boolean): PropertyCache[] =>
+      claims.map(({ reads }) => new PropertyCache(reads, { width, isOfSteps, numbered }));
     this.#invariantsAsked = asked(program.invariants, false);
     this.#stepsAsked = asked(program.steps, true);
   }
@@ -211,7 +251,7 @@ class Search {
   }
 
   /** As long as nothing is wrong, all that was asked has held. */
-  #hasHeld(all: readonly AskedBefore[], claim: number): boolean {
+  #hasHeld(all: readonly PropertyCache[], claim: number): boolean {
     if (!this.#isNumbered || this.#wrong !== undefined) return false;
     return all[claim]!.was(this.#now, this.#program.next);
   }

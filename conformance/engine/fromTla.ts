@@ -1,25 +1,72 @@
-// The engine's values from those that the toolkit takes. What must hold: what equals the value that stood there before is
-// that value itself, since what is the same object costs whoever reads it next to nothing.
+// Converts the toolkit's values to the engine's. A part that equals its previous value keeps its
+// identity, which makes later comparisons cheap. Records with the same fields share one domain.
 
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import { depthMax } from '../value/valueStore.ts';
-import { shapeOf } from './shapes.ts';
 import { fromPairs } from './value/functions.ts';
+import type { Shape as Places } from './value/shape.ts';
 import {
+  setOf,
+  string,
   emptySet,
   emptyTuple,
   Fcn,
   hashOf,
   isIdentical,
   model,
-  setOf,
   SetValue,
-  string,
   tuple,
+  type Domain,
   type Atom,
   type Value,
 } from './value/value.ts';
+
+interface Shape extends Places {
+  readonly domain: Domain;
+}
+
+/** Shapes by their names, one after the other. */
+interface Branch {
+  shape: Shape | undefined;
+  readonly next: Map<string, Branch>;
+}
+
+/** Of branches, and of the names in shapes. One program has few; where names are data they start afresh. */
+const keptMax = 100_000;
+const root: Branch = { shape: undefined, next: new Map() };
+let kept = 0;
+
+function branchOf(names: readonly string[]): Branch {
+  if (kept > keptMax) {
+    root.next.clear();
+    kept = 0;
+  }
+  let branch = root;
+  for (const name of names) {
+    let next = branch.next.get(name);
+    if (next === undefined) {
+      branch.next.set(name, (next = { shape: undefined, next: new Map() }));
+      kept++;
+    }
+    branch = next;
+  }
+  return branch;
+}
+
+function newShape(names: readonly string[]): Shape {
+  kept += names.length;
+  const keys = names.map(string);
+  const { domain } = setOf([...keys]);
+  return { names, domain, places: keys.map((key) => domain.at(key)) };
+}
+
+/** It is the last one of its domain from here on. */
+function shapeOf(names: readonly string[]): Shape {
+  const shape = (branchOf(names).shape ??= newShape(names));
+  shape.domain.shape = shape;
+  return shape;
+}
 
 type Fields = Readonly<Record<string, TlaValue>>;
 
@@ -56,7 +103,7 @@ function simple(value: Exclude<TlaValue, object>, like: Value | undefined): Valu
 const usualDepthMax = 12;
 const holders: object[] = [];
 
-function isEndless(value: object, depth: number): boolean {
+function isCyclic(value: object, depth: number): boolean {
   holders.length = depth - usualDepthMax - 1;
   if (depth > depthMax + 1 || holders.includes(value)) return true;
   holders.push(value);
@@ -70,7 +117,7 @@ function composite(
   depth: number,
 ): Value {
   if (value === null) return noValue('null');
-  if (depth > usualDepthMax && isEndless(value, depth))
+  if (depth > usualDepthMax && isCyclic(value, depth))
     return noValue('a value that holds itself, or is nested too deep');
   if (Array.isArray(value)) return sequence(value as readonly TlaValue[], like, was, depth);
   // Far cheaper to ask than its prototype.

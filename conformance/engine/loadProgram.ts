@@ -1,5 +1,5 @@
-// A model's program, which is made once for each content of its spec and cfg. What must hold: the key covers all that it
-// is made of, this toolkit included; a kept program is the same as a new one.
+// Loads a model's program, which is compiled once for each content of its spec and cfg. The cache key
+// covers everything that the program depends on, including this toolkit.
 
 import { setImmediate } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
@@ -10,10 +10,9 @@ import { contentKey, hasContent } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import type { Action } from './actionSteps.ts';
-import { startProgram, type Program, type ProgramHost } from './program.ts';
+import { startProgram, fromBytes, toBytes, type Program, type ProgramHost } from './program.ts';
 import type { ReadProgram } from './readProgram.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
-import { fromBytes, toBytes } from './written.ts';
 
 export interface ModelSource extends SpecSource {
   /** The cfg's text. */
@@ -50,13 +49,13 @@ export async function loadProgram(o: ModelSource): Promise<Program> {
   const { loadSyntax } = await import('../spec/loadSpec.ts');
   const { readProgram } = await import('./readProgram.ts');
   const read = await readProgram(o, await loadSyntax(o, content));
-  // What cannot be kept is made again.
+  // If caching fails, the program is compiled again next time.
   if (o.actions === undefined && (await hasContent(o, content)))
     keep(cache, key, read).catch(() => undefined);
   return read.program;
 }
 
-/** Whoever waits for the program goes first; by then V8 has compiled what it ran. */
+/** Lets the caller run first, so that V8's code cache covers what it ran. */
 async function keep(
   cache: Cache,
   key: string,

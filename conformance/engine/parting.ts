@@ -1,18 +1,17 @@
 // Where the engine parts from TLC: TLC's counterexample or graph is gone through as the engine's own search would, up to
-// the first thing of which it says something else. What must hold: where the two agree nothing is found.
+// the first thing of which it says something else. Invariants: where the two agree nothing is found.
 
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
 import { fromTla } from './fromTla.ts';
 import { calledText, falseIn, isOf, nearestReason, type Called } from './oracle.ts';
-import type { Program } from './program.ts';
+import { withPlace, type Program } from './program.ts';
 import { StateTable } from './stateTable.ts';
 import { parseValue } from './tlaValues.ts';
 import type { Value } from './value/value.ts';
-import { withPlace } from './whereFailed.ts';
 
 type State = readonly Value[];
-type Claim = Program['invariants'][number];
+type Property = Program['invariants'][number];
 
 export interface Parting {
   /** Undefined: the initial predicate. */
@@ -33,11 +32,11 @@ export interface Counterexample {
 interface Found {
   readonly state: State;
   /** The first constraint that is false there, and the first property. */
-  readonly cut: Claim | undefined;
-  readonly broken: Claim | undefined;
+  readonly cut: Property | undefined;
+  readonly broken: Property | undefined;
 }
 
-const firstFalse = (...claims: readonly (readonly Claim[])[]): Claim | undefined =>
+const firstFalse = (...claims: readonly (readonly Property[])[]): Property | undefined =>
   claims.flat().find(({ holds }) => !holds());
 
 const between = (now: State | undefined, next: State): readonly State[] =>
@@ -106,7 +105,7 @@ class Comparison {
     return { at: reason?.span ?? behaviour.next, how, states };
   }
 
-  falseAlone({ name, span }: Claim, states: readonly State[]): Parting {
+  falseAlone({ name, span }: Property, states: readonly State[]): Parting {
     return { at: span, how: `the engine finds ${name} false, TLC does not`, states };
   }
 

@@ -1,27 +1,98 @@
-// A spec under a cfg as a program: states in, next states out, and whether what the cfg claims holds of them.
+// A spec under a cfg as a program: it finds initial states and successors, and evaluates properties.
 
+import { deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
 import type { ProbeListener } from './compile/probes.ts';
+import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
 import { isEndless, LimitReached, NoValue } from './refused.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
-import type { TlcOrder, Value } from './value/value.ts';
-import type { Asked, ClaimKind, Leaf, Written } from './written.ts';
+import { within } from './value/budget.ts';
+import type { Domain, Value, TlcOrder } from './value/value.ts';
+
+/** The kinds of properties, which also prefix the names of their compiled functions. */
+export type PropertyKind =
+  | 'invariants'
+  | 'beginnings'
+  | 'steps'
+  | 'constraints'
+  | 'stepConstraints'
+  | 'assumptions'
+  | 'postconditions';
+
+interface CompiledProperty {
+  /** As the cfg names it. */
+  readonly name: string;
+  /** A bit for each variable that it may read. If none of them changes, neither does its value. */
+  readonly reads: number;
+  readonly span: Span;
+}
+
+/** A disjunct of Next. */
+export interface Leaf {
+  readonly action: string;
+  readonly span: Span;
+  /** Its conjuncts, in the order of their evaluation. */
+  readonly conjuncts: readonly Span[];
+}
+
+/** What the cfg asks for beyond the compiled functions. */
+export interface BehaviourInfo {
+  /** Features that no search supports. */
+  readonly beyond: readonly string[];
+  /** The names of the temporal properties. */
+  readonly temporal: readonly string[];
+  /** A further conjunct of the specification that may forbid steps which Next allows. */
+  readonly restriction: Span | undefined;
+  /** The position of the next-state relation. */
+  readonly next: Span | undefined;
+  readonly hasView: boolean;
+  /** The number of operands of the SYMMETRY's outermost operator; undefined without one. */
+  readonly symmetryOperands: number | undefined;
+}
+
+export interface CompiledCode {
+  /** The body of a JavaScript function. */
+  readonly text: string;
+  /** What the text calls k0, k1 and so on, and d0, d1. */
+  readonly literals: readonly Value[];
+  readonly objects: readonly Domain[];
+}
+
+/** A program as plain data, which can be cached and started again without the spec or the compiler. */
+export interface CompiledSpec extends CompiledCode {
+  readonly variables: readonly string[];
+  readonly behaviour: BehaviourInfo;
+  readonly claims: Readonly<Record<PropertyKind, readonly CompiledProperty[]>>;
+  readonly allowing: readonly Leaf[];
+  readonly refusing: readonly Leaf[];
+  /** The positions that a tracking program reports, by number. */
+  readonly places: readonly Span[];
+  /** The guards that the program reports, by number. */
+  readonly guards: readonly Span[];
+  /** By action: whether it is known never to change the state. */
+  readonly readOnly: readonly boolean[];
+}
+
+export function toBytes(written: CompiledSpec): Buffer {
+  return serialize({ ...written, ...encodeLiterals(written) });
+}
+
+export function fromBytes(bytes: Uint8Array): CompiledSpec {
+  const form = deserialize(bytes) as Omit<CompiledSpec, keyof PlainLiterals> & PlainLiterals;
+  return { ...form, ...decodeLiterals(form) };
+}
 
 /** The values of a model's variables, in their order. */
 export type State = readonly Value[];
 /** Undefined for a variable whose value is not known. */
 export type PartialState = readonly (Value | undefined)[];
 
-interface Test {
-  readonly name: string;
-  /** Of the state in `next`, and for steps of the one in `now` too. */
+interface Test extends CompiledProperty {
+  /** Evaluated on the step that a search has just found, or that was given to `setStep`. */
   readonly holds: () => boolean;
-  /** A bit for each variable that it may speak of: where none of them changes, nothing changes for it. */
-  readonly reads: number;
-  readonly span: Span;
 }
 
 interface TemporalFormulas {
@@ -43,7 +114,7 @@ export interface Reason extends Allowed, Leaf {
 
 export interface Program {
   readonly variables: readonly string[];
-  readonly behaviour: Asked;
+  readonly behaviour: BehaviourInfo;
   /**
    * Calls `found` for each initial state, which is then stored in `next`. A program with actions
    * tests the `known` values instead of enumerating their variables.
@@ -62,18 +133,19 @@ export interface Program {
   ): void;
   /** The guards of those actions, by number; empty unless the program was loaded with `reportsGuards`. */
   readonly guards: readonly Span[];
+  readonly readOnly: CompiledSpec['readOnly'];
   /**
    * From now on, `act` calls `evaluated` with the outcome of each guard, and continues with the value
    * that it returns. `isBranch` marks the condition of an IF, a CASE or an implication.
    */
   watchGuards(evaluated: (guard: number, holds: boolean, isBranch: boolean) => boolean): void;
-  /** The action that leads from one state to the other, or undefined; `only` this one, if given. */
+  /** The action that leads from one state to the other, or undefined; with `only`, no other action counts. */
   judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
   /** Sets the two states on which claims are evaluated, outside a search. */
   setStep(now: readonly Value[], next: readonly Value[]): void;
   /** The actions that `judge` knows. */
   readonly judged: ReadonlySet<string>;
-  /** What speaks against each action. */
+  /** How far each action gets towards a given step. */
   reasons(now: readonly Value[], next: readonly Value[]): readonly Reason[];
   readonly next: Value[];
   readonly invariants: readonly Test[];
@@ -86,19 +158,16 @@ export interface Program {
   readonly postconditions: readonly Test[];
   /** Only with a host. The properties are those that `behaviour.temporal` names. */
   temporal(): TemporalFormulas;
-  /** Of the state in `next`, where the cfg names one. */
+  /** Evaluated in `next`, if the cfg has one. */
   readonly view: (() => Value) | undefined;
   readonly symmetry: (() => Value) | undefined;
-  /** The same program, slower, which knows where it failed. */
+  /** A slower variant of this program that tracks its position. */
   noting(): Program;
-  /** Of a program that notes it. */
+  /** Where a tracking program failed. */
   place(): Span | undefined;
-  /** What V8 has compiled of it by now. */
+  /** V8's code cache for the program so far. */
   compiled(): Buffer;
 }
-
-/** What the text of a program may call. */
-export const runtimeNames: readonly string[] = Object.keys(runtime);
 
 /** Evaluates the operators of host/operators.ts. */
 export interface ProgramHost {
@@ -110,14 +179,14 @@ export interface StartOptions {
   readonly host?: ProgramHost | undefined;
   readonly order: TlcOrder;
   readonly noting: () => Program;
-  /** Of the same text, by the same V8: another one takes no notice of it. */
+  /** A code cache for the same text. Another version of V8 ignores it. */
   readonly compiled?: Buffer | undefined;
 }
 
 type Made = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 type Make = (...given: readonly unknown[]) => Made;
 
-/** An expression without a value or without an end, with the action that has them. */
+/** Adds the action to an evaluation error or an exceeded limit. */
 function placed(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
   const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
@@ -130,7 +199,7 @@ function placed(error: unknown, leaf: Leaf | undefined): unknown {
 
 function judges(
   made: Made,
-  { allowing, refusing }: Written,
+  { allowing, refusing }: CompiledSpec,
 ): Pick<Program, 'judge' | 'judged' | 'reasons'> {
   const set = made['setStep']!;
   const tried = (): Leaf | undefined => allowing[made['lastTried']!() as number];
@@ -158,11 +227,9 @@ function judges(
   };
 }
 
-type Parts = Pick<Written, 'text' | 'literals' | 'objects'>;
-
 /** The functions of a text, by name; `next` is where they leave the states that they find. */
 export function started(
-  { text: body, literals, objects }: Parts,
+  { text: body, literals, objects }: CompiledCode,
   { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
 ): { readonly made: Made; readonly script: Script } {
   const script = new Script(factoryText(body), { ...(compiled && { cachedData: compiled }) });
@@ -170,12 +237,12 @@ export function started(
   return { made: make(runtime, literals, objects, next, order, host), script };
 }
 
-export function startProgram(written: Written, o: StartOptions): Program {
+export function startProgram(written: CompiledSpec, o: StartOptions): Program {
   const next: Value[] = [];
   const { made, script } = started(written, { ...o, next });
   const actions = Object.keys(made).flatMap((name) => (/^action\d/.test(name) ? made[name]! : []));
   let temporal: TemporalFormulas | undefined;
-  const tests = (kind: ClaimKind): readonly Test[] =>
+  const tests = (kind: PropertyKind): readonly Test[] =>
     written.claims[kind].map((claim, i) => ({
       ...claim,
       holds: made[`${kind}${i}`] as () => boolean,
@@ -208,6 +275,7 @@ export function startProgram(written: Written, o: StartOptions): Program {
       actions[action]!(...filters);
     },
     guards: written.guards,
+    readOnly: written.readOnly,
     watchGuards: (evaluated) => void made['watch']!(evaluated),
     setStep: (now, after) => void made['setStep']!(now, after),
     ...judges(made, written),
@@ -228,4 +296,60 @@ export function startProgram(written: Written, o: StartOptions): Program {
     place: () => written.places[made['place']!() as number],
     compiled: () => script.createCachedData(),
   };
+}
+
+/** The position of the first false ASSUME. Yields after each one. */
+export function* falseAssumption({ assumptions }: Program): Generator<void, Span | undefined> {
+  for (const { holds, span } of assumptions) {
+    if (!holds()) return span;
+    yield;
+  }
+  return undefined;
+}
+
+/** An evaluation that never ends is located where it is after this time. */
+const againMs = 300;
+
+/** Adds a position to an error that the spec caused while `now` was expanded. */
+export function withPlace(error: unknown, program: Program, now: readonly Value[]): unknown {
+  // More than an array or a map can hold.
+  if (error instanceof RangeError && !isEndless(error))
+    return new LimitReached(`the search has no more room: ${error.message}`, { cause: error });
+  const isOfSpec = error instanceof NoValue || error instanceof LimitReached;
+  if (!isOfSpec && !isEndless(error)) return error;
+  const span = locateError(program, (noting) => expandAgain(noting, now));
+  const what = isOfSpec ? error.message : 'an operator that calls itself without an end';
+  const place = span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
+  return error instanceof LimitReached
+    ? new LimitReached(`${what}${place}`, { cause: error })
+    : new NoValue(what, place, { cause: error });
+}
+
+/** Repeats a failed evaluation with the tracking program, so that a search pays nothing until it fails. */
+export function locateError(
+  program: Program,
+  evaluate: (noting: Program) => void,
+): Span | undefined {
+  const noting = program.noting();
+  try {
+    evaluate(noting);
+    return undefined;
+  } catch {
+    return noting.place();
+  }
+}
+
+function expandAgain(noting: Program, now: State): void {
+  const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = noting;
+  const isFirst = now.length === 0;
+  const claims = isFirst
+    ? [...constraints, ...invariants, ...beginnings]
+    : [...constraints, ...stepConstraints, ...invariants, ...steps];
+  const ask = (): void => claims.forEach(({ holds }) => holds());
+  const again = (): void => {
+    if (isFirst) assumptions.forEach(({ holds }) => holds());
+    if (isFirst) noting.init(ask);
+    else noting.step(now, ask);
+  };
+  within({ until: performance.now() + againMs, heapMax: Infinity }, again);
 }

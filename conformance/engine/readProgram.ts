@@ -1,5 +1,5 @@
-// A model's program from its spec: what SANY and TLC would read, in the order in which TLC would meet it. What must hold:
-// whatever needs SANY's tree or the compiler is loaded with this file, and a kept program needs neither.
+// Compiles a model's program from its spec, with strings in the order in which TLC would see them.
+// Whatever needs SANY's tree or the compiler is loaded with this file, since a cached program needs neither.
 
 import { parseCfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
@@ -7,28 +7,27 @@ import { getJar } from '../tlc/jar.ts';
 import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/specOrder.ts';
 import { Lasso } from './lasso.ts';
 import type { ModelSource } from './loadProgram.ts';
-import { runtimeNames, started, startProgram, type Program } from './program.ts';
+import { started, startProgram, type Program, type CompiledSpec } from './program.ts';
 import { Refused } from './refused.ts';
 import type { Instead } from './term.ts';
 import { parseValue } from './tlaValues.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { Value } from './value/value.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
-import type { Written } from './written.ts';
 
 export async function orderRules(o: ModelSource): Promise<OrderRules> {
   const jar = await getJar(o.jar);
   return { words: o.stringOrder ?? specOrder(o, o.cfgText, jar), isDomainFirst: jar.rolling };
 }
 
-/** Finds by name what constants are under the cfg. Throws `Refused` and `NoValue` where it cannot tell. */
+/** Evaluates constants under the cfg. Throws `Refused` or `NoValue` if it cannot. */
 export async function readConstants(
   o: ModelSource,
   syntax: SpecSyntax,
   constants: readonly string[],
 ): Promise<() => ReadonlyMap<string, Value>> {
   const order = new MetOrder(await orderRules(o));
-  const written = writeConstants(syntax, parseCfg(o.cfgText), { runtime: runtimeNames, constants });
+  const written = writeConstants(syntax, parseCfg(o.cfgText), constants);
   const { made } = started(written, { order });
   return () => new Map(constants.map((name, i) => [name, made[`constant${i}`]!() as Value]));
 }
@@ -38,7 +37,7 @@ export async function readProperties(
   o: ModelSource,
   syntax: SpecSyntax,
 ): Promise<(states: readonly Readonly<Record<string, string>>[], loopStart: number) => boolean> {
-  const written = writeProperties(syntax, parseCfg(o.cfgText), runtimeNames);
+  const written = writeProperties(syntax, parseCfg(o.cfgText));
   const { made } = started(written, { order: new MetOrder(await orderRules(o)) });
   return (states, loopStart) => {
     const rows = states.map((state) =>
@@ -63,12 +62,12 @@ export function assumedIn(
   });
 }
 
-/** A program with all that it was made of. */
+/** A program with the data that it was started from. */
 export interface ReadProgram {
   readonly program: Program;
-  readonly written: Written;
-  /** The one that knows where it failed. */
-  readonly noting: () => Written;
+  readonly written: CompiledSpec;
+  /** The variant that tracks its position. */
+  readonly noting: () => CompiledSpec;
   readonly rules: OrderRules;
   /** Compiles further actions of the same model, without its properties. */
   readonly withActions: (o: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
@@ -86,9 +85,8 @@ export async function readProgram(
   const cfg = parseCfg(o.cfgText);
   const { host } = o;
   const order = host?.order ?? new MetOrder(rules);
-  const write = (isNoting: boolean, changes: Partial<WriteOptions>): Written =>
+  const write = (isNoting: boolean, changes: Partial<WriteOptions>): CompiledSpec =>
     writeProgram(syntax, cfg, {
-      runtime: runtimeNames,
       isOracle: o.isOracle === true && !isNoting,
       hasHost: host !== undefined,
       instead,
@@ -99,7 +97,7 @@ export async function readProgram(
       assumed,
       ...changes,
     });
-  const start = (written: Written, changes: Partial<WriteOptions>): Program =>
+  const start = (written: CompiledSpec, changes: Partial<WriteOptions>): Program =>
     startProgram(written, { order, host, noting: () => start(write(true, changes), changes) });
   const written = write(false, {});
   return {

@@ -1,4 +1,4 @@
-// States, each once. What must hold: two are one if and only if all their values are equal: no fingerprint decides.
+// States, each once. Invariants: two are one if and only if all their values are equal: no fingerprint decides.
 
 import { mix } from './value/hash.ts';
 import { Composite, hashOf, type Value } from './value/value.ts';

@@ -1,5 +1,5 @@
 // A spec's expressions as the engine works on them: SANY's tree without its numbers, read operator by operator as they
-// are needed. What must hold: what is not known here is refused by name and place, never guessed.
+// are needed. Invariants: what is not known here is refused by name and place, never guessed.
 
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from '../spec/syntax.ts';

@@ -1,28 +1,30 @@
 // A spec under a cfg as the text of a JavaScript module.
 
 import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
-import { actionSteps, type Action, type ActionSteps } from './actionSteps.ts';
+import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
 import {
   readBehaviour,
   typedModelValue,
   type Behaviour,
-  type Claim,
+  type Property,
   type Part,
 } from './behaviour.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
-import { Judge } from './compile/judge.ts';
+import { UnchangedAnalysis } from './compile/unchanged.ts';
+import { StepCheckCompiler } from './compile/stepCheck.ts';
 import { Guards, type Instrumentation } from './compile/probes.ts';
 import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
 import { composed, enabled, Steps } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
 import { parseValue } from './tlaValues.ts';
+import { runtime } from './runtime.ts';
 import { Refused } from './refused.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { TermReader, type Instead, type Operator, type Term } from './term.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
-import type { ClaimKind, Leaf, Written } from './written.ts';
+import type { PropertyKind, CompiledCode, Leaf, CompiledSpec } from './program.ts';
 
 /** The definition that `Name <- [Module] Other` overrides, and its copies in instances. */
 function definedIn(reader: TermReader, module: string, name: string): readonly Definition[] {
@@ -81,21 +83,24 @@ export class Writer {
     return instances.reduce((inside, each) => this.c.given(each, inside), scope);
   }
 
-  test(name: string, part: Part, isNext: boolean): void {
-    const { c } = this;
-    c.code.functionNamed(name, [], () => {
-      const scope = this.#within(part, { ...outermost, isNext });
-      c.code.add(`return ${c.truth(part.term, scope)};`);
-    });
+  /** A function that returns an expression. */
+  returning(name: string, expression: () => string, params: readonly string[] = []): string {
+    const { code } = this.c;
+    code.functionNamed(name, params, () => code.add(`return ${expression()};`));
+    return name;
   }
 
-  /** What a cfg asks the value of in the next state, if it does. */
-  value(name: string, claim: Claim | undefined): void {
-    const { code } = this.c;
-    code.functionNamed(name, [], () => {
-      if (claim === undefined) return;
-      code.add(`return ${this.c.value(claim.term, { ...outermost, isNext: true })};`);
-    });
+  test(name: string, part: Part, isNext: boolean): void {
+    this.returning(name, () =>
+      this.c.truth(part.term, this.#within(part, { ...outermost, isNext })),
+    );
+  }
+
+  /** The value of a VIEW or a SYMMETRY in the next state, if the cfg has one. */
+  value(name: string, claim: Property | undefined): void {
+    this.returning(name, () =>
+      claim ? this.c.value(claim.term, { ...outermost, isNext: true }) : '',
+    );
   }
 
   search(
@@ -154,10 +159,10 @@ export class Writer {
     });
   }
 
-  /** Of the next-state relation: which action allows a step, or how far each comes. */
+  /** Finds the action of Next that allows a given step, or how far each action gets. */
   judge(name: string, next: Part | undefined, isReason: boolean): readonly Leaf[] {
     const { c } = this;
-    const judge = new Judge(c);
+    const judge = new StepCheckCompiler(c);
     c.code.functionNamed(name, [isReason ? 'short' : 'only'], () => {
       if (next === undefined) return;
       const scope = this.#within(next, outermost);
@@ -167,24 +172,24 @@ export class Writer {
     return judge.leaves;
   }
 
-  text(runtime: readonly string[], exported: readonly string[]): string {
+  finish(exported: readonly string[]): CompiledCode {
     const { c } = this;
     const places = Array.from({ length: this.#count }, (_, i) => i);
     const list = (letter: string): string =>
       places.map((i) => `${letter}${i}`).join(', ') || letter;
     const assign = (line: (i: number) => string): string => places.map(line).join(' ');
-    return [
+    const text = [
       '"use strict";',
-      `const { ${runtime.join(', ')} } = runtime;`,
+      `const { ${Object.keys(runtime).join(', ')} } = runtime;`,
       ...c.literals.map((_, i) => `const k${i} = literals[${i}];`),
       ...c.objects.map((_, i) => `const d${i} = objects[${i}];`),
-      // Of a `let` each use asks whether it has a value yet.
+      // `var`, because every use of a `let` would check that it is initialized.
       `var ${list('s')}, ${list('n')}, onFound;`,
       `function found() { ${assign((i) => `if (n${i} === undefined) lacks(${i}); next[${i}] = n${i};`)} onFound(); }`,
       `function set(now) { touched = -1; ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
       `function leave(isNext) { touched = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
       `function comeBack(all) { [${list('s')}, ${list('n')}] = all; }`,
-      // Of a step that is judged: the variables that may have changed, and those that have for certain.
+      // For a given step: the variables that may have changed, and those that have for certain.
       'var touched = -1, moved = 0; const places = new Moved();',
       `function touch(bit, old, value) { touched |= bit; if (differ(old, value)) { moved |= bit; places.add(bit, old, value); } }`,
       `function setStep(now, next) { tried = 0; touched = 0; moved = 0; places.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
@@ -199,39 +204,13 @@ export class Writer {
       c.code.text,
       `return { set, setStep, assign, listen, setListener, watch, place, lastTried, ${exported.join(', ')} };`,
     ].join('\n');
+    return { text, literals: c.literals, objects: c.objects };
   }
 }
 
 const nowhere = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
-/** Functions `constant0` and so on, of the values that constants and constant definitions have under the cfg. */
-export function writeConstants(
-  syntax: SpecSyntax,
-  cfg: Cfg,
-  {
-    runtime,
-    constants,
-  }: { readonly runtime: readonly string[]; readonly constants: readonly string[] },
-): Pick<Written, 'text' | 'literals' | 'objects'> {
-  const reader = new TermReader(syntax);
-  const { names, declared } = declaredIn(reader, syntax, cfg);
-  const c = new Compiler(declared);
-  const writer = new Writer(c, names.length);
-  const exported = constants.map((name, i) => {
-    const { id = '', kind } = syntax.named(name) ?? {};
-    const operator = kind === 'operator' ? reader.named(name) : undefined;
-    const term: Term = operator
-      ? { kind: 'call', operator, args: [], span: nowhere }
-      : { kind: 'constant', id, name, args: [], span: nowhere };
-    c.code.functionNamed(`constant${i}`, [], () =>
-      c.code.add(`return ${c.value(term, outermost)};`),
-    );
-    return `constant${i}`;
-  });
-  return { text: writer.text(runtime, exported), literals: c.literals, objects: c.objects };
-}
-
-export function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
+function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   const c = new Compiler(declared);
   c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
   c.composed = (actions, scope) => composed(c, actions, scope);
@@ -239,15 +218,35 @@ export function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   return c;
 }
 
-/** A function `holds` of a `Lasso`: the conjunction of the cfg's properties. */
-export function writeProperties(
+/** What it takes to compile any part of a spec under a cfg. */
+export function writerFor(syntax: SpecSyntax, cfg: Cfg, instead?: Instead) {
+  const reader = new TermReader(syntax, instead);
+  const { names: variables, declared } = declaredIn(reader, syntax, cfg);
+  const c = compilerFor(syntax, declared);
+  return { reader, variables, c, writer: new Writer(c, variables.length) };
+}
+
+/** Functions `constant0` and so on, for the values of constants and constant definitions. */
+export function writeConstants(
   syntax: SpecSyntax,
   cfg: Cfg,
-  runtime: readonly string[],
-): Pick<Written, 'text' | 'literals' | 'objects' | 'variables'> {
-  const reader = new TermReader(syntax);
-  const { names, declared } = declaredIn(reader, syntax, cfg);
-  const c = compilerFor(syntax, declared);
+  names: readonly string[],
+): CompiledCode {
+  const { reader, c, writer } = writerFor(syntax, cfg);
+  const exported = names.map((name, i) => {
+    const { id = '', kind } = syntax.named(name) ?? {};
+    const operator = kind === 'operator' ? reader.named(name) : undefined;
+    const term: Term = operator
+      ? { kind: 'call', operator, args: [], span: nowhere }
+      : { kind: 'constant', id, name, args: [], span: nowhere };
+    return writer.returning(`constant${i}`, () => c.value(term, outermost));
+  });
+  return writer.finish(exported);
+}
+
+/** A function `holds` of a `Lasso`: the conjunction of the cfg's properties. */
+export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
+  const { reader, variables, c, writer } = writerFor(syntax, cfg);
   c.hasLasso = true;
   const args = cfg.properties.map((name): Term => {
     const operator = reader.named(name);
@@ -257,31 +256,19 @@ export function writeProperties(
   c.code.outside('var lasso;');
   c.code.functionNamed('holds', ['behaviour'], () => {
     c.code.add('lasso = behaviour;');
-    c.code.add(
-      `return ${c.truth({ kind: 'builtin', name: '$ConjList', args, span: nowhere }, outermost)};`,
-    );
+    c.code.add(`return ${c.truth(builtin('$ConjList', args, nowhere), outermost)};`);
   });
-  const text = new Writer(c, names.length).text(runtime, ['holds']);
-  return { text, literals: c.literals, objects: c.objects, variables: names };
+  return { ...writer.finish(['holds']), variables };
 }
 
 /** A function `alias`: the value of the cfg's ALIAS in a step. It needs a host. */
-export function writeAlias(
-  syntax: SpecSyntax,
-  cfg: Cfg,
-  runtime: readonly string[],
-): Pick<Written, 'text' | 'literals' | 'objects' | 'variables'> {
-  const reader = new TermReader(syntax);
-  const { names, declared } = declaredIn(reader, syntax, cfg);
+export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
+  const { reader, variables, c, writer } = writerFor(syntax, cfg);
   const operator = reader.named(cfg.alias ?? '');
   if (operator?.params.length !== 0) throw new Refused(`${cfg.alias}, which the cfg names`);
-  const c = compilerFor(syntax, declared);
   c.hasHost = true;
-  c.code.functionNamed('alias', [], () =>
-    c.code.add(`return ${c.calls.call(operator, [], outermost)};`),
-  );
-  const text = new Writer(c, names.length).text(runtime, ['alias']);
-  return { text, literals: c.literals, objects: c.objects, variables: names };
+  writer.returning('alias', () => c.calls.call(operator, [], outermost));
+  return { ...writer.finish(['alias']), variables };
 }
 
 export interface TermOptions {
@@ -296,8 +283,8 @@ export function writeTerm(
   syntax: SpecSyntax,
   declared: Declared,
   term: Term,
-  { runtime, mode, params = [] }: TermOptions & Pick<WriteOptions, 'runtime'>,
-): Pick<Written, 'text' | 'literals' | 'objects'> {
+  { mode, params = [] }: TermOptions,
+): CompiledCode {
   const c = compilerFor(syntax, declared);
   const writer = new Writer(c, declared.variables.size);
   const js = params.map(() => c.code.fresh('p'));
@@ -305,18 +292,15 @@ export function writeTerm(
     outermost,
     params.map((id, i) => [id, { kind: 'value', js: js[i]!, isNext: false, isRigid: true }]),
   );
-  if (mode === 'value')
-    c.code.functionNamed('run', js, () => c.code.add(`return ${c.value(term, scope)};`));
+  if (mode === 'value') writer.returning('run', () => c.value(term, scope), js);
   else writer.search('run', [{ term, instances: [] }], mode === 'init');
-  return { text: writer.text(runtime, ['run']), literals: c.literals, objects: c.objects };
+  return writer.finish(['run']);
 }
 
-/** Claims of one state are asked of the next one, since that is what a search has just found. */
+/** State predicates are evaluated in the next state, since that is what a search has just found. */
 const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
 
 export interface WriteOptions {
-  /** Names that the text finds in `runtime`. */
-  readonly runtime: readonly string[];
   readonly isOracle: boolean;
   readonly hasHost: boolean;
   readonly instead: Instead | undefined;
@@ -328,7 +312,7 @@ export interface WriteOptions {
   readonly probes?: Instrumentation | undefined;
   readonly reportsGuards: boolean;
   readonly requirements: readonly Requirement[] | undefined;
-  /** The ASSUMEs that TLC would ask. */
+  /** The ASSUMEs that TLC would evaluate. */
   readonly assumed: readonly Definition[];
 }
 
@@ -337,7 +321,7 @@ const partsOf = (term: Term): readonly Term[] =>
 
 const operandsOf = (term: Term): number => ('args' in term ? term.args.length : 0);
 
-function readsOf({ analysis }: Compiler, { term, instances }: Claim): number {
+function readsOf({ analysis }: Compiler, { term, instances }: Property): number {
   const given = instances.flatMap((each) => [...each.given.values()]);
   return [term, ...given].reduce((bits, each) => bits | analysis.needs(each).variables, 0);
 }
@@ -345,20 +329,17 @@ function readsOf({ analysis }: Compiler, { term, instances }: Claim): number {
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { runtime, isOracle, instead, isNoting, requirements, assumed, ...o }: WriteOptions,
-): Written {
-  const reader = new TermReader(syntax, instead);
-  const { names, declared } = declaredIn(reader, syntax, cfg);
-  const behaviour = readBehaviour(reader, cfg, declared, o.hasHost);
-  // An oracle has no TLC to turn to, and takes such a value for what TLA+ says it is.
+  { isOracle, instead, isNoting, requirements, assumed, ...o }: WriteOptions,
+): CompiledSpec {
+  const { reader, variables, c, writer } = writerFor(syntax, cfg, instead);
+  const behaviour = readBehaviour(reader, cfg, c.declared, o.hasHost);
+  // An oracle cannot fall back to TLC, so it treats such a value as TLA+ defines it.
   const typed = typedModelValue(cfg);
   if (typed !== undefined && o.actions?.length) throw new Refused(`${typed}, which the cfg names`);
-  const c = compilerFor(syntax, declared);
   c.hasHost = o.hasHost;
   c.isInTlcOrder = o.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
   if (isNoting) c.places = [];
-  const writer = new Writer(c, names.length);
-  if (o.hasHost && names.length === 0) c.code.functionNamed('init', [], () => undefined);
+  if (o.hasHost && variables.length === 0) c.code.functionNamed('init', [], () => undefined);
   else writer.search('init', behaviour.initial, true, o.actions ? 'completions' : 'all');
   if (behaviour.next !== undefined && !o.omitsNext) writer.search('step', [behaviour.next], false);
   else c.code.functionNamed('step', [], () => undefined);
@@ -366,7 +347,7 @@ export function writeProgram(
   const allowing = writer.judge('allowing', judged, false);
   const refusing = writer.judge('refusing', judged, true);
   const assumptions = assumed.flatMap(({ body, name }) =>
-    // Each part for itself, so that the one that is false can be told.
+    // Each conjunct is compiled separately, so that the false one can be reported.
     body === undefined
       ? []
       : partsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
@@ -385,7 +366,10 @@ export function writeProgram(
   writer.value('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
   if (o.hasHost && behaviour.temporal.length > 0) exported.push(writer.temporal(behaviour));
-  const written = (kind: ClaimKind, claims: readonly Claim[]): Written['claims'][ClaimKind] =>
+  const written = (
+    kind: PropertyKind,
+    claims: readonly Property[],
+  ): CompiledSpec['claims'][PropertyKind] =>
     claims.map((claim, i) => {
       exported.push(`${kind}${i}`);
       writer.test(`${kind}${i}`, claim, ofNext.has(kind));
@@ -406,10 +390,8 @@ export function writeProgram(
     symmetryOperands: symmetry && operandsOf(symmetry.term),
   };
   return {
-    text: writer.text(runtime, exported),
-    literals: c.literals,
-    objects: c.objects,
-    variables: names,
+    ...writer.finish(exported),
+    variables,
     claims,
     allowing,
     refusing,
@@ -422,5 +404,6 @@ export function writeProgram(
     },
     places: c.places ?? [],
     guards: guards?.spans ?? [],
+    readOnly: terms.map(({ term }) => new UnchangedAnalysis(c).isReadOnly(term)),
   };
 }

@@ -40,11 +40,18 @@ export async function brokenGuard(
     const [allowed] = system.successors(now, call);
     // Code that throws where it should have declined has passed the guard too.
     if (allowed === undefined)
-      return kind === 'missing' ? undefined : breach('guard', system.explain([now], call)?.conjuncts[0]);
+      return kind === 'missing'
+        ? undefined
+        : breach('guard', system.explain([now], call)?.conjuncts[0]);
     const operator = syntax.operator(expression);
     if (kind !== 'forbidden')
-      return breach('refusal', placeOf(operator?.kind === 'operator' ? operator.span : spanOf(expression)));
-    const shown = system.variables.map((name) => (after[name] === undefined ? undefined : parseValue(after[name])));
+      return breach(
+        'refusal',
+        placeOf(operator?.kind === 'operator' ? operator.span : spanOf(expression)),
+      );
+    const shown = system.variables.map((name) =>
+      after[name] === undefined ? undefined : parseValue(after[name]),
+    );
     // A value of the wrong type makes no conjunct false, so the one that assigns it is blamed.
     const wrong = shown.findIndex((value, i) => value !== undefined && !isSame(allowed[i]!, value));
     const effect = system.explain([now], call, shown)?.conjuncts[0];

@@ -5,7 +5,7 @@ import type { SpecFiles } from '../model/specFiles.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
-import { falseGuardLine } from '../validate/rejectionText.ts';
+import { falseGuardLine } from '../validate/rejection.ts';
 import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
@@ -29,11 +29,20 @@ export async function withFalseGuards(
     .slice(0, explainedMax);
   if (forbidden.length === 0 || signal.aborted) return report;
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
-  const diagnosed = await diagnoseRuns({ files }, forbidden.map(({ run }) => run), options);
+  const diagnosed = await diagnoseRuns(
+    { files },
+    forbidden.map(({ run }) => run),
+    options,
+  );
   const failures = report.failures.map((failure) => {
-    const guard = diagnosed[forbidden.findIndex((each) => each.failure === failure)]?.rejection?.falseGuard;
+    const guard =
+      diagnosed[forbidden.findIndex((each) => each.failure === failure)]?.rejection?.falseGuard;
     if (guard === undefined) return failure;
-    return { ...failure, falseGuards: [guard.text], text: `${failure.text}\n${falseGuardLine(guard)}` };
+    return {
+      ...failure,
+      falseGuards: [guard.text],
+      text: `${failure.text}\n${falseGuardLine(guard)}`,
+    };
   });
   return { ...report, failures };
 }

@@ -4,7 +4,7 @@
 import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
 import { anyValue, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
 import type { ModelSource } from '../engine/loadProgram.ts';
-import type { Program } from '../engine/program.ts';
+import { locateError, type Program } from '../engine/program.ts';
 import { orderRules, readProgram, type ReadProgram } from '../engine/readProgram.ts';
 import {
   AssertFailed,
@@ -130,6 +130,12 @@ export class EngineSystem implements TransitionSystem {
     }
   }
 
+  /** True only if no step of the action can change the state. */
+  isReadOnly(call: Call): boolean {
+    const index = this.#indexOf(this.table.resolve(call)!);
+    return this.#compiled.program.readOnly[index]!;
+  }
+
   /**
    * For display: an action is cut short at an evaluation error or after `transitionsMax` steps.
    * The action of `like` is reported with the parameters that this call uses.
@@ -175,8 +181,7 @@ export class EngineSystem implements TransitionSystem {
   #search(state: State, call: Call): Search | undefined {
     const action = this.table.resolve(call);
     if (action === undefined) return undefined;
-    if (!this.#compiled.indexes.has(action)) this.#compile([action]);
-    const index = this.#compiled.indexes.get(action)!;
+    const index = this.#indexOf(action);
     const filters = action.params.map((param) => call.args.get(param) ?? anyValue);
     return (program, found) => program.act(index, state, filters, found);
   }
@@ -186,6 +191,11 @@ export class EngineSystem implements TransitionSystem {
     if (action !== undefined && !this.#probes.has(action))
       this.#probes.set(action, new ActionProbe(this.read, action, this.text));
     return action && this.#probes.get(action);
+  }
+
+  #indexOf(action: Action): number {
+    if (!this.#compiled.indexes.has(action)) this.#compile([action]);
+    return this.#compiled.indexes.get(action)!;
   }
 
   #compile(needed: readonly Action[]): void {
@@ -208,10 +218,7 @@ export class EngineSystem implements TransitionSystem {
       return states;
     } catch (error) {
       if (!(error instanceof NoValue) && !isEndless(error)) throw error;
-      // Only the slower variant of a program tracks its position.
-      const tracking = program.noting();
-      ifEvaluable(() => search(tracking, () => undefined));
-      const span = tracking.place();
+      const span = locateError(program, (tracking) => search(tracking, () => undefined));
       const place = span?.line ? `${span.module}.tla:${span.line}:${span.column}: ` : '';
       // TLC has a deeper stack, so an overflow does not prove that the spec is wrong.
       if (!(error instanceof NoValue)) throw new NotComputable(`${place}unbounded recursion`);

@@ -1,5 +1,5 @@
 /**
- * One JVM, many traces: how far each of them got. What must hold: a trace that makes TLC fail (a
+ * One JVM, many traces: how far each of them got. Invariants: a trace that makes TLC fail (a
  * recorded value of a kind that the spec cannot compare) costs no other trace its verdict.
  */
 import { UsageError } from '../sources/usageError.ts';

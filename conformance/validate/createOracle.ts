@@ -1,22 +1,23 @@
-// Holds code to its spec step by step, while it runs: in a test, in a simulation. What must hold: a step that the spec
-// does not allow is told at once, with the place in the spec that refuses it.
+// Checks code against its spec step by step while it runs, in a test or a simulation. A step that the
+// spec does not allow is reported at once, with the position of the false conjunct.
 
 import { readFile } from 'node:fs/promises';
 import type { CodeView } from '../binding/binding.ts';
+import { fromTla } from '../engine/fromTla.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { Oracle, type Refusal } from '../engine/oracle.ts';
-import { falseAssumption } from '../engine/assumed.ts';
+import { falseAssumption, type Program } from '../engine/program.ts';
 import { Refused } from '../engine/refused.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
-import type { Program } from '../engine/program.ts';
 import { inTurns } from '../engine/turns.ts';
 import { withinLate } from '../engine/value/budget.ts';
+import { equal, type Value } from '../engine/value/value.ts';
 import { modelFiles } from '../model/bindingFiles.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import { UsageError } from '../sources/usageError.ts';
-import type { TlaValue } from '../value/value.ts';
-import { StepViews } from './stepViews.ts';
 import { shareClass } from '../value/sharedClass.ts';
+import type { TlaValue } from '../value/value.ts';
+import { ValueError } from '../value/valueError.ts';
 
 /** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
@@ -76,10 +77,10 @@ export interface OracleOptions {
 
 const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
 
-/** So long the nearest action of a refused step is looked for. */
+/** The time limit for finding the nearest action of a refused step. */
 const explainingMs = 5_000;
 
-/** By constants that the spec is not meant for nothing is judged. */
+/** No step is checked under constants that the spec excludes. */
 async function refuseConstants(program: Program, { name }: { readonly name: string }) {
   const at = await inTurns(falseAssumption(program), limits);
   if (at === undefined) return;
@@ -134,4 +135,50 @@ export async function createOracle<S>(
     return withinLate(allowance, () => judge(expected)) ?? refuse();
   };
   return { step };
+}
+
+type View = Readonly<Record<string, TlaValue | undefined>>;
+
+/** The two views of a step as states. Both are read again for each step, since the code may mutate them. */
+class StepViews {
+  /** The states of the last step, in the order of the variables. */
+  readonly now: Value[] = [];
+  readonly next: Value[] = [];
+
+  constructor(
+    private readonly variables: readonly string[],
+    private readonly model: string,
+  ) {}
+
+  read(before: CodeView, after: CodeView): void {
+    const { variables, now, next } = this;
+    let i = 0;
+    try {
+      for (; i < variables.length; i++) {
+        const name = variables[i]!;
+        const old = (before as View)[name];
+        const value = (after as View)[name];
+        if (old === undefined || value === undefined) throw this.#missing(name);
+        // Most steps begin where the last one has ended.
+        const known = (now[i] = fromTla(old, next[i]));
+        next[i] = value === old ? known : fromTla(value, known, old);
+      }
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+      throw new ValueError(error.code, `${variables[i]}: ${error.message}`, error.next);
+    }
+  }
+
+  /** One line for each variable that the step changes. */
+  changes(): string[] {
+    return this.variables.flatMap((name, i) => {
+      const [old, changed] = [this.now[i]!, this.next[i]!];
+      return equal(old, changed) ? [] : [`${name}: ${textOf(old)} -> ${textOf(changed)}`];
+    });
+  }
+
+  #missing(name: string): UsageError {
+    const message = `the view has no ${name}, which ${this.model} has`;
+    return new UsageError('missing-variable', message, 'Show all variables of the spec.');
+  }
 }

@@ -16,8 +16,7 @@ import type {
   State,
   Transition,
 } from '../system/transitionSystem.ts';
-import { cheapest, differenceOf, distance, nearestOf } from './differences.ts';
-import { matcherOf, updaterOf } from './matching.ts';
+import { cheapest, differenceOf, distance, nearestOf, matcherOf, updaterOf } from './matching.ts';
 import { distinct, fits, Stepper, type Position, type TraceEvent } from './matchTrace.ts';
 import {
   bareRejection,

@@ -2,6 +2,7 @@
  * `bisim validate --follow`: checks one log as it is written, keeping no history of events. The
  * verdict is ok only if the input ended and every event was accepted.
  */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -13,11 +14,13 @@ import { LineSplitter } from '../recording/lineSplitter.ts';
 import { unreadArguments } from '../recording/mergeRecordings.ts';
 import { createReader } from '../recording/readRecording.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
+import { grouped } from '../report/columns.ts';
+import { isLive, makeProgress, type ProgressOptions } from '../report/progress.ts';
 import { unreadForm } from '../sources/savedText.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
 import { mappingPath, traceFormat } from './readTraces.ts';
-import type { HeldTo, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
+import type { ValidationTarget, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
 
 export interface FollowOptions extends ValidateOptions {
   /** Called after each batch of lines, with the number of events accepted so far. */
@@ -35,7 +38,7 @@ const withoutFollow = 'Validate the finished file without --follow.';
 
 /** `path` is `-` for standard input. Aborting `o.signal` returns the result so far. */
 export async function followTrace(
-  bound: HeldTo,
+  bound: ValidationTarget,
   path: string,
   o: FollowOptions = {},
 ): Promise<ValidateOutcome> {
@@ -249,4 +252,36 @@ function requirePlainLines(head: Buffer, name: string): void {
     );
   if (traceFormat(head.toString('utf8', 0, 4096), name, true) !== 'lines')
     throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollow);
+}
+
+const plainIntervalMs = 5000;
+
+interface FollowProgress extends Required<Pick<FollowOptions, 'onAccepted' | 'onNote'>> {
+  end(): void;
+}
+
+/** The status of `validate --follow`: one live line on a terminal, occasional lines elsewhere. */
+export function followProgress(name: string, o: Omit<ProgressOptions, 'total'>): FollowProgress {
+  const progress = makeProgress({ ...o, total: 1 });
+  const task = `following ${name}:`;
+  let status = '';
+  let printed = '';
+  const print = (): void => {
+    if (!isLive(o) && status !== printed) progress.note(`${task} ${status}`);
+    printed = status;
+  };
+  const timer = setInterval(print, plainIntervalMs);
+  progress.started(task);
+  return {
+    onAccepted(events) {
+      status = `${grouped(events)} ${events === 1 ? 'event' : 'events'} accepted (Ctrl-C stops)`;
+      progress.detail(task, status);
+      if (printed === '') print();
+    },
+    onNote: (text) => progress.note(`note: ${text}`),
+    end() {
+      clearInterval(timer);
+      progress.end();
+    },
+  };
 }

@@ -11,7 +11,14 @@ import type { GraphSystem } from '../system/graphSystem.ts';
 import type { Call, State } from '../system/transitionSystem.ts';
 import type { TlaValue } from '../value/value.ts';
 import { comparisonOf, filterOf } from './matching.ts';
-import { matchTrace, runSync, Stepper, type EventStep, type MatchResult, type TraceEvent } from './matchTrace.ts';
+import {
+  matchTrace,
+  runSync,
+  Stepper,
+  type EventStep,
+  type MatchResult,
+  type TraceEvent,
+} from './matchTrace.ts';
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
 
@@ -49,7 +56,11 @@ export function seenSteps(trace: Trace | NamedTrace, parameterNames: ParameterNa
 export function runOf(steps: readonly SeenStep[]): Run {
   const file = 'the trace';
   const events = steps.map(({ action, args = {}, state = {} }, i): RecordedEvent => ({
-    file, line: i + 1, clock: i + 1, process: file, partial: true,
+    file,
+    line: i + 1,
+    clock: i + 1,
+    process: file,
+    partial: true,
     actions: action === undefined ? [] : [action],
     args: [new Map(Object.entries(args))],
     changed: new Map(Object.entries(state).map(([name, value]) => [name, { kind: 'is', value }])),
@@ -83,7 +94,9 @@ export class GraphMatch {
     const isAction = (name: string): boolean => Object.hasOwn(system.parameterNames, name);
     const steps = namedSteps(event, rules, isAction).map(({ name, args }): EventStep => {
       if (name === 'stutter' && !isAction(name)) return name;
-      const filters = [...args].map(([param, value]) => [param, filterOf(patternOf(value))] as const);
+      const filters = [...args].map(
+        ([param, value]) => [param, filterOf(patternOf(value))] as const,
+      );
       const call = { action: name, args: new Map(filters) };
       return { call, isOptional: rules.optional.includes(name) };
     });
@@ -115,9 +128,12 @@ export class GraphMatch {
     const [last, event] = [this.run.events[matched - 1], this.run.events[matched]];
     const states = event === undefined ? this.system.initial() : this.result.states;
     const transitions = states.flatMap((state) => this.system.transitions(state));
-    const allowed = new Set(transitions.map(({ action, args }) => callText(action, [...args.values()].map(textOf))));
+    const allowed = new Set(
+      transitions.map(({ action, args }) => callText(action, [...args.values()].map(textOf))),
+    );
     const more = allowed.size > allowedMax ? ` and ${allowed.size - allowedMax} more` : '';
-    const problem = event === undefined ? 'it is not an initial state' : this.#problem(event, states);
+    const problem =
+      event === undefined ? 'it is not an initial state' : this.#problem(event, states);
     return [
       `step ${event?.line ?? 1} of the trace (${this.#text(event)}) is not a step of the model: ${problem}`,
       `last step that the model allows: ${last ? `step ${last.line}, ${this.#text(last)}` : 'the initial state'}`,
@@ -143,7 +159,8 @@ export class GraphMatch {
     const lines = [...recorded.changed!].flatMap(([name, change]) => {
       const column = system.variables.indexOf(name);
       const values = [...new Set(results.map((state) => state[column]!))];
-      if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value))) return [];
+      if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value)))
+        return [];
       const seen = textOf(system.valueOf(change.value));
       return `  ${name}: trace ${seen}, model ${[...new Set(values.map(textOf))].join(' or ')}`;
     });

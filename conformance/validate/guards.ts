@@ -1,7 +1,7 @@
 /**
  * An action's definition as growing beginnings of itself: `A1`, `A1 /\ A2`, …, also inside its
  * quantifiers and LETs. The first beginning that is not ENABLED ends in the guard that is false.
- * What must hold: each beginning is made of the spec's own text, so it means what the spec means,
+ * Invariants: each beginning is made of the spec's own text, so it means what the spec means,
  * and no conjunct is evaluated unless those before it are true.
  */
 import { contentKey } from '../spec/contentKey.ts';

@@ -10,7 +10,7 @@ import type { RecordedEvent } from '../recording/recording.ts';
 import { ActionError, FailedAssertion, type State } from '../system/transitionSystem.ts';
 import type { TlcLimits } from './batch.ts';
 import { explainEvent, explainStart, type Stuck } from './explain.ts';
-import { isUndecided } from './judgedInNode.ts';
+import { isUndecided } from './engineValidator.ts';
 import { distinct, Stepper } from './matchTrace.ts';
 import { RunModel } from './runModel.ts';
 import type { Rejection } from './rejection.ts';
@@ -23,7 +23,7 @@ import {
   modelFor,
   rulesFor,
   snapshotNotes,
-  type HeldTo,
+  type ValidationTarget,
   type ValidatedTrace,
   type ValidateOptions,
   type ValidateOutcome,
@@ -71,7 +71,7 @@ export class IncrementalValidator {
   #undecided: string | undefined;
 
   constructor(
-    private readonly bound: HeldTo,
+    private readonly bound: ValidationTarget,
     private readonly plan: TracePlan,
     private readonly o: ValidateOptions,
   ) {
@@ -128,7 +128,7 @@ export class IncrementalValidator {
     const before = this.#candidates;
     const states = before.map(({ state }) => state);
     if (this.#knownBad.total === 0) {
-      const corrupted = eventOf(this.plan.spoil(event));
+      const corrupted = eventOf(this.plan.corrupt(event));
       this.#knownBad.rejected = Number(stepper.through(corrupted, states).length === 0);
       this.#knownBad.total = 1;
     }
@@ -236,7 +236,7 @@ export class IncrementalValidator {
 }
 
 export async function createIncrementalValidator(
-  bound: HeldTo,
+  bound: ValidationTarget,
   o: ValidateOptions = {},
 ): Promise<IncrementalValidator> {
   const model = await modelFor(bound, o);

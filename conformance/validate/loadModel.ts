@@ -1,5 +1,5 @@
 /**
- * The spec and cfg that recordings are held to, read once per content. What must hold: the key names
+ * The spec and cfg that recordings are held to, read once per content. Invariants: the key names
  * all that decides a verdict on the side of the spec: every module, the cfg, the jar.
  */
 import { cacheKey, type Cache } from '../sources/cache.ts';

@@ -1,5 +1,5 @@
 /**
- * The files named on a command line as traces. What must hold: every file named is in a trace; what
+ * The files named on a command line as traces. Invariants: every file named is in a trace; what
  * is no recording is refused by its name before any JVM starts.
  */
 import { createHash, type Hash } from 'node:crypto';

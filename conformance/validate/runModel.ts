@@ -1,6 +1,6 @@
 // A spec under the constants of one run, with the rules and requirements that the run is checked against.
 
-import { falseAssumption } from '../engine/assumed.ts';
+import { falseAssumption } from '../engine/program.ts';
 import { valueIfAny } from '../engine/filters.ts';
 import { fromTla } from '../engine/fromTla.ts';
 import { inTurns, type Limits } from '../engine/turns.ts';
@@ -95,13 +95,15 @@ export class RunModel {
     return { call: { action: name, args: new Map(filters) }, isOptional };
   });
 
-  readonly eventOf = memoized(({ event, steps, columns, isSpoilt }: ResolvedEvent): TraceEvent => ({
-    steps: steps.map(this.#stepOf),
-    changes: this.system.variables.map((name, i) => {
-      if (columns[i] === 'free') return undefined;
-      return comparisonOf(isSpoilt ? impossible : event.changed!.get(name));
+  readonly eventOf = memoized(
+    ({ event, steps, columns, isCorrupted }: ResolvedEvent): TraceEvent => ({
+      steps: steps.map(this.#stepOf),
+      changes: this.system.variables.map((name, i) => {
+        if (columns[i] === 'free') return undefined;
+        return comparisonOf(isCorrupted ? impossible : event.changed!.get(name));
+      }),
     }),
-  }));
+  );
 
   private constructor(
     readonly system: EngineSystem,

@@ -1,11 +1,10 @@
-/**
- * Values of a recording as TLA+ text inside a generated module. What must hold: whatever the value
- * holds, its text is one expression that means this value; recordings are data, never TLA+.
- */
+// Writes recorded values as TLA+ text for a generated module. Whatever a value contains, its text is
+// one expression that means this value: recordings are data, never code.
+
 import type { Pattern } from '../recording/pattern.ts';
-import { isModelValue, type TlaValue } from '../value/value.ts';
 import { formatString } from '../value/format.ts';
 import { ValueTable } from '../value/table.ts';
+import { isModelValue, type TlaValue } from '../value/value.ts';
 
 const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 
@@ -151,5 +150,37 @@ export function encodedPattern(pattern: Pattern | undefined, spelling: Spelling)
       );
       return `<<${pattern.isWhole ? 4 : 3}, <<${entries.join(', ')}>>>>`;
     }
+  }
+}
+
+// Keeps recordings from changing the value of CHOOSE, which follows the order in which TLC first sees
+// strings. That order is: the strings of the checked model, those of the run's constants (sorted),
+// those that the spec's constant definitions compute, and all other recorded ones (sorted).
+
+export class RecordedStrings implements Spelling {
+  readonly #ofModel: ReadonlySet<string>;
+  readonly #deferred = new Set<string>();
+  readonly modelValue = modelValueName;
+
+  constructor(modelOrder: readonly string[]) {
+    this.#ofModel = new Set(modelOrder);
+  }
+
+  isDeferred(text: string): boolean {
+    if (this.#ofModel.has(text)) return false;
+    this.#deferred.add(text);
+    return true;
+  }
+
+  /** The strings whose order is fixed before anything is evaluated, in a run with these constants. */
+  orderWith(constants: ReadonlyMap<string, TlaValue>): readonly string[] {
+    const own = new RecordedStrings([]);
+    for (const value of constants.values()) tlaText(value, own);
+    return [...new Set([...this.#ofModel, ...[...own.#deferred].sort()])];
+  }
+
+  /** Must precede every recorded value: TLC evaluates constant definitions in the order of the text. */
+  definition(): string {
+    return `BisimStrings == ${tlaText([...this.#deferred].sort(), this)}`;
   }
 }

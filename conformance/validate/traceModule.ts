@@ -1,6 +1,6 @@
 /**
  * The generated module whose behaviours are those of the spec that the recordings allow: nobody
- * writes a trace spec by hand. What must hold: a trace is reached to its end exactly if the spec has
+ * writes a trace spec by hand. Invariants: a trace is reached to its end exactly if the spec has
  * a behaviour with these actions, these arguments and these changes, in this order.
  *
  * Events are rows of numbers and values in operators of bounded size; constant operators are
@@ -11,37 +11,273 @@
  * JVM, and rejected ones are rerun for diagnosis. Unrecorded values are existentially quantified,
  * so sparse traces prove less.
  */
+
+import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
+import { shortName, type Route, type RouteLayer } from '../spec/routes.ts';
 import { SpecError } from '../spec/specError.ts';
-import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
+import { spanOf } from '../spec/syntax.ts';
+import { child, type XmlElement } from '../spec/xml.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { withStringOrder } from '../tlc/stringOrder/internOrder.ts';
-import type { CheckedFormula } from './loadModel.ts';
-import { routeLines } from './routeText.ts';
-import {
-  openName,
-  ownNames,
-  ownVariables,
-  shownName,
-  silentNames,
-  stepLines,
-  reachedName,
-} from './stepLines.ts';
+import type { LoadedModel, CheckedFormula } from './loadModel.ts';
 import { modelValueName } from './tlaText.ts';
 import { noneName, toolsName } from './tools.ts';
 import {
   anyAction,
   stutter,
-  type PlannedEvent,
   type TracePlan,
+  type PlannedEvent,
   type PlannedTrace,
 } from './tracePlan.ts';
+
+// A recordable action as TLA+ text for the generated module. Each operator on a route becomes a
+// definition of its own, because TLA+ does not allow the shadowing that inlining could cause.
+
+class RouteText {
+  readonly definitions: string[] = [];
+
+  constructor(
+    private readonly model: LoadedModel,
+    private readonly prefix: string,
+  ) {}
+
+  /** With `formula` in place of the action's body, and without the effects beside it. */
+  guard({ path, expression }: Route, name: string, formula: string): string {
+    const entered = path.findIndex(
+      (each) => each.kind === 'call' && shortName(each.operator) === name,
+    );
+    const operator = this.model.syntax.operator(expression);
+    const call =
+      operator?.kind === 'operator' ? [{ kind: 'call', expression, operator } as const] : [];
+    const layers = entered < 0 ? [...path, ...call] : path.slice(0, entered + 1);
+    const guards = layers.map((each) => (each.kind === 'beside' ? { ...each, after: [] } : each));
+    return this.#within(guards, formula);
+  }
+
+  of({ path, expression }: Route): string {
+    return this.#within(path, this.#quoted(expression));
+  }
+
+  #within(path: Route['path'], inner: string): string {
+    return path.reduceRight((body, layer) => `(${this.#around(layer, body, path)})`, inner);
+  }
+
+  #quoted(expression: XmlElement): string {
+    const text = this.model.text(spanOf(expression));
+    return expression.name === 'OpArgNode' ? text : `(${text})`;
+  }
+
+  #around(layer: RouteLayer, body: string, path: Route['path']): string {
+    const quoted = (each: XmlElement): string => this.#quoted(each);
+    switch (layer.kind) {
+      case 'exists':
+        return `${this.#quantifiers(layer.expression, path)} ${body}`;
+      case 'beside':
+        return [...layer.before.map(quoted), body, ...layer.after.map(quoted)].join(' /\\ ');
+      case 'condition':
+        return `IF ${layer.holds ? '' : '~'}${quoted(layer.expression)} THEN ${body} ELSE FALSE`;
+      case 'argument': {
+        // After the action, whose guards may be what gives the operand a value.
+        const value = layer.operand ? quoted(layer.operand) : layer.bound!.name;
+        return `${body} /\\ BisimIs(bisimG[${layer.index + 1}], ${value})`;
+      }
+      case 'let': {
+        const { line, column } = spanOf(child(layer.expression, 'body')!.children[0]!);
+        const opening = { ...spanOf(layer.expression), endLine: line, endColumn: column - 1 };
+        return `${this.model.text(opening)}\n ${body}`;
+      }
+      case 'call':
+        return this.#call(layer, body);
+    }
+  }
+
+  #quantifiers(exists: XmlElement, path: Route['path']): string {
+    const all = this.model.syntax.binders(exists)!.flatMap(({ names, isTuple, domain }) =>
+      (isTuple ? [`<<${names.join(', ')}>>`] : names).map((name) => {
+        const given = path.find(
+          (each) =>
+            each.kind === 'argument' && each.bound?.domain === domain && each.bound.name === name,
+        );
+        const set = this.#quoted(domain);
+        const narrowed =
+          given?.kind === 'argument' ? `BisimPick(bisimG[${given.index + 1}], ${set})` : set;
+        return `\\E ${name} \\in ${narrowed} :\n`;
+      }),
+    );
+    return all.join('');
+  }
+
+  #call({ operator, expression }: Extract<RouteLayer, { kind: 'call' }>, body: string): string {
+    const { syntax } = this.model;
+    const own = `${this.prefix}_${this.definitions.length}`;
+    const params = operator.params.map((id) => {
+      const { name, arity } = syntax.definition(id)!;
+      return arity === 0 ? name : `${name}(${Array(arity).fill('_').join(', ')})`;
+    });
+    this.definitions.push(`${own}(${['bisimG', ...params].join(', ')}) ==\n ${body}`);
+    const operands = syntax.operands(expression).map((each) => this.#quoted(each));
+    return `${own}(${['bisimG', ...operands].join(', ')})`;
+  }
+}
+
+/** Defines `BisimAct<number>(given)`, or else an operator that evaluates a guard of the action. */
+export function routeLines(
+  model: LoadedModel,
+  action: RecordableAction,
+  guard?: { readonly name: string; readonly formula: string },
+): string[] {
+  const name = guard?.name ?? `BisimAct${action.number}`;
+  const text = new RouteText(model, name);
+  const bodies = action.routes.map((route) =>
+    guard ? text.guard(route, action.name, guard.formula) : text.of(route),
+  );
+  return [...text.definitions, `${name}(bisimG) == ${bodies.join('\n  \\/ ')}`];
+}
+
+/**
+ * The steps of the generated module. Invariants: an event is one step, or the steps it is
+ * composed of with no other event between them; silent steps stand between events alone.
+ *
+ * Of one order, `bisimAt` counts the events that were taken. Where every order of several recordings
+ * is tried, it counts those of each, and the next event is that of any recording whose causes were
+ * taken; `bisimTrace` then is the recording that a composed event was begun of, else 1.
+ */
+
+/** False once every event of every recording was taken: the order of them is TLC's counterexample. */
+export const openName = 'BisimOpen';
+/** The state constraint: checks the invariants, then reports how far the trace has come. */
+const reachedName = 'BisimReached';
+/** What a counterexample shows in place of the variables. */
+const shownName = 'BisimShown';
+
+/** Registers of TLC, far from those of the traces. */
+const stepsRegister = 1_000_005;
+const furthestRegister = 1_000_006;
+
+const ownNames = ['bisimTrace', 'bisimAt', 'bisimPart', 'bisimBase', 'bisimSilent'];
+
+function ownVariables(plan: TracePlan): string[] {
+  const composed = plan.composes ? ['bisimPart', 'bisimBase'] : [];
+  const silent = plan.rules.silent.length > 0 ? ['bisimSilent'] : [];
+  return ['bisimTrace', 'bisimAt', ...composed, ...silent];
+}
+
+/** How the next event is found, and what taking it changes. */
+interface Course {
+  readonly head: readonly string[];
+  readonly moved: readonly string[];
+  readonly progress: readonly string[];
+  /** What `bisimTrace` is while an event is taken in part. */
+  readonly begun: string;
+  readonly step: readonly string[];
+}
+
+const oneOrder: Course = {
+  head: [
+    'BisimEvent == BisimTraces[bisimTrace][BisimPlus(bisimAt, 1)]',
+    'BisimMore == BisimLess(bisimAt, BisimLengths[bisimTrace])',
+  ],
+  moved: ["  /\\ bisimAt' = BisimPlus(bisimAt, 1)", "  /\\ bisimTrace' = bisimTrace"],
+  progress: ['  /\\ BisimReach(bisimTrace, bisimAt)'],
+  begun: 'bisimTrace',
+  step: ['BisimStep == BisimMore /\\ BisimTaken(bisimTrace, BisimEvent)'],
+};
+
+const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
+  head: [
+    `ASSUME BisimClear({${stepsRegister}, ${furthestRegister}})`,
+    'BisimMore == bisimAt # BisimLengths',
+    // TLC checks invariants on states that the constraint drops, too.
+    `${openName} == BisimMore \\/ ~BisimStateOk`,
+    `${shownName} == [bisimAt |-> bisimAt]`,
+    'BisimNextOf(bisimS) == BisimTraces[bisimS][BisimPlus(bisimAt[bisimS], 1)]',
+    'BisimReady(bisimE) == \\A bisimC \\in bisimE[4] :',
+    '  \\E bisimN \\in bisimC : ~BisimLess(bisimAt[bisimN[1]], bisimN[2])',
+  ],
+  moved: ["  /\\ bisimAt' = [bisimAt EXCEPT ![bisimS] = BisimPlus(@, 1)]", "  /\\ bisimTrace' = 1"],
+  progress: [
+    '  /\\ \\A bisimS \\in DOMAIN bisimAt : BisimReach(bisimS, bisimAt[bisimS])',
+    `  /\\ BisimFurther(${furthestRegister}, bisimAt)`,
+  ],
+  begun: 'bisimS',
+  step: [
+    'BisimStep == \\E bisimS \\in DOMAIN BisimLengths :',
+    '  /\\ BisimLess(bisimAt[bisimS], BisimLengths[bisimS])',
+    ...(composes ? ['  /\\ (bisimPart = 0 \\/ bisimS = bisimTrace)'] : []),
+    '  /\\ BisimReady(BisimNextOf(bisimS))',
+    `  /\\ BisimSpend(${stepsRegister}, ${stepsMax})`,
+    '  /\\ BisimTaken(bisimS, BisimNextOf(bisimS))',
+  ],
+});
+
+/** Of one order; with `stepsMax` of any, of which no more steps than that are looked at. */
+function stepLines(plan: TracePlan, stepsMax?: number): string[] {
+  const course = stepsMax === undefined ? oneOrder : anyOrder(plan, stepsMax);
+  const part = plan.composes ? 'BisimPlus(bisimPart, 1)' : '1';
+  const last = 'BisimLast(bisimS, bisimE)';
+  const taken = plan.composes
+    ? `IF BisimLess(${part}, BisimParts(bisimE)) THEN BisimEarlier(bisimS, bisimE) ELSE ${last}`
+    : last;
+  return [
+    ...course.head,
+    `${last} ==`,
+    `  /\\ BisimTake(BisimCalls[bisimE[1]][${part}])`,
+    '  /\\ BisimFits(bisimE)',
+    ...course.moved,
+    ...(plan.composes ? ["  /\\ bisimPart' = 0 /\\ bisimBase' = <<>>"] : []),
+    ...(plan.rules.silent.length > 0 ? ["  /\\ bisimSilent' = 0"] : []),
+    '  /\\ BisimStepOk',
+    `${reachedName} ==`,
+    '  /\\ BisimStateOk',
+    ...course.progress,
+    ...(plan.composes ? earlierParts(plan, course) : []),
+    `BisimTaken(bisimS, bisimE) == ${taken}`,
+    ...course.step,
+    ...silentLines(plan),
+  ];
+}
+
+/** The steps of a composed event before its last: nothing is compared after them. */
+function earlierParts({ spec, rules }: TracePlan, { begun }: Course): string[] {
+  const variables = `<<${spec.declarations.variables.join(', ')}>>`;
+  return [
+    'BisimParts(bisimE) == BisimSize(BisimCalls[bisimE[1]])',
+    'BisimEarlier(bisimS, bisimE) ==',
+    '  /\\ BisimTake(BisimCalls[bisimE[1]][BisimPlus(bisimPart, 1)])',
+    "  /\\ bisimPart' = BisimPlus(bisimPart, 1)",
+    `  /\\ bisimBase' = IF bisimBase = <<>> THEN ${variables} ELSE bisimBase`,
+    `  /\\ bisimTrace' = ${begun} /\\ bisimAt' = bisimAt`,
+    ...(rules.silent.length > 0 ? ["  /\\ bisimSilent' = bisimSilent"] : []),
+    '  /\\ BisimStepOk',
+  ];
+}
+
+const silentNames = ({ rules }: TracePlan): string[] =>
+  rules.silent.length > 0 ? ['BisimSilentStep'] : [];
+
+function silentLines(plan: TracePlan): string[] {
+  const { rules } = plan;
+  if (rules.silent.length === 0) return [];
+  const steps = plan.silent.map(
+    ({ action, args }) => `\\/ BisimAct${action}(<<${args.map(() => '<<>>').join(', ')}>>)`,
+  );
+  const others = ownVariables(plan).filter((name) => name !== 'bisimSilent');
+  return [
+    'BisimSilentStep ==',
+    `  /\\ BisimMore /\\ BisimLess(bisimSilent, ${rules.silentMax})`,
+    `  /\\ (${steps.join(' ')})`,
+    "  /\\ bisimSilent' = BisimPlus(bisimSilent, 1)",
+    `  /\\ UNCHANGED <<${others.join(', ')}>>`,
+    '  /\\ BisimStepOk',
+  ];
+}
 
 const moduleName = 'BisimValidate';
 const chunkEvents = 250;
 
-/** One trace of a run: planned events, those of a spoilt copy among them. */
+/** One trace of a run: planned events, those of a corrupted copy among them. */
 export interface ModuleTrace {
   readonly start: readonly string[];
   readonly events: readonly PlannedEvent[];

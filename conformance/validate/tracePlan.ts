@@ -23,8 +23,7 @@ import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { LoadedModel } from './loadModel.ts';
-import { RecordedStrings } from './recordedStrings.ts';
-import { encodedPattern, patternText, tlaText } from './tlaText.ts';
+import { RecordedStrings, encodedPattern, patternText, tlaText } from './tlaText.ts';
 import { noneName } from './tools.ts';
 
 /** What of a binding decides how recordings are read. */
@@ -62,7 +61,7 @@ export interface ResolvedEvent {
   /** One entry for each variable. */
   readonly columns: readonly ColumnShape[];
   /** Its column 'is' has a value that equals nothing. */
-  readonly isSpoilt?: true;
+  readonly isCorrupted?: true;
 }
 
 /** The same with its row in the module generated for TLC. */
@@ -243,14 +242,14 @@ export class TracePlan {
   }
 
   /** A copy that no step matches: its first observed variable gets a value that equals nothing. */
-  spoil({ steps, event }: ResolvedEvent): PlannedEvent {
+  corrupt({ steps, event }: ResolvedEvent): PlannedEvent {
     const first = this.#variables.find((name) => !this.#hidden.has(name));
     const columns = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
     const taken = first === undefined ? [{ action: noAction, args: [] }] : steps;
     return {
       ...this.#planned({ event, steps: taken, columns }),
       values: [noneName],
-      isSpoilt: true,
+      isCorrupted: true,
     };
   }
 
@@ -293,7 +292,8 @@ export class TracePlan {
   }
 
   #stepsOf(event: RecordedEvent): readonly ResolvedCall[] {
-    const isAction = (name: string): boolean => this.spec.actions.some((each) => each.name === name);
+    const isAction = (name: string): boolean =>
+      this.spec.actions.some((each) => each.name === name);
     const named = namedSteps(event, this.rules, isAction).map(({ name, args }) => ({
       name,
       args,
@@ -388,7 +388,8 @@ export function namedSteps(
   isAction: (name: string) => boolean,
 ): { readonly name: string; readonly args: Values }[] {
   return actions.flatMap((action, i) => {
-    const names = Object.hasOwn(composed, action) && !isAction(action) ? composed[action]! : [action];
+    const names =
+      Object.hasOwn(composed, action) && !isAction(action) ? composed[action]! : [action];
     const own: Values = args[args.length > 1 ? i : 0] ?? new Map();
     return names.map((name) => ({ name, args: own }));
   });

@@ -1,6 +1,6 @@
 /**
- * Did recorded runs obey the spec? What must hold: `ok` only if at least one trace with at least one
- * event was checked, all of them were matched to their ends, and the spoilt copies that ran beside
+ * Did recorded runs obey the spec? Invariants: `ok` only if at least one trace with at least one
+ * event was checked, all of them were matched to their ends, and the corrupted copies that ran beside
  * them were rejected.
  */
 import { resolve } from 'node:path';
@@ -16,9 +16,8 @@ import { UsageError } from '../sources/usageError.ts';
 import type { Unsupported } from '../spec/requirements.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import type { TlcLimits } from './batch.ts';
-import { knownBadOf } from './batchRuns.ts';
-import { TlcJudge } from './judgedByTlc.ts';
-import { InNode } from './judgedInNode.ts';
+import { knownBadOf, TlcValidator } from './tlcValidator.ts';
+import { EngineValidator } from './engineValidator.ts';
 import { isLasting, loadModel, type LoadedModel } from './loadModel.ts';
 import { readTraces } from './readTraces.ts';
 import type { Rejection } from './rejection.ts';
@@ -107,7 +106,8 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 768;
 
 /** A binding's model, or a spec alone: recordings then name things as it does. */
-export type HeldTo = Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
+export type ValidationTarget =
+  Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
 
 export interface UnboundModel {
   readonly binding?: undefined;
@@ -132,7 +132,7 @@ function unboundRules(
   return { hidden, silent, silentMax: 2, composed: {}, optional: [] };
 }
 
-export function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
+export function rulesOf(binding: NonNullable<ValidationTarget['binding']>): TraceRules {
   const { hidden = [], silent = [], silentMax = 2, composed = {}, optional = [] } = binding;
   if (!Number.isSafeInteger(silentMax) || silentMax < 1 || silentMax > 100) {
     throw new UsageError('binding', `silentMax is ${silentMax}`, 'Give a whole number, 1 to 100.');
@@ -141,7 +141,7 @@ export function rulesOf(binding: NonNullable<HeldTo['binding']>): TraceRules {
 }
 
 export const rulesFor = (
-  bound: HeldTo,
+  bound: ValidationTarget,
   { spec }: LoadedModel,
   traces: readonly MergedTrace[],
 ): TraceRules =>
@@ -149,13 +149,16 @@ export const rulesFor = (
     ? unboundRules(bound, traces, spec.declarations.variables)
     : rulesOf(bound.binding);
 
-const sourceOf = (bound: HeldTo, o: ValidateOptions): Parameters<typeof loadModel>[0] => ({
+const sourceOf = (
+  bound: ValidationTarget,
+  o: ValidateOptions,
+): Parameters<typeof loadModel>[0] => ({
   ...bound.files,
   skipProperties: bound.binding?.skipProperties,
   ...o,
 });
 
-export async function modelFor(bound: HeldTo, o: ValidateOptions): Promise<LoadedModel> {
+export async function modelFor(bound: ValidationTarget, o: ValidateOptions): Promise<LoadedModel> {
   const model = await loadModel(sourceOf(bound, o));
   const actions = new Set(model.spec.actions.map(({ name }) => name));
   const { variables } = model.spec.declarations;
@@ -164,7 +167,7 @@ export async function modelFor(bound: HeldTo, o: ValidateOptions): Promise<Loade
   return model;
 }
 
-export const limitsOf = (bound: HeldTo, o: ValidateOptions): TlcLimits & Allowance => ({
+export const limitsOf = (bound: ValidationTarget, o: ValidateOptions): TlcLimits & Allowance => ({
   ...bound.files,
   ...(o.jar && { jar: o.jar }),
   ...(o.signal && { signal: o.signal }),
@@ -174,7 +177,7 @@ export const limitsOf = (bound: HeldTo, o: ValidateOptions): TlcLimits & Allowan
 
 /** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
 export async function validateTraces(
-  bound: HeldTo,
+  bound: ValidationTarget,
   paths: readonly string[],
   o: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
@@ -206,7 +209,7 @@ export async function validateTraces(
  * same diagnosis. It never changes a verdict: the result is empty if the spec cannot be evaluated.
  */
 export async function diagnoseRuns(
-  bound: HeldTo,
+  bound: ValidationTarget,
   runs: readonly Pick<MergedTrace, 'starts' | 'events'>[],
   options: ValidateOptions = {},
 ): Promise<readonly ValidatedTrace[]> {
@@ -228,7 +231,7 @@ const absolute = (paths: readonly string[], from = process.cwd()): string[] =>
   });
 
 async function validated(
-  bound: HeldTo,
+  bound: ValidationTarget,
   plan: TracePlan,
   recorded: readonly MergedTrace[],
   o: ValidateOptions,
@@ -242,12 +245,12 @@ async function validated(
     limits: limitsOf(bound, o),
     stepsMax: o.orderStepsMax ?? stepsMaxDefault,
   };
-  const engine = await new InNode(setting).judge(given);
+  const engine = await new EngineValidator(setting).judge(given);
   const left = given.filter((trace) => !engine.settled.has(trace));
-  const tlc = new TlcJudge({
+  const tlc = new TlcValidator({
     ...setting,
     errors: engine.errors,
-    spoiltBefore: engine.knownBad.total,
+    corruptedBefore: engine.knownBad.total,
   });
   const byTlc = await tlc.judge(left);
   const judgements = given.map((trace) => engine.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
@@ -327,7 +330,7 @@ export const snapshotNotes = (starts: MergedTrace['starts']): string[] =>
     : [];
 
 export function modelFacts(
-  bound: HeldTo,
+  bound: ValidationTarget,
   { model, hidden }: TracePlan,
 ): Pick<ValidateOutcome, 'spec' | 'cfg' | 'properties' | 'uncheckedProperties' | 'hidden'> {
   return {

@@ -1,6 +1,6 @@
 /**
- * What a validation comes to. What must hold: `ok` only if something was checked, all of it was
- * accepted, and every spoilt copy that ran beside it was rejected.
+ * What a validation comes to. Invariants: `ok` only if something was checked, all of it was
+ * accepted, and every corrupted copy that ran beside it was rejected.
  */
 import type { RecordedEvent } from '../recording/recording.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -66,7 +66,7 @@ export function verdictOf({ traces, knownBad, cut }: VerdictFacts): Verdict {
   const nothing = traces.every(({ events }) => events === 0);
   const blind = cut === undefined && !nothing && knownBad.rejected < Math.max(1, knownBad.total);
   if (blind) {
-    problems.push('a spoilt copy of a trace was not rejected: this check is blind');
+    problems.push('a corrupted copy of a trace was not rejected: this check is blind');
     return { verdict: 'error', problems };
   }
   const failed = traces.some(({ verdict, events }) => verdict === 'rejected' || events === 0);

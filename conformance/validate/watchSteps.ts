@@ -1,4 +1,4 @@
-// Holds a process to its spec while it runs: now and then a step is judged, in a thread of its own. What must hold: the
+// Holds a process to its spec while it runs: now and then a step is judged, in a thread of its own. Invariants: the
 // process loses no more than the time in which a step is copied, and nothing that is wrong here is thrown at it.
 
 import type { CodeView } from '../binding/binding.ts';

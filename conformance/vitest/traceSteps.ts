@@ -8,7 +8,7 @@ import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import type { GraphSystem } from '../system/graphSystem.ts';
 import { GraphMatch, runOf, seenSteps, type SeenStep } from '../validate/graphTrace.ts';
-import { falseGuardLine } from '../validate/rejectionText.ts';
+import { falseGuardLine } from '../validate/rejection.ts';
 import { diagnoseRuns, rulesOf } from '../validate/validateTraces.ts';
 import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
@@ -26,7 +26,8 @@ export async function traceFailure(
   const rules = rulesOf(bound.binding);
   for (const [at, step] of steps.entries()) {
     const problem = unknownIn(step, system, ['stutter', ...Object.keys(rules.composed)]);
-    if (problem !== undefined) throw new ConformanceError(`step ${at + 1} of the trace: ${problem}`);
+    if (problem !== undefined)
+      throw new ConformanceError(`step ${at + 1} of the trace: ${problem}`);
   }
   const run = runOf(steps);
   const match = new GraphMatch(system, run, rules);
@@ -35,12 +36,16 @@ export async function traceFailure(
   if (verdict === 'unknown')
     throw new ConformanceError('too many paths fit the trace: give more arguments or variables');
   // A graph has no guards. With Java, the spec itself can say which one is false.
-  const [bySpec] = await diagnoseRuns(bound, [{ ...run, events: run.events.slice(0, matched + 1) }]);
+  const [bySpec] = await diagnoseRuns(bound, [
+    { ...run, events: run.events.slice(0, matched + 1) },
+  ]);
   const guard = bySpec?.matched === matched ? bySpec.rejection?.falseGuard : undefined;
   return [
     ...match.rejectionLines(),
     ...(guard === undefined ? [] : [falseGuardLine(guard)]),
-    ...(bySpec?.verdict === 'accepted' ? ['the spec allows this step, but the bounds of the model do not'] : []),
+    ...(bySpec?.verdict === 'accepted'
+      ? ['the spec allows this step, but the bounds of the model do not']
+      : []),
   ].join('\n');
 }
 
@@ -84,7 +89,8 @@ export function traceSteps(given: GivenTrace, system: GraphSystem): readonly See
     throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
   }
   const { states, variables } = (given ?? {}) as Partial<Trace>;
-  if (states !== undefined && variables !== undefined) return seenSteps(given as Trace, parameterNames);
+  if (states !== undefined && variables !== undefined)
+    return seenSteps(given as Trace, parameterNames);
   throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
 }
 

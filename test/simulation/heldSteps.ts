@@ -2,8 +2,11 @@
  * Holds each step of the replicas of a simulated region to specs/membership/Membership.tla and
  * specs/replication/Replication.tla, as it is taken: src/recorded/memberStep and replicationStep say how.
  */
-import { createOracle, StepRefused } from '../../conformance/validate/createOracle.ts';
-import type { StepOracle } from '../../conformance/validate/createOracle.ts';
+import {
+  createOracle,
+  StepRefused,
+  type StepOracle,
+} from '../../conformance/validate/createOracle.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
 import type { Output, State } from '../../src/protocol/membership/state.ts';
 import { ItemsDamaged } from '../../src/storage/items/itemCodec.ts';

@@ -1,8 +1,9 @@
 // What can be said of a term before it has a value: which names it needs, whether it speaks of variables, and what is
-// evaluated whenever it is. What must hold: each answer errs to the side on which nothing is evaluated too early.
+// evaluated whenever it is. Invariants: each answer errs to the side on which nothing is evaluated too early.
 
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
+import type { Named, Scope } from './scope.ts';
 import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
 
 export interface Needs {
@@ -288,3 +289,29 @@ export class Analysis {
     return is;
   }
 }
+
+export interface Level {
+  readonly readsState: boolean;
+  /** It speaks of the next state, or applies an operator that may. */
+  readonly mayPrime: boolean;
+}
+
+/** A name counts as what it stands for, so an argument that is passed on keeps its level. */
+export function levelOf(analysis: Analysis, needs: Needs, scope: Scope): Level {
+  const named = [...needs.free].flatMap((id) => scope.names.get(id) ?? []);
+  const levels = named.map((each) => levelOfName(analysis, each));
+  return {
+    readsState: needs.readsState || levels.some(({ readsState }) => readsState),
+    mayPrime: needs.primes || needs.applies || levels.some(({ mayPrime }) => mayPrime),
+  };
+}
+
+function levelOfName(analysis: Analysis, named: Named): Level {
+  if (named.kind === 'operator')
+    return levelOf(analysis, analysis.needsOfOperator(named.operator), named.scope);
+  return { readsState: !named.isRigid, mayPrime: named.mayPrime === true };
+}
+
+/** The search may give it another value, or be told by it which values there are. */
+export const speaksOfNext = ({ readsState, mayPrime }: Level, { isNext }: Scope): boolean =>
+  mayPrime || (isNext && readsState);

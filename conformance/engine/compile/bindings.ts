@@ -3,7 +3,6 @@
 import { Refused } from '../refused.ts';
 import type { Binder, Parameter, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
-import { endChosen } from './endChosen.ts';
 import { withNames, type Named, type Scope } from './scope.ts';
 import { formOf } from './setForm.ts';
 import { isEndlessSet } from './standard.ts';
@@ -287,3 +286,32 @@ export const bindings: Readonly<Record<string, Write>> = {
   $RecursiveFcnSpec: recursive,
   $NonRecursiveFcnSpec: recursive,
 };
+
+const idOf = (term: Term | undefined): string | undefined =>
+  term?.kind === 'parameter' && term.args.length === 0 ? term.id : undefined;
+
+/** The ids of a single bound name and of the named set that it ranges over. */
+function boundBy({ binders }: Binding): { readonly id: string; readonly set: string } | undefined {
+  const [binder, other] = binders;
+  const set = idOf(binder?.domain);
+  if (binder === undefined || other !== undefined || set === undefined) return undefined;
+  return binder.isTuple || binder.params.length > 1 ? undefined : { id: binder.params[0]!.id, set };
+}
+
+/**
+ * Recognizes `CHOOSE x \in S : \A y \in S : x <= y` and its mirror, which take quadratic time as
+ * written. Both sets must be the same name, and the order that of the integers.
+ */
+function endChosen(c: Compiler, choice: Binding): 'least' | 'greatest' | undefined {
+  const [all] = choice.args;
+  if (all?.kind !== 'binding' || all.name !== '$BoundedForall') return undefined;
+  const [chosen, each, [test]] = [boundBy(choice), boundBy(all), all.args];
+  if (chosen === undefined || chosen.set !== each?.set || test?.kind !== 'call') return undefined;
+  const { operator, args } = test;
+  const isOther = c.declared.operators.has(operator.id) || c.declared.values.has(operator.id);
+  if (isOther || !c.calls.isStandard(operator)) return undefined;
+  if (operator.name !== '\\leq' && operator.name !== '\\geq') return undefined;
+  const [lower, upper] = (operator.name === '\\leq' ? args : args.toReversed()).map(idOf);
+  if (lower === chosen.id && upper === each.id) return 'least';
+  return lower === each.id && upper === chosen.id ? 'greatest' : undefined;
+}

@@ -5,7 +5,7 @@ import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
-import { frameCondition } from './pruned.ts';
+import { frameCondition } from './unchanged.ts';
 import { type Scope, withinEnabled } from './scope.ts';
 
 type Write = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;

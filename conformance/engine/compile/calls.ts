@@ -1,10 +1,10 @@
-// Operators and their arguments. What must hold: an argument that may never be asked for is not evaluated before it is;
+// Operators and their arguments. Invariants: an argument that may never be asked for is not evaluated before it is;
 // an operator that needs nothing from around it becomes one function, however often it is called.
 
 import { Refused } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
-import { levelOf, speaksOfNext } from './level.ts';
+import { levelOf, speaksOfNext } from './analysis.ts';
 import { bare, withNames, type Named, type Scope } from './scope.ts';
 import { Remembered } from './remembered.ts';
 import { isJavaOnly, isStandard, standardOperator } from './standard.ts';

@@ -1,4 +1,4 @@
-// JavaScript under construction: statements in blocks, names that never meet. What must hold: nothing of a spec's text
+// JavaScript under construction: statements in blocks, names that never meet. Invariants: nothing of a spec's text
 // stands in it but numbers; strings and names are handed over as values.
 
 export class Code {

@@ -1,4 +1,4 @@
-// From terms to JavaScript that has their values. What must hold: what TLC would not evaluate is not evaluated, since it
+// From terms to JavaScript that has their values. Invariants: what TLC would not evaluate is not evaluated, since it
 // may have no value; what needs no state is evaluated once.
 
 import { Refused } from '../refused.ts';
@@ -6,12 +6,11 @@ import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Term } from '../term.ts';
 import { Atom, string, type Domain, type Value } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
-import { Analysis } from './analysis.ts';
+import { Analysis, levelOf, type Level } from './analysis.ts';
 import { bindings } from './bindings.ts';
 import { builtins } from './builtins.ts';
 import { Calls } from './calls.ts';
 import { Code } from './code.ts';
-import { levelOf, type Level } from './level.ts';
 import { outermost, type Given, type Scope } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
 

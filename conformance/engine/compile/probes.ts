@@ -39,9 +39,17 @@ const shownMax = 10;
 const nameOf = (term: Term): string =>
   term.kind === 'builtin' || term.kind === 'binding' ? term.name : '';
 
-export function hasDefinition(c: Compiler, term: Term): boolean {
+function hasDefinition(c: Compiler, term: Term): boolean {
   if (term.kind !== 'call') return false;
   return !c.calls.isStandard(term.operator) && !c.analysis.isRecursive(term.operator);
+}
+
+/** Whether the parts of a term are reported in its place: a conjunction, or an action that branches. */
+export function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
+  const name = nameOf(term);
+  if (conjunctions.has(name) || term.kind === 'let' || term.kind === 'instance') return true;
+  const isCompound = hasDefinition(c, term) || branching.has(name) || disjunctions.has(name);
+  return isCompound && c.level(term, scope).mayPrime;
 }
 
 /** The expression that a parameter or a LET definition stands for. */
@@ -80,11 +88,9 @@ export class Probes {
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists')
       return this.#exists(c, search, [term, scope], then);
-    if (conjunctions.has(name) || term.kind === 'let' || term.kind === 'instance')
-      return search(term, scope, then);
+    if (isTransparent(c, [term, scope])) return search(term, scope, then);
     const isAction = c.level(term, scope).mayPrime;
     const isCompound = hasDefinition(c, term) || branching.has(name);
-    if (isAction && (isCompound || disjunctions.has(name))) return search(term, scope, then);
     const write = (next: Then): void =>
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
     const meaning = meaningOf(term, scope);

@@ -1,4 +1,4 @@
-// Operators whose values are worth being remembered: those that go through sets, of at most one argument. What must hold:
+// Operators whose values are worth being remembered: those that go through sets, of at most one argument. Invariants:
 // a value is taken for an argument only while all variables that it was found from are what they were.
 
 import type { Operator, Term } from '../term.ts';

@@ -1,4 +1,4 @@
-// The next-state relation as a search: every way to make it true, as TLC goes through them. What must hold: a primed
+// The next-state relation as a search: every way to make it true, as TLC goes through them. Invariants: a primed
 // variable takes the value of the first conjunct that says `x' = e` or `x' \in S`, and later ones are tests; what is
 // true in two ways gives two steps.
 
@@ -8,7 +8,7 @@ import { string } from '../value/value.ts';
 import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from './bindings.ts';
 import { same } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
-import { levelOf, speaksOfNext } from './level.ts';
+import { levelOf, speaksOfNext } from './analysis.ts';
 import type { Guards, Instrumentation } from './probes.ts';
 import { bare, withinEnabled, withNames, type Named, type Scope, type Given } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';

@@ -6,7 +6,7 @@ import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
 import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { ModelSource } from '../loadProgram.ts';
-import { runtimeNames, started, type Program } from '../program.ts';
+import { started, type Program, type State } from '../program.ts';
 import { orderRules, readProgram } from '../readProgram.ts';
 import { isForTlc, NoValue } from '../refused.ts';
 import { parseValue, textOf } from '../tlaValues.ts';
@@ -16,7 +16,7 @@ import { isRecord, type Atom, type Value } from '../value/value.ts';
 import { writeAlias } from '../write.ts';
 import { checkCfg } from './checkCfg.ts';
 import { Host, type HostOptions } from './host.ts';
-import { stateRecord, type State } from './hostedSearch.ts';
+import { stateRecord } from './hostedSearch.ts';
 import { hostOperators } from './operators.ts';
 
 const presentationLimits = { timeoutMs: 20_000, memoryMb: 1_024 };
@@ -67,7 +67,7 @@ export class HostedModel {
   /** Applies the cfg's ALIAS. As in TLC, a state in which it has no value is shown unchanged. */
   aliased(steps: readonly TlcTraceStep[], onError: (message: string) => void): TlcTraceStep[] {
     const { cfgText, host } = this.source;
-    const written = writeAlias(this.syntax, parseCfg(cfgText), runtimeNames);
+    const written = writeAlias(this.syntax, parseCfg(cfgText));
     const { made } = started(written, { order: this.host.order, host });
     const states = steps.map(({ state }) =>
       written.variables.map((name) => parseValue(state[name] ?? '')),

@@ -4,17 +4,14 @@
 import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
 import { classesOf } from '../classes.ts';
-import type { Program } from '../program.ts';
+import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
 import { isEndless, NoValue, Refused } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo } from '../temporal/findLasso.ts';
 import { TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
 import { order, type Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
-import type { ClaimKind } from '../written.ts';
 import { recordOf, type Host } from './host.ts';
-
-export type State = readonly Value[];
 
 interface Evidence {
   readonly property?: string;
@@ -47,9 +44,6 @@ const required = {
   beginnings: { kind: 'action-property', label: 'Property', subject: 'successor' },
   steps: { kind: 'action-property', label: 'Action property', subject: 'step' },
 } as const;
-
-/** Decodes the result of `StateTable.add`. */
-const numberOf = (added: number): number => (added < 0 ? -1 - added : added);
 
 export class HostedSearch {
   readonly #program: Program;
@@ -152,21 +146,17 @@ export class HostedSearch {
       if (!(error instanceof NoValue) && !isEndless(error)) throw error;
       const message = error instanceof NoValue ? error.message : 'the recursion is too deep';
       const hasSuccessor = subject === 'successor' || subject === 'step';
-      const noting = this.#program.noting();
       this.#host.isMuted = true;
-      let span: Span | undefined;
-      try {
+      const span = locateError(this.#program, (noting) => {
         if (hasSuccessor) noting.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
         evaluate(noting);
-      } catch {
-        span = noting.place();
-      }
+      });
       const kind = message.startsWith('Assert:') ? 'assert' : 'evaluation';
       throw new SearchFailure(kind, message, { span, trace: this.#behaviour(hasSuccessor) });
     }
   }
 
-  #firstFalse(claims: ClaimKind, subject: Subject): Program[ClaimKind][number] | undefined {
+  #firstFalse(claims: PropertyKind, subject: Subject): Program[PropertyKind][number] | undefined {
     if (this.#program[claims].length === 0) return undefined;
     // The current state satisfies the invariants.
     const changed = claims === 'invariants' && this.#current >= 0 ? this.#changed() : undefined;
@@ -246,9 +236,9 @@ export class HostedSearch {
     if (this.#isFirstOfClass?.() === false) return -1;
     const view = this.#evaluate('successor', (program) => program.view?.());
     const index = view === undefined ? this.#states.add(this.#next) : this.#views.add([view]);
-    if (index < 0) return numberOf(index);
+    if (index < 0) return -1 - index;
     // A view may tell equal states apart, for example by their level.
-    if (view !== undefined) this.#rows.push(numberOf(this.#states.add(this.#next)));
+    if (view !== undefined) this.#rows.push(this.#states.numberOf(this.#next));
     return index;
   }
 

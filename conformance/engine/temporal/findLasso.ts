@@ -29,7 +29,7 @@ interface Node {
   readonly parent: number;
 }
 
-type Transition = Edge & LabelledStep;
+type Transition = Arc & LabelledStep;
 /** A kind of transition that the cycle must contain. */
 type Goal = (transition: Transition) => boolean;
 
@@ -155,7 +155,8 @@ function grouped<T>(items: readonly T[], keyOf: (item: T) => number): Map<number
 function innerEdges<E extends Arc>(edges: readonly E[]): E[][] {
   spend(edges.length);
   const dense = new Map<number, number>();
-  const numberOf = (node: number): number => dense.get(node) ?? dense.set(node, dense.size).size - 1;
+  const numberOf = (node: number): number =>
+    dense.get(node) ?? dense.set(node, dense.size).size - 1;
   const arcs = edges.map(({ from, to }) => ({ from: numberOf(from), to: numberOf(to) }));
   const roots = Int32Array.from(dense.values());
   for (const members of components(dense.size, arcs))

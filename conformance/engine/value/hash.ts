@@ -1,4 +1,4 @@
-// Numbers that tell values apart fast. What must hold: equal values have equal ones, whichever way they were made;
+// Numbers that tell values apart fast. Invariants: equal values have equal ones, whichever way they were made;
 // a whole's is the sum of its parts', so that one more part costs one more sum.
 
 const spread = 0x9e3779b1;

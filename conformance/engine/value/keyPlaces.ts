@@ -1,5 +1,5 @@
 // Where strings and model values stand in domains: one table, with a row for a domain and a column for a key, so that a
-// field is found without a search. What must hold: a row and a column have one owner; the first of each stay empty, and
+// field is found without a search. Invariants: a row and a column have one owner; the first of each stay empty, and
 // are those of whoever has none.
 
 import type { Atom } from './atom.ts';

@@ -1,4 +1,4 @@
-// What all values have in common: a kind, a hash, a text, and whether they equal another. What must hold: TLC stops where
+// What all values have in common: a kind, a hash, a text, and whether they equal another. Invariants: TLC stops where
 // it compares what cannot be equal, and so does this.
 
 import { NoValue } from '../refused.ts';

@@ -1,4 +1,4 @@
-// At which arguments a step gives functions other values. What must hold: what is told is certain; where a function
+// At which arguments a step gives functions other values. Invariants: what is told is certain; where a function
 // changes at several places, or is another one altogether, nothing is.
 
 import { isMade } from './functions.ts';

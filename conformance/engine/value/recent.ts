@@ -1,4 +1,4 @@
-// What an operator was worth for its last arguments. What must hold: only the same argument gives the same value; each
+// What an operator was worth for its last arguments. Invariants: only the same argument gives the same value; each
 // has one place, so that looking for it costs less than the operator does.
 
 import { isIdentical, type Value } from './value.ts';

@@ -1,4 +1,4 @@
-// What TLA+ does with sets. What must hold: those known by a test alone are asked, and made only where that is
+// What TLA+ does with sets. Invariants: those known by a test alone are asked, and made only where that is
 // unavoidable: `x \in [S -> SUBSET T]` makes nothing.
 
 import { NotComputable, NoValue, Refused } from '../refused.ts';

@@ -1,4 +1,4 @@
-// The engine's values. What must hold: numbers and booleans are JavaScript's; strings and model values stand once, so
+// The engine's values. Invariants: numbers and booleans are JavaScript's; strings and model values stand once, so
 // that `===` decides; sets are sorted and functions stand over sorted domains, so that equal ones have equal parts in
 // equal places. Those of ValueTable stay for as long as their table does; of these most are gone as soon as the next
 // state is found.

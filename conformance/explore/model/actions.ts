@@ -2,12 +2,10 @@
 
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, OfferedCall } from './codeSide.ts';
-import type { Entry, State } from './compiled.ts';
+import { Trail, type Entry, type State, type Model, type Step } from './model.ts';
 import { outcomeOf } from './limits.ts';
-import type { Model, Step } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { resultHash } from './stepKey.ts';
-import { Trail } from './trail.ts';
 
 export interface Survey {
   readonly status: ActionStatus;

@@ -2,9 +2,8 @@
 // in any state that the same calls reach and that looks the same, not only in the path's own.
 
 import type { CodeResult, ModelSignature, RunningTraits } from './codeSide.ts';
-import type { PartialState, State } from './compiled.ts';
+import type { PartialState, State, Model, Step } from './model.ts';
 import { matchingSteps, type Pattern } from './matchPath.ts';
-import type { Model, Step } from './model.ts';
 import { resultHash } from './stepKey.ts';
 import type { TreeNode } from './tree.ts';
 

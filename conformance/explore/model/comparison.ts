@@ -4,8 +4,7 @@ import type { ShownStep } from '../../report/reportPage.ts';
 import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
 import { foreignStep, patternOf, type MatchedStep } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
-import type { State } from './compiled.ts';
-import type { Model } from './model.ts';
+import type { State, Model } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
 

@@ -16,13 +16,18 @@ import { initialStatus, successorPage, survey, uncheckedCalls, type Survey } fro
 import { AllowedSteps } from './allowedSteps.ts';
 import type { CodeSide, PathNode } from './codeSide.ts';
 import { Comparison, messageOf } from './comparison.ts';
-import type { Compiled, ModelData, State } from './compiled.ts';
+import { Model, type Compiled, type ModelData, type State } from './model.ts';
 import { Expressions, type Compile } from './expressions.ts';
 import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';
 import { allowance, limitMessage, outcomeOf } from './limits.ts';
-import { matchingSteps, matchPath, patternOf, type MatchedStep } from './matchPath.ts';
-import { Model } from './model.ts';
-import { importNote, missingPart } from './pathFit.ts';
+import {
+  matchingSteps,
+  matchPath,
+  patternOf,
+  importNote,
+  missingPart,
+  type MatchedStep,
+} from './matchPath.ts';
 import { pathItf } from './pathItf.ts';
 import { Presenter } from './presenter.ts';
 import { Search } from './search.ts';

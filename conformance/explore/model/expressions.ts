@@ -1,8 +1,7 @@
 // The expressions that can be watched or searched for, compiled on first use.
 
 import type { Value } from '../../engine/value/value.ts';
-import { instantiate, setStates, type Compiled, type State } from './compiled.ts';
-import type { Model } from './model.ts';
+import { instantiate, setStates, type Compiled, type State, type Model } from './model.ts';
 
 export interface Expression {
   /** It has primes, and so has no value in a first state. */

@@ -21,9 +21,8 @@ import { placeOf, type SpecSyntax } from '../../spec/syntax.ts';
 import { isTerminating } from '../../spec/terminating.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import type { ModelSignature } from './codeSide.ts';
-import type { Compiled, Factory, ModelData, UnitData } from './compiled.ts';
+import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
 import { limited, outcomeOf } from './limits.ts';
-import { Model } from './model.ts';
 import { parseExpressions } from './parseExpressions.ts';
 import { writeExpressions, writeModel, type NamedDisjunct, type Source } from './writeModel.ts';
 

@@ -1,13 +1,21 @@
-// Finds the steps of the spec that fit a list of partly known steps.
+// Finds the steps of the spec that fit a list of partly known steps, and detects paths that were
+// written for another spec, or for an earlier version of this one.
 
 import { matchTrace, runSync } from '../../validate/matchTrace.ts';
-import type { PartialState, State } from './compiled.ts';
-import type { GivenStep } from './givenPath.ts';
+import { survey } from './actions.ts';
+import type { GivenStep, GivenPath } from './givenPath.ts';
 import { outcomeOf } from './limits.ts';
-import { isSameValue, type Model, type Step } from './model.ts';
+import {
+  isSameValue,
+  type PartialState,
+  type State,
+  type Model,
+  type Step,
+  type NamedValue,
+} from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { resultHash } from './stepKey.ts';
-import type { NamedValue } from './trail.ts';
+import type { TreeNode } from './tree.ts';
 
 export interface Pattern {
   readonly action?: string | undefined;
@@ -91,7 +99,11 @@ export function foreignStep(
 }
 
 /** The steps for the longest prefix that fits. Among several, the spec's first choice is preferred. */
-function longestMatch(model: Model, from: State | undefined, patterns: readonly Pattern[]): Matches {
+function longestMatch(
+  model: Model,
+  from: State | undefined,
+  patterns: readonly Pattern[],
+): Matches {
   let doubt: string | undefined;
   const tried = new Map(patterns.map((pattern) => [pattern, [] as [State, MatchedStep[]][]]));
   const successors = (state: State | undefined, pattern?: Pattern): State[] => {
@@ -103,11 +115,19 @@ function longestMatch(model: Model, from: State | undefined, patterns: readonly 
   };
   const [first, ...rest] = patterns;
   const events = rest.map((call) => ({ steps: [{ call }], changes: [] }));
-  const options = { starts: successors(from, first), stepsMax: rest.length + deadEndsMax, keepsPath: true };
-  const result = runSync(matchTrace({ variables: model.data.variables, successors }, events, options));
+  const options = {
+    starts: successors(from, first),
+    stepsMax: rest.length + deadEndsMax,
+    keepsPath: true,
+  };
+  const result = runSync(
+    matchTrace({ variables: model.data.variables, successors }, events, options),
+  );
   const states = [...result.pathBack()].reverse().map(({ state }) => state);
   const steps = states.map((state, i) => {
-    const [, all] = tried.get(patterns[i]!)!.find(([before]) => hasValues(before, states[i - 1] ?? []))!;
+    const [, all] = tried
+      .get(patterns[i]!)!
+      .find(([before]) => hasValues(before, states[i - 1] ?? []))!;
     // Nothing depends on the choices in the last step.
     return i === states.length - 1 ? all[0]! : all.find((step) => hasValues(step.state, state))!;
   });
@@ -154,4 +174,47 @@ export function matchPath(
     if (rejected !== undefined) path.push(rejectedStep(model, end(), rejected, doubt));
   }
   return path;
+}
+
+/** What is not checked about a path. Throws if the spec would invent values for renamed variables. */
+export function importNote(
+  { steps, lasso, note }: GivenPath,
+  variables: readonly string[],
+): string | undefined {
+  const given = [...new Set(steps.flatMap(({ state = {} }) => Object.keys(state)))];
+  const unknown = given.filter((name) => !variables.includes(name));
+  const knownCount = given.length - unknown.length;
+  // A saved failure may show an ALIAS, and never looks like a clean path.
+  const required = steps.some(({ problem }) => problem) ? 1 : variables.length;
+  if (unknown.length > 0 && knownCount < required)
+    throw new Error(
+      `The path has the variables ${given.join(', ')}, but the spec has ${variables.join(', ')}.`,
+    );
+  const notes = [
+    note,
+    unknown.length > 0 && `Ignored, since the spec has no such variable: ${unknown.join(', ')}.`,
+    lasso !== undefined && 'The loop is shown as saved: fairness and liveness are not rechecked.',
+  ];
+  return notes.filter(Boolean).join(' ') || undefined;
+}
+
+/** What a step refers to that no longer exists, as opposed to being disabled. */
+export function missingPart(
+  model: Model,
+  presenter: Presenter,
+  { parent, step, args }: TreeNode,
+): string | undefined {
+  if (step.problem === undefined) return undefined;
+  if (parent === undefined) return 'its first state is not an initial state';
+  const action = model.actions.find(({ name }) => name === step.action);
+  if (action === undefined) return `there is no action ${step.action}`;
+  const { calls, isPartial } = survey(model, presenter, parent.step.state, action);
+  if (isPartial || calls.length === 0) return undefined;
+  const offered = calls.flatMap((call) => call.args);
+  const missing = args.find(
+    ({ name, value }) =>
+      model.data.parameterNames[action.name]?.includes(name) &&
+      !offered.some((each) => each.name === name && each.value === value),
+  );
+  return missing && `${action.name} is never called with ${missing.name} = ${missing.value}`;
 }

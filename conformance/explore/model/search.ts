@@ -5,10 +5,9 @@ import { StateTable } from '../../engine/stateTable.ts';
 import { budgetOf, within } from '../../engine/value/budget.ts';
 import { truth } from '../../engine/value/given.ts';
 import type { Value } from '../../engine/value/value.ts';
-import type { Entry, State } from './compiled.ts';
+import type { Entry, State, Model } from './model.ts';
 import type { Expression } from './expressions.ts';
 import { allowance, evaluationError } from './limits.ts';
-import type { Model } from './model.ts';
 
 export interface SearchEnd {
   readonly status: 'found' | 'exhausted' | 'limit';

@@ -5,9 +5,7 @@ import { hashText, mix } from '../../engine/value/hash.ts';
 import { elements } from '../../engine/value/sets.ts';
 import { Atom, FcnLike, hashOf, type Composite, type Value } from '../../engine/value/value.ts';
 import type { StepKey } from '../api.ts';
-import type { State } from './compiled.ts';
-import type { Model, Step } from './model.ts';
-import type { NamedValue } from './trail.ts';
+import type { State, Model, Step, NamedValue } from './model.ts';
 
 const digests = new WeakMap<Composite, number>();
 

@@ -1,20 +1,102 @@
 // Compiles a spec under a cfg into the functions that the explorer calls.
 
-import { actionSteps } from '../../engine/actionSteps.ts';
-import { readBehaviour, type Behaviour, type Claim, type Part } from '../../engine/behaviour.ts';
-import { outermost } from '../../engine/compile/scope.ts';
+import { parameter, actionSteps } from '../../engine/actionSteps.ts';
+import { readBehaviour, type Behaviour, type Property, type Part } from '../../engine/behaviour.ts';
+import { eachAmong } from '../../engine/compile/bindings.ts';
+import type { Compiler } from '../../engine/compile/compiler.ts';
+import {
+  isTransparent,
+  type Instrumentation,
+  type Operand,
+  type Search,
+} from '../../engine/compile/probes.ts';
+import { outermost, type Scope } from '../../engine/compile/scope.ts';
 import { encodeLiterals } from '../../engine/literals.ts';
-import { runtimeNames } from '../../engine/program.ts';
 import { Refused } from '../../engine/refused.ts';
 import { factoryText } from '../../engine/runtime.ts';
-import { TermReader, type Term } from '../../engine/term.ts';
-import { compilerFor, declaredIn, Writer } from '../../engine/write.ts';
+import type { Term, TermReader } from '../../engine/term.ts';
+import { string } from '../../engine/value/value.ts';
+import { writerFor, type Writer } from '../../engine/write.ts';
 import type { Cfg } from '../../spec/cfg.ts';
 import type { Leaf } from '../../spec/nextLeaves.ts';
 import { furtherRestriction } from '../../spec/requirements.ts';
-import type { Definition, SpecSyntax } from '../../spec/syntax.ts';
-import type { Entry, ExpressionEntry, ModelData, UnitData } from './compiled.ts';
-import { plainSpan, TrailWriter } from './trailWriter.ts';
+import type { Span, Definition, SpecSyntax } from '../../spec/syntax.ts';
+import type { Entry, ExpressionEntry, ModelData, UnitData } from './model.ts';
+
+const plainSpan = ({ parts: _, ...span }: Span): Span => span;
+
+function argumentsOf(c: Compiler, action: Term, scope: Scope): string[] {
+  if (action.kind !== 'call') return [];
+  return action.args.flatMap((arg, i) => {
+    if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
+    const name = c.literal(string(action.operator.params[i]!.name));
+    // Lazy, because an argument may have no value behind a false guard.
+    return [`[${name}, ${c.later(() => c.value(arg, scope))}]`];
+  });
+}
+
+/** Instruments actions so that they report their arguments, choices and conjuncts to a `Trail`. */
+class TrailWriter implements Instrumentation {
+  readonly conjuncts: Span[] = [];
+  readonly pickedFrom = new Set<string>();
+
+  /** `actions` are the terms in Next that name a step. */
+  constructor(private readonly actions: ReadonlySet<Term>) {}
+
+  around(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
+    if (!this.actions.has(term)) return this.#part(c, search, [term, scope], then);
+    c.code.add(`listener.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
+    this.#part(c, search, [term, scope], then);
+    c.code.add('listener.leave();');
+  }
+
+  #part(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
+    if (isTransparent(c, [term, scope])) return search(term, scope, then);
+    const isGuard = !c.level(term, scope).mayPrime;
+    if (!isGuard && term.kind === 'binding' && term.name === '$BoundedExists')
+      return this.#choice(c, term, scope, (inner) =>
+        this.around(c, search, [term.args[0]!, inner], then),
+      );
+    const held = this.#attempt(c, term.span);
+    const proceed = (): void => {
+      c.code.add(held);
+      then();
+    };
+    if (isGuard) c.code.block(`if (${c.truth(term, scope)})`, proceed);
+    else search(term, scope, proceed);
+  }
+
+  /** The quantifier itself fails only if a set is empty, so its span ends with the last set. */
+  #choice(
+    c: Compiler,
+    { binders, span }: Extract<Term, { kind: 'binding' }>,
+    scope: Scope,
+    body: (scope: Scope) => void,
+  ): void {
+    const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
+    const held = this.#attempt(c, { ...span, endLine, endColumn });
+    const params = binders.flatMap((binder) => binder.params);
+    for (const { domain } of binders)
+      if (domain?.kind === 'variable') this.pickedFrom.add(domain.name);
+    const write = (inner: Scope): void => {
+      c.code.add(held);
+      for (const param of params) {
+        const value = c.value(parameter(param, span), inner);
+        c.code.add(`listener.pick(${c.literal(string(param.name))}, ${value});`);
+      }
+      body(inner);
+      c.code.add(`listener.unpick(${params.length});`);
+    };
+    eachAmong(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
+  }
+
+  /** Reports that a conjunct is reached, and returns the statement that reports its success. */
+  #attempt(c: Compiler, span: Span): string {
+    const number = this.conjuncts.push(plainSpan(span)) - 1;
+    c.code.add(`listener.reach(${number});`);
+    return `listener.pass(${number});`;
+  }
+}
 
 export interface Source<Data> {
   readonly data: Data;
@@ -47,10 +129,11 @@ class UnitWriter {
   readonly #variables: readonly string[];
 
   constructor(syntax: SpecSyntax, cfg: Cfg) {
-    this.reader = new TermReader(syntax);
-    const { names, declared } = declaredIn(this.reader, syntax, cfg);
-    this.#variables = names;
-    this.writer = new Writer(compilerFor(syntax, declared), names.length);
+    ({
+      reader: this.reader,
+      writer: this.writer,
+      variables: this.#variables,
+    } = writerFor(syntax, cfg));
     // With a host, an operator such as TLCGet fails only the formula that evaluates it.
     this.writer.c.hasHost = true;
     this.writer.c.choices = (items) => `host.ascending(${items})`;
@@ -59,9 +142,8 @@ class UnitWriter {
   /** State formulas read the second state of a step. */
   formula(name: string, term: Term, isAction: boolean): Entry {
     const { c } = this.writer;
-    const entry = c.code.fresh('formula');
     const scope = { ...outermost, isNext: !isAction };
-    c.code.functionNamed(entry, [], () => c.code.add(`return ${c.value(term, scope)};`));
+    const entry = this.writer.returning(c.code.fresh('formula'), () => c.value(term, scope));
     this.exported.push(entry);
     return { name, entry, span: plainSpan(term.span) };
   }
@@ -77,11 +159,9 @@ class UnitWriter {
   }
 
   finish(expressions: readonly ExpressionEntry[]): Source<UnitData> {
-    const { c } = this.writer;
-    return {
-      code: factoryText(this.writer.text(runtimeNames, this.exported)),
-      data: { ...encodeLiterals(c), variables: this.#variables, expressions },
-    };
+    const { text, ...literals } = this.writer.finish(this.exported);
+    const data = { ...encodeLiterals(literals), variables: this.#variables, expressions };
+    return { code: factoryText(text), data };
   }
 }
 
@@ -155,7 +235,7 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
   unit.writer.search('init', initial, true, 'completions');
   unit.writer.search('step', [next], false);
   unit.exported.push('init', 'step');
-  const claims = (all: readonly Claim[], isAction = false): Entry[] =>
+  const claims = (all: readonly Property[], isAction = false): Entry[] =>
     all.map((claim) => ({
       ...unit.formula(claim.name, withinInstances(claim), isAction),
       span: plainSpan(claim.term.span),

@@ -1,5 +1,5 @@
 import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
-import type { Compiled, Factory, ModelData, UnitData } from '../model/compiled.ts';
+import type { Compiled, Factory, ModelData, UnitData } from '../model/model.ts';
 import type { ExplorerOptions } from '../model/explorer.ts';
 
 /** Embedded as JSON. All text of the spec is here, and none is in a script. */

@@ -1,6 +1,6 @@
 /** Compiles a spec so that each action of Next can be run with any subset of its arguments. */
 import { builtin, leafRoute, type Action, type ActionRoute } from '../../engine/actionSteps.ts';
-import { TermReader, type Term } from '../../engine/term.ts';
+import type { Term } from '../../engine/term.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
 import { checkConstants } from '../../spec/checkCfg.ts';
@@ -14,12 +14,10 @@ import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../spec/syntax.ts'
 import { EngineSystem } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
-import { unchangedBy } from './readOnly.ts';
 
 export interface CompiledSpec extends Signature {
   /** Has each action of Next, and one for each `Range`. */
   readonly system: EngineSystem;
-  readonly readOnly: ReadonlySet<string>;
   /** By action: one entry for each occurrence in Next, undefined if its sets depend on the state. */
   readonly ranges: ReadonlyMap<string, readonly (Range | undefined)[]>;
   readonly cfg: Cfg;
@@ -63,20 +61,11 @@ export async function compileSpec(
     ),
     ...leavesFor(bound).filter((leaf) => !bound.includes(nameOf(leaf))),
   ].filter(({ operator }) => operator !== undefined);
-  const variables = syntax.visible.filter(({ kind }) => kind === 'variable');
-  const reader = new TermReader(syntax);
-  const overridden = cfg.constants.map(({ name }) => name);
-  const isReadOnly = ({ expression }: Leaf): boolean => {
-    const unchanged = unchangedBy(reader.term(expression), overridden);
-    return variables.every(({ id }) => unchanged.includes(id));
-  };
   const actions = new Map(found.map((leaf) => [nameOf(leaf), syntax.parameters(leaf.operator!)]));
-  const readOnly = new Set<string>();
   const ranges = new Map<string, (Range | undefined)[]>();
   const expected: Action[] = [];
   for (const [name, params] of actions) {
     const own = found.filter((leaf) => nameOf(leaf) === name);
-    if (own.every(isReadOnly)) readOnly.add(name);
     ranges.set(
       name,
       own.map((leaf, i) => rangeOf(syntax, leaf, `${name} range ${i}`, params)),
@@ -93,7 +82,7 @@ export async function compileSpec(
       listed: () => expected.filter(({ name }) => actions.has(name)),
     },
   );
-  return { system, readOnly, ranges, actions, variables: system.variables, cfg };
+  return { system, ranges, actions, variables: system.variables, cfg };
 }
 
 /** The leaf with stuttering in place of its action and of the conjuncts beside it. */

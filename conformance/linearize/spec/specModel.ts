@@ -19,8 +19,7 @@ import type { SpecFlags } from '../specFlags.ts';
 import { compileSpec, type CompiledSpec } from './compiledSpec.ts';
 import { mapOperations, namesMatching, requireAction, type Mapping } from './mapping.ts';
 import { parseRule, usesField, type Rule } from './rules.ts';
-import { SpecMachine, type StateSet } from './specMachine.ts';
-import { SpecValues } from './specValues.ts';
+import { SpecMachine, SpecValues, type StateSet } from './specMachine.ts';
 
 interface SpecModelOptions extends SpecFlags {
   readonly spec: string;

@@ -5,7 +5,7 @@ import { readBehaviour, type Behaviour, type Part } from '../../engine/behaviour
 import type { Declared } from '../../engine/compile/compiler.ts';
 import { isStandard } from '../../engine/compile/standard.ts';
 import { fromTla } from '../../engine/fromTla.ts';
-import { runtimeNames, started } from '../../engine/program.ts';
+import { started } from '../../engine/program.ts';
 import { isForTlc, NotComputable, NoValue, Refused } from '../../engine/refused.ts';
 import { TermReader, type Operator, type Term } from '../../engine/term.ts';
 import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
@@ -133,7 +133,7 @@ export class Evaluator {
   }
 
   #start(term: Term, o: TermOptions, next: Value[]): ReturnType<typeof started>['made'] {
-    const written = writeTerm(this.syntax, this.declared, term, { ...o, runtime: runtimeNames });
+    const written = writeTerm(this.syntax, this.declared, term, o);
     return started(written, { order: this.#order, next }).made;
   }
 }

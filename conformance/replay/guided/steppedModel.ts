@@ -5,13 +5,12 @@
 import { type ArgumentFilter, leafRoute } from '../../engine/actionSteps.ts';
 import { exactly } from '../../engine/filters.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
-import type { Program } from '../../engine/program.ts';
+import { withPlace, type Program } from '../../engine/program.ts';
 import { isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
 import { hashOf, order, type Value } from '../../engine/value/value.ts';
-import { withPlace } from '../../engine/whereFailed.ts';
 import { type Cfg, formatCfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
 import { leavesOf } from '../../spec/declarations.ts';

@@ -4,8 +4,11 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { createOracle, StepRefused } from '../../../conformance/validate/createOracle.ts';
-import type { StepOracle } from '../../../conformance/validate/createOracle.ts';
+import {
+  createOracle,
+  StepRefused,
+  type StepOracle,
+} from '../../../conformance/validate/createOracle.ts';
 import { root } from '../../../src/recorded/memberStep/binding.ts';
 import { stepsTaken } from '../../../src/services/node/serving/stepsOrder.ts';
 import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';

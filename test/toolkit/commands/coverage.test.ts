@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
 import { GraphMatch, runOf, seenSteps } from '../../../conformance/validate/graphTrace.ts';
-import { reachedOf } from '../../../conformance/coverage/reached.ts';
+import { reachedOf } from '../../../conformance/coverage/coverBinding.ts';
 import { runCoverage } from '../../../conformance/commands/runCoverage.ts';
 import type { CoverageFlags } from '../../../conformance/commands/coverage.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
@@ -42,7 +42,11 @@ describe('what was reached', () => {
     const system = new GraphSystem(graph, parameterNames);
     const rules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
     const follow = (given: typeof trace, first = 0) => {
-      const match = new GraphMatch(system, runOf(seenSteps(given, parameterNames).slice(first)), rules);
+      const match = new GraphMatch(
+        system,
+        runOf(seenSteps(given, parameterNames).slice(first)),
+        rules,
+      );
       return { edges: match.edges().flat(), matched: match.result.matched };
     };
     expect(follow(trace)).toEqual({ edges: [...tour!.edges], matched: tour!.edges.length });

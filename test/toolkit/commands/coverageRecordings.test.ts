@@ -40,7 +40,10 @@ const events = tourEdges.map((edge, i) =>
 function followed(all: readonly RecordedEvent[], rules: Partial<TraceRules> = {}) {
   const system = new GraphSystem(graph, parameterNames);
   const match = new GraphMatch(system, { starts: [], events: all }, { ...plain, ...rules });
-  return { edges: match.edges().flatMap((each) => each.slice(0, 1)), followed: match.result.matched };
+  return {
+    edges: match.edges().flatMap((each) => each.slice(0, 1)),
+    followed: match.result.matched,
+  };
 }
 const end = { edges: tourEdges, followed: events.length };
 

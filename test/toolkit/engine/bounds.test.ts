@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { exploreInTurns } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { LimitReached } from '../../../conformance/engine/refused.ts';
-import { withPlace } from '../../../conformance/engine/whereFailed.ts';
+import { withPlace } from '../../../conformance/engine/program.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
 

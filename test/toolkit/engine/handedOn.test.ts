@@ -47,7 +47,7 @@ Stays == [][Same(x)]_<<x, y>>
 Steps(n) == [][x < n /\ Down]_<<x, y>>
 Hidden == Init /\ Steps(2)
 Can(A) == ENABLED A
-Asked == x' \in 0..1 /\ y' = IF Can(x' = 1) THEN 1 ELSE 0
+BehaviourInfo == x' \in 0..1 /\ y' = IF Can(x' = 1) THEN 1 ELSE 0
 Branch == x' \in 0..1 /\ IF UNCHANGED x THEN y' = 0 ELSE y' = 1
 Either == Branch \/ Down
 Moves(v) == ENABLED <<Up>>_v
@@ -81,7 +81,7 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
     ['InLet', ['0,0']],
     ['Primed', ['0,1', '1,2']],
     ['Subscript', ['0,0']],
-    ['Asked', ['0,1', '1,1']],
+    ['BehaviourInfo', ['0,1', '1,1']],
     ['Step', ['0,0', '0,1']],
   ])('gives the search and the oracle the steps of %s', async (action, steps) => {
     const program = await load(`INIT Init\nNEXT ${action}`);

@@ -3,8 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { explore, type Explored } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import type { Program } from '../../../conformance/engine/program.ts';
-import { fromBytes, toBytes, type Written } from '../../../conformance/engine/written.ts';
+import {
+  fromBytes,
+  toBytes,
+  type Program,
+  type CompiledSpec,
+} from '../../../conformance/engine/program.ts';
 import { parseValue } from '../../../conformance/engine/tlaValues.ts';
 import { setOf, show, string } from '../../../conformance/engine/value/value.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
@@ -80,7 +84,7 @@ describe('a written program', () => {
       literals,
       objects: [domain],
       claims,
-    } as unknown as Written;
+    } as unknown as CompiledSpec;
     const read = fromBytes(toBytes(written));
     expect(read.literals.map(show)).toEqual(literals.map(show));
     expect(read.objects[0]).toBe(domain);

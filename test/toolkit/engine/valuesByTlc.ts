@@ -6,7 +6,7 @@ import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 
-interface Asked {
+interface BehaviourInfo {
   readonly module: string;
   readonly cfg?: string;
   readonly count: number;
@@ -26,7 +26,7 @@ Goes == at < ${expressions.length}
 export const cfgText = (cfg = ''): string => `INIT Init\nNEXT Next\nINVARIANT Goes\n${cfg}\n`;
 
 /** As far as TLC comes; then why it stopped. */
-export async function valuesByTlc({ module, cfg }: Asked): Promise<readonly Value[]> {
+export async function valuesByTlc({ module, cfg }: BehaviourInfo): Promise<readonly Value[]> {
   const result = await runTlc({
     ...{ module, cfg: cfgText(cfg), timeoutMs: 120_000, memoryMb: 512, tiny: true },
   });
@@ -36,7 +36,7 @@ export async function valuesByTlc({ module, cfg }: Asked): Promise<readonly Valu
   return trace.slice(1).map(({ state }) => fromTla(table.value(table.parse(state['value']!))));
 }
 
-export async function valuesByEngine({ module, cfg }: Asked): Promise<readonly Value[]> {
+export async function valuesByEngine({ module, cfg }: BehaviourInfo): Promise<readonly Value[]> {
   const program = await loadProgram({ module, cfgText: cfgText(cfg) });
   const { trace } = explore(program, { checkDeadlock: true });
   return trace.slice(1).map((values) => values[1]!);

@@ -5,11 +5,11 @@ import { describe, expect, it } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { createIncrementalValidator } from '../../../conformance/validate/incrementalValidator.ts';
 import { readTraces } from '../../../conformance/validate/readTraces.ts';
-import { rejectionLines } from '../../../conformance/validate/rejectionText.ts';
+import { rejectionLines } from '../../../conformance/validate/rejection.ts';
 import { coverageLines } from '../../../conformance/validate/traceCoverage.ts';
 import {
   validateTraces,
-  type HeldTo,
+  type ValidationTarget,
   type ValidateOutcome,
 } from '../../../conformance/validate/validateTraces.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -94,7 +94,7 @@ const runs = {
 };
 type Runs = Readonly<Record<string, readonly Line[]>>;
 
-async function written(all: Runs, line = ''): Promise<HeldTo> {
+async function written(all: Runs, line = ''): Promise<ValidationTarget> {
   await specIn('Chief', body + line);
   await writeFile(join(folder, 'Chief.cfg'), 'INIT Init NEXT Next INVARIANT Short');
   for (const [name, lines] of Object.entries(all)) {
@@ -116,7 +116,7 @@ async function written(all: Runs, line = ''): Promise<HeldTo> {
 const validated = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
   validateTraces(await written(all, line), Object.keys(all), { from: folder });
 
-async function followed(bound: HeldTo, name: string): Promise<ValidateOutcome> {
+async function followed(bound: ValidationTarget, name: string): Promise<ValidateOutcome> {
   const validator = await createIncrementalValidator(bound);
   const { modelValues } = validator;
   const [trace] = (await readTraces([name], { from: folder, modelValues })).traces;
@@ -322,7 +322,7 @@ Add(n) == Assert(load[n] < 1, "full") /\ load' = [load EXCEPT ![n] = 1] /\ UNCHA
 Next == Poll \/ \E n \in Nodes : Add(n)
 `;
 
-async function withWorker(all: Runs, line = ''): Promise<HeldTo> {
+async function withWorker(all: Runs, line = ''): Promise<ValidationTarget> {
   await written(all);
   await specIn('Worker', worker + line);
   await writeFile(join(folder, 'Worker.cfg'), 'INIT Init NEXT Next CONSTANT Nodes = {n1, n2}');

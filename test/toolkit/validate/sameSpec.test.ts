@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { createOracle } from '../../../conformance/validate/createOracle.ts';
-import { rejectionLine } from '../../../conformance/validate/rejectionText.ts';
+import { rejectionLine } from '../../../conformance/validate/rejection.ts';
 import {
   validateTraces,
   type ValidateOptions,

@@ -1,20 +1,20 @@
 /** A verdict is only as good as what was checked: the rules by which it is given. */
 import { describe, expect, it } from 'vitest';
-import { rejectionLines } from '../../../conformance/validate/rejectionText.ts';
+import { rejectionLines } from '../../../conformance/validate/rejection.ts';
 import { verdictOf } from '../../../conformance/validate/verdict.ts';
 
 const accepted = { name: 'a', verdict: 'accepted', events: 3 } as const;
 const knownBad = { rejected: 1, total: 1 };
 
 describe('the verdict of a validation', () => {
-  it('is ok where all was accepted and the spoilt copies were not', () => {
+  it('is ok where all was accepted and the corrupted copies were not', () => {
     expect(verdictOf({ traces: [accepted], knownBad, cut: undefined })).toEqual({
       verdict: 'ok',
       problems: [],
     });
   });
 
-  it('is an error where a spoilt copy passed, or none was run', () => {
+  it('is an error where a corrupted copy passed, or none was run', () => {
     for (const blind of [
       { rejected: 0, total: 1 },
       { rejected: 2, total: 3 },

@@ -117,8 +117,12 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
   });
 
   it('names the false guard, as validate does', async () => {
-    const message = await messageOf(expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model }));
-    expect(message).toMatch(/the guard that is false there: votes = RMs \(TwoPhase\.tla, line \d+\)/);
+    const message = await messageOf(
+      expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model }),
+    );
+    expect(message).toMatch(
+      /the guard that is false there: votes = RMs \(TwoPhase\.tla, line \d+\)/,
+    );
   });
 
   it('names the arguments for which a refused action is enabled', async () => {

@@ -1,28 +1,28 @@
-// Whether a step is one of the next-state relation, and of which action; else what stands against it. What must hold:
-// a step is one if and only if the search over next states would find it.
+// Compiles the check whether a given step is one of Next, and of which action, or else which conjuncts
+// are false. A step passes if and only if the search for successors would find it.
 
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Parameter, Term } from '../term.ts';
-import type { Leaf } from '../written.ts';
+import type { Leaf } from '../program.ts';
 import { each, eachAmong } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
-import { LeftAlone } from './leftAlone.ts';
+import { UnchangedAnalysis } from './unchanged.ts';
 import { bare, type Scope } from './scope.ts';
 
 type Call = Extract<Term, { kind: 'call' }>;
 
-export class Judge {
+export class StepCheckCompiler {
   readonly #c: Compiler;
-  readonly #leftAlone: LeftAlone;
+  readonly #unchanged: UnchangedAnalysis;
   readonly leaves: Leaf[] = [];
-  /** Passes over what leaves alone a variable that the step changes. */
-  #isChoosy = false;
+  /** Skips actions that leave a changed variable unchanged. */
+  #prunes = false;
   /** By id of a name, the variables by whose changes its loop is narrowed already. */
   readonly #narrowedBy = new Map<string, number>();
 
   constructor(c: Compiler) {
     this.#c = c;
-    this.#leftAlone = new LeftAlone(c);
+    this.#unchanged = new UnchangedAnalysis(c);
   }
 
   #leaf(term: Term, conjuncts: readonly Span[]): number {
@@ -35,12 +35,12 @@ export class Judge {
    * `only`, if given, says by leaf which count.
    */
   allowing(term: Term, scope: Scope): void {
-    this.#isChoosy = true;
+    this.#prunes = true;
     this.#walk(term, scope, (leaf, inside, args) => {
       const { code } = this.#c;
       const number = this.#leaf(leaf, []);
       code.block(this.#unlessElsewhere(leaf, inside), () => {
-        // Before it is tried, so that an expression without a value can be told by its action too.
+        // Set first, so that an evaluation error can name its action.
         code.add(`tried = ${number};`);
         const truth = this.#c.truth(leaf, inside);
         // Behind a guard that is false arguments may have no value.
@@ -51,7 +51,7 @@ export class Judge {
     });
   }
 
-  /** Passes over an action of one argument where the step changes something at another one. */
+  /** Skips a call if the step changes a variable at an index other than its argument. */
   #unlessElsewhere(leaf: Term, scope: Scope): string {
     const tests = (isCall(leaf) ? leaf.args : []).flatMap((arg) => {
       if (arg.kind !== 'parameter') return [];
@@ -66,11 +66,11 @@ export class Judge {
 
   /** The variables that an action changes at most at the value of a name, if it takes that as an argument. */
   #changedOnlyAt(id: string, action: Term, scope: Scope): number {
-    if (!this.#choosesIn(scope) || !isCall(action)) return 0;
+    if (!this.#prunesIn(scope) || !isCall(action)) return 0;
     const { operator, args } = action;
     if (this.#c.declared.operators.has(operator.id) || scope.names.has(operator.id)) return 0;
     const at = args.findIndex((arg) => arg.kind === 'parameter' && arg.id === id);
-    return this.#leftAlone.byArgument(operator, at) & ~this.#leftAlone.by(action);
+    return this.#unchanged.byArgument(operator, at) & ~this.#unchanged.by(action);
   }
 
   /** Writes `short(leaf, arguments, which conjuncts hold)` for each action with each of its arguments. */
@@ -116,7 +116,7 @@ export class Judge {
     code.add(`${held}.push(attempted(${this.#c.later(() => this.#c.truth(term, scope))}));`);
   }
 
-  /** Of `\E m \in msgs : ...` that there is any, then the conjuncts for the element that comes furthest. */
+  /** For `\E m \in msgs : ...`: whether the set has an element, then the conjuncts for the one that gets furthest. */
   #ofNearest(
     term: Extract<Term, { kind: 'binding' }>,
     scope: Scope,
@@ -138,7 +138,7 @@ export class Judge {
     code.add(`for (let i = 0; i < ${count}; i++) ${held}.push(${best}?.[i] === true);`);
   }
 
-  /** Of IF that its condition has a value, then the conjuncts of the branch that is taken. */
+  /** For an IF: whether its condition has a value, then the conjuncts of the branch that is taken. */
   #ofBranch(
     [condition, yes, no]: readonly Term[],
     scope: Scope,
@@ -164,7 +164,7 @@ export class Judge {
     }
   }
 
-  /** Its body can stand where it is called. */
+  /** Whether the operator can be inlined. */
   #isOpen(operator: Operator, scope: Scope): boolean {
     const { declared, analysis, calls } = this.#c;
     const isOwn = !declared.operators.has(operator.id) && !declared.values.has(operator.id);
@@ -175,12 +175,12 @@ export class Judge {
   }
 
   /** Under an INSTANCE a variable may stand for another one. */
-  #choosesIn({ given }: Scope): boolean {
-    return this.#isChoosy && given === undefined;
+  #prunesIn({ given }: Scope): boolean {
+    return this.#prunes && given === undefined;
   }
 
   #unlessChanged(term: Term, scope: Scope): string {
-    const alone = this.#choosesIn(scope) ? this.#leftAlone.by(term) : 0;
+    const alone = this.#prunesIn(scope) ? this.#unchanged.by(term) : 0;
     return alone === 0 ? '' : `if ((moved & ${alone}) === 0)`;
   }
 
@@ -198,7 +198,7 @@ export class Judge {
     if (term.kind === 'instance') return this.#walk(term.body, this.#c.given(term, scope), leaf);
     if (term.kind === 'binding' && term.name === '$BoundedExists') {
       const body = term.args[0]!;
-      // Where a step changes something at one argument, the others are not gone through.
+      // If the step changes a variable at one index, other arguments are skipped.
       const narrowed = ({ id }: Parameter, items: string): string => {
         const there = this.#changedOnlyAt(id, body, scope);
         this.#narrowedBy.set(id, there);
@@ -217,11 +217,11 @@ export class Judge {
   }
 }
 
-/** What a named INSTANCE brings is told by its own name. */
+/** An action of a named INSTANCE is reported under its own name. */
 const isGroup = ({ name, body }: Operator): boolean =>
   groups(body) && !(body.kind === 'instance' && name.includes('!'));
 
-/** A CASE as an IF after the other; where none holds, nothing does. */
+/** A CASE as nested IFs, which are false if no arm applies. */
 function branches([pair, ...others]: readonly Term[]): Term {
   const { span } = pair!;
   const [condition, value] = (pair as Extract<Term, { kind: 'builtin' }>).args;
@@ -232,7 +232,7 @@ function branches([pair, ...others]: readonly Term[]): Term {
   return { kind: 'builtin', name: '$IfThenElse', args, span };
 }
 
-/** Nothing but other actions, one or the other. */
+/** Whether the term only chooses among other actions. */
 function groups(term: Term): boolean {
   if (term.kind === 'call') return true;
   if (term.kind === 'instance') return groups(term.body);

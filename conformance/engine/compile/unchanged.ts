@@ -1,15 +1,15 @@
-// The variables that an action leaves as they are, whichever way it is taken, and those that it changes at most at one of
-// its arguments. What must hold: a step that changes more is none of the action's; where that is not certain, the variable
-// is not among them.
+// Finds the variables that every step of an action leaves unchanged, or changes only at the index that
+// an argument gives. A step that changes more is not a step of that action. In doubt, a variable is omitted.
 
 import type { Operator, Term } from '../term.ts';
-import { variableBit } from '../variableBit.ts';
+import { variableBit, volatileBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
+import type { Given, Scope } from './scope.ts';
 
-/** Beyond them variables share a bit, which says nothing of one. */
+/** Further variables share one bit, which says nothing about any one of them. */
 const bitsMax = 30;
 
-/** Of a pair in a CASE. */
+/** The value of an arm of a CASE. */
 const valueOf = (pair: Term): Term | undefined =>
   pair.kind === 'builtin' ? pair.args[1] : undefined;
 
@@ -20,9 +20,9 @@ const pathOf = (pair: Term): readonly Term[] => {
 
 type Find = (body: Term, param: string | undefined) => number;
 
-export class LeftAlone {
+export class UnchangedAnalysis {
   readonly #c: Compiler;
-  /** By operator and parameter, as an action, a name of variables and a value; those under way say nothing yet. */
+  /** Results by operator and parameter. A recursive call finds 0. */
   readonly #actions = new Map<string, number>();
   readonly #names = new Map<string, number>();
   readonly #values = new Map<string, number>();
@@ -31,7 +31,7 @@ export class LeftAlone {
     this.#c = c;
   }
 
-  /** A bit for each; not for terms under an INSTANCE, whose variables are others. `at`: they may change there. */
+  /** A bit for each unchanged variable, none under an INSTANCE. They may change at the index `at`. */
   by(term: Term | undefined, at?: string): number {
     if (term === undefined) return 0;
     if (term.kind === 'let') return this.by(term.body, at);
@@ -62,7 +62,13 @@ export class LeftAlone {
     }
   }
 
-  /** What an action of an argument changes at most there. */
+  /** False if the action may change a variable, or if that cannot be ruled out. */
+  isReadOnly(action: Term): boolean {
+    const { size } = this.#c.declared.variables;
+    return size <= bitsMax && this.by(action) === 2 ** size - 1;
+  }
+
+  /** The variables that an action changes at most at the index that this argument gives. */
   byArgument(operator: Operator, index: number): number {
     const param = operator.params[index];
     return param === undefined || param.arity > 0 ? 0 : this.by(operator.body, param.id);
@@ -94,7 +100,7 @@ export class LeftAlone {
     return index !== undefined && index < bitsMax ? variableBit(index) : 0;
   }
 
-  /** Of a variable, or a tuple of some, perhaps under a name. */
+  /** The bits of a variable or a tuple of variables, possibly behind a definition. */
   #named(term: Term | undefined): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
     if (term?.kind === 'call' && term.args.length === 0)
@@ -103,14 +109,14 @@ export class LeftAlone {
     return term.args.reduce((bits, each) => bits | this.#named(each), 0);
   }
 
-  /** Of a primed variable. */
+  /** The bit of a primed variable. */
   #next(term: Term | undefined): number {
     if (term?.kind !== 'builtin' || term.name !== "'") return 0;
     const [variable] = term.args;
     return variable?.kind === 'variable' ? this.#bitOf(variable.id) : 0;
   }
 
-  /** The variable of which a value is what it was, but for this place. */
+  /** The variable that a value equals, except at the index `at`. */
   #only(term: Term | undefined, at: string): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
     if (term?.kind === 'call')
@@ -129,4 +135,27 @@ export class LeftAlone {
     });
     return name === '$Except' && isThere ? this.#only(whole, at) : 0;
   }
+}
+
+/** Whether every variable of the root module stands for itself. */
+const isIdentity = (c: Compiler, given: Given | undefined): boolean =>
+  given === undefined ||
+  ([...given.terms].every(
+    ([id, by]) => !c.declared.variables.has(id) || (by.kind === 'variable' && by.id === id),
+  ) &&
+    isIdentity(c, given.scope.given));
+
+/**
+ * A cheap condition that holds whenever the disjunct does, if there is one. It speeds up the refinement
+ * property of a trace spec, which evaluates the whole of Next on every step.
+ */
+export function frameCondition(c: Compiler, disjunct: Term, scope: Scope): string | undefined {
+  if (!c.hasHost || scope.isNext || !isIdentity(c, scope.given)) return undefined;
+  const { primes, variables } = c.analysis.needs(disjunct);
+  if (!primes || (variables & volatileBit) !== 0) return undefined;
+  const unchanged = new UnchangedAnalysis(c).by(disjunct);
+  const tests = [...c.declared.variables.values()]
+    .filter((i) => (unchanged & variableBit(i)) !== 0)
+    .map((i) => `!differ(s${i}, n${i} ?? s${i})`);
+  return tests.length === 0 ? undefined : tests.join(' && ');
 }

@@ -1,7 +1,7 @@
 // How traces share TLC's time. TLC is replaced, because real timeouts are slow and depend on load.
 import { expect, it, vi } from 'vitest';
-import * as batchRuns from '../../../conformance/validate/batchRuns.ts';
-import { TlcJudge } from '../../../conformance/validate/judgedByTlc.ts';
+import * as batchRuns from '../../../conformance/validate/tlcValidator.ts';
+import { TlcValidator } from '../../../conformance/validate/tlcValidator.ts';
 import type { PlannedTrace } from '../../../conformance/validate/tracePlan.ts';
 
 it('reruns a batch that timed out trace by trace, each with a share of the time', async () => {
@@ -19,13 +19,13 @@ it('reruns a batch that timed out trace by trace, each with a share of the time'
       version: '',
       ...(isHard && { cut: { kind: 'timeout', message: 'timed out' } }),
     };
-    return Promise.resolve({ batch, reached, spoilt: [] });
+    return Promise.resolve({ batch, reached, corrupted: [] });
   });
-  const judge = new TlcJudge({
+  const judge = new TlcValidator({
     plan: { spec: { declarations: { variables: ['x'] } } },
     limits: { timeoutMs: 60_000 },
     errors: new Map(),
-  } as unknown as ConstructorParameters<typeof TlcJudge>[0]);
+  } as unknown as ConstructorParameters<typeof TlcValidator>[0]);
   const traces = ['hard', 'easy'].map((name) => ({ trace: { name }, events: [{}] }));
   const judgements = await judge.judge(traces as unknown as PlannedTrace[]);
   expect(runs).toEqual(['hard,easy in 60000', 'hard in 30000', 'easy in 30000']);

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
-import { InNode } from '../../../conformance/validate/judgedInNode.ts';
+import { EngineValidator } from '../../../conformance/validate/engineValidator.ts';
 import { loadModel } from '../../../conformance/validate/loadModel.ts';
 import { readTraces } from '../../../conformance/validate/readTraces.ts';
 import { TracePlan } from '../../../conformance/validate/tracePlan.ts';
@@ -40,7 +40,7 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
     const paths = runs.map((values, i) => run(`run${i}`, values));
     const { traces } = await readTraces(paths, { modelValues: model.modelValues });
     const limits = { ...files, timeoutMs, memoryMb: 512 };
-    const judged = await new InNode({ plan, limits, stepsMax }).judge(plan.plan(traces));
+    const judged = await new EngineValidator({ plan, limits, stepsMax }).judge(plan.plan(traces));
     expect(judged.knownBad).toEqual({ rejected: 1, total: 1 });
     return judged.settled.size;
   };
@@ -59,7 +59,7 @@ it.skipIf(!hasJava)('shares its time, so a hard run does not starve the others',
   expect(await accepted(limits, wrong, short)).toBe(1);
 });
 
-it.skipIf(!hasJava)('shortens a spoilt copy that it cannot reject in time', async () => {
+it.skipIf(!hasJava)('shortens a corrupted copy that it cannot reject in time', async () => {
   const accepted = await accepting();
   // The run fits at once; of its copy all that may be hidden is to be looked at.
   expect(await accepted({ timeoutMs: 60_000, stepsMax: 1_000 }, short)).toBe(1);

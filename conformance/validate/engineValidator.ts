@@ -6,17 +6,16 @@ import { causesOf } from '../recording/causes.ts';
 import { SpecError } from '../spec/specError.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { TlcLimits } from './batch.ts';
-import { spoiltCopies } from './batchRuns.ts';
+import { corruptedCopies } from './tlcValidator.ts';
 import { explainEvent, explainStart } from './explain.ts';
-import { recordingsOf } from './findOrder.ts';
+import { recordingsOf, fitting, unfitting } from './orderByTlc.ts';
 import { matchTrace, type Interleaving, type MatchResult } from './matchTrace.ts';
 import { RunModel } from './runModel.ts';
-import { fitting, unfitting } from './settleOrders.ts';
 import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
 import type { Judgement } from './verdict.ts';
 import { matchedPrefix } from './rejectedRun.ts';
 
-interface InNodeOptions {
+interface EngineValidatorOptions {
   readonly plan: TracePlan;
   readonly limits: TlcLimits;
   readonly stepsMax: number;
@@ -24,7 +23,7 @@ interface InNodeOptions {
   readonly keepRuns?: boolean | undefined;
 }
 
-interface JudgedInNode {
+interface EngineResults {
   /** By the trace as it was given. */
   readonly settled: ReadonlyMap<PlannedTrace, Judgement>;
   /** Why the engine left a trace undecided. */
@@ -34,8 +33,8 @@ interface JudgedInNode {
 
 /** With less it is not tried. */
 const memoryMbMin = 16;
-/** A spoilt copy that needs more steps is replaced by one of a single event. */
-const spoiltStepsMax = 20_000;
+/** A corrupted copy that needs more steps is replaced by one of a single event. */
+const corruptedStepsMax = 20_000;
 
 export const isUndecided = (error: unknown): error is Error =>
   isForTlc(error) || error instanceof SpecError || error instanceof ValueError || isEndless(error);
@@ -49,8 +48,8 @@ async function orUndecided<T>(work: Promise<T>): Promise<T | Error> {
   }
 }
 
-export class InNode {
-  readonly #o: InNodeOptions;
+export class EngineValidator {
+  readonly #o: EngineValidatorOptions;
   readonly #totalMs: number;
   #until = 0;
   /** By the constants of a run. */
@@ -58,7 +57,7 @@ export class InNode {
   readonly #settled = new Map<PlannedTrace, Judgement>();
   readonly #errors = new Map<PlannedTrace, Error>();
 
-  constructor(o: InNodeOptions) {
+  constructor(o: EngineValidatorOptions) {
     this.#o = o;
     // For all runs together. TLC may have to start over.
     this.#totalMs = (o.limits.timeoutMs ?? Infinity) / 2;
@@ -69,7 +68,7 @@ export class InNode {
     return { timeoutMs: this.#until - performance.now(), memoryMb, signal };
   }
 
-  async judge(given: readonly PlannedTrace[]): Promise<JudgedInNode> {
+  async judge(given: readonly PlannedTrace[]): Promise<EngineResults> {
     const end = performance.now() + this.#totalMs;
     const hasMemory = this.#limits.memoryMb >= memoryMbMin;
     const traces = given.filter(({ events }) => hasMemory && events.length > 0);
@@ -122,21 +121,21 @@ export class InNode {
     return { ...ordered, matched, rejection, prefix, judgedBy: 'engine' };
   }
 
-  /** Runs spoilt copies of some traces. If none of them can be decided, all traces are left to TLC. */
-  async #negativeControl(): Promise<JudgedInNode['knownBad']> {
+  /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
+  async #negativeControl(): Promise<EngineResults['knownBad']> {
     const { plan, stepsMax } = this.#o;
     const batch = [...this.#settled.values()].map(({ trace }) => trace);
     const knownBad = { rejected: 0, total: 0 };
     this.#until = performance.now() + this.#totalMs;
-    for (const { of, trace } of spoiltCopies(batch, plan)) {
+    for (const { of, trace } of corruptedCopies(batch, plan)) {
       const original = batch[of]!;
       const isRejected = async (events: readonly PlannedEvent[], max: number): Promise<boolean> =>
         (await this.#match(original, events, max)).verdict === 'rejected';
       let rejected = await orUndecided(
-        isRejected(trace.events, Math.min(stepsMax, spoiltStepsMax)),
+        isRejected(trace.events, Math.min(stepsMax, corruptedStepsMax)),
       );
       if (rejected instanceof LimitReached)
-        rejected = await orUndecided(isRejected([plan.spoil(original.events[0]!)], stepsMax));
+        rejected = await orUndecided(isRejected([plan.corrupt(original.events[0]!)], stepsMax));
       if (rejected instanceof Error) continue;
       knownBad.total += 1;
       knownBad.rejected += Number(rejected);

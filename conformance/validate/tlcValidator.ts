@@ -1,0 +1,287 @@
+// Validates with TLC the runs that the engine could not decide. Many traces share one JVM, together
+// with corrupted copies of some of them.
+
+import { LimitReached } from '../engine/refused.ts';
+import { ActionError } from '../system/transitionSystem.ts';
+import { limitAdvice } from '../tlc/limitAdvice.ts';
+import {
+  reachAll,
+  runGenerated,
+  type Failure,
+  type Reached,
+  type TlcLimits,
+  type Violated,
+} from './batch.ts';
+import { diagnose, ownWords } from './diagnose.ts';
+import type { LoadedModel } from './loadModel.ts';
+import { settleOrders } from './orderByTlc.ts';
+import { propertyOf, type ViolatedProperty } from './rejection.ts';
+import { traceModule, type ModuleTrace } from './traceModule.ts';
+import type { PlannedTrace, TracePlan } from './tracePlan.ts';
+import { specErrorText, type Judgement } from './verdict.ts';
+
+/** A batch is one JVM: traces of one set of constants, not many more events than this. */
+const batchEventsMax = 60_000;
+/** Of one run of validation, and at least one for each who judges. */
+const corruptedTraces = 3;
+const corruptedEvents = 20;
+
+export interface BatchRun {
+  readonly batch: readonly PlannedTrace[];
+  readonly reached: Reached;
+  readonly corrupted: readonly Corrupted[];
+}
+
+const eventCount = (batch: readonly PlannedTrace[]): number =>
+  batch.reduce((sum, { events }) => sum + events.length, 0);
+
+function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
+  const batches: PlannedTrace[][] = [];
+  const open = new Map<string, { batch: PlannedTrace[]; events: number }>();
+  for (const trace of planned) {
+    const key = JSON.stringify([trace.constants, trace.snapshot]);
+    let last = open.get(key);
+    if (last === undefined || last.events + trace.events.length > batchEventsMax) {
+      open.set(key, (last = { batch: [], events: 0 }));
+      batches.push(last.batch);
+    }
+    last.batch.push(trace);
+    last.events += trace.events.length;
+  }
+  return batches;
+}
+
+export interface Corrupted {
+  /** Position in the batch of the trace it is a copy of. */
+  readonly of: number;
+  readonly trace: ModuleTrace;
+}
+
+/** Copies of the beginnings of some traces, their last event corrupted. */
+export function corruptedCopies(
+  batch: readonly PlannedTrace[],
+  plan: TracePlan,
+  count = corruptedTraces,
+): Corrupted[] {
+  const order = [...batch.keys()].sort((a, b) => batch[a]!.events.length - batch[b]!.events.length);
+  return [...new Set([...order.slice(0, count - 1), ...order.slice(-1)])].map((of) => {
+    const { start, events } = batch[of]!;
+    const prefix = events.slice(0, corruptedEvents);
+    const last = plan.corrupt(prefix.at(-1)!);
+    return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
+  });
+}
+
+interface BatchOptions {
+  readonly plan: TracePlan;
+  readonly model: LoadedModel;
+  readonly limits: TlcLimits;
+  /** How many copies were corrupted for others. */
+  readonly corruptedBefore: number;
+}
+
+export async function runBatch(
+  batch: readonly PlannedTrace[],
+  { plan, model, limits, corruptedBefore }: BatchOptions,
+): Promise<BatchRun> {
+  const corrupted = corruptedCopies(batch, plan, Math.max(1, corruptedTraces - corruptedBefore));
+  const all: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
+  const reached = await reachAll(all.length, (numbers) =>
+    runGenerated(
+      limits,
+      traceModule(
+        plan,
+        numbers.map((i) => all[i]!),
+        { ...model, run: batch[0]! },
+      ),
+    ),
+  );
+  return { batch, reached, corrupted };
+}
+
+export interface Place {
+  readonly matched: number;
+  readonly failure: string | undefined;
+  readonly failedAt: Failure['inSpec'];
+  readonly isAssertion: boolean;
+  readonly violated: Violated | undefined;
+  readonly cut: Reached['cut'];
+}
+
+function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place | undefined {
+  for (const { batch, reached } of runs) {
+    const i = batch.indexOf(trace);
+    if (i < 0) continue;
+    const { matched, failures, cut } = reached;
+    return {
+      matched: matched[i]!,
+      failure: failures.get(i)?.message,
+      failedAt: failures.get(i)?.inSpec,
+      isAssertion: failures.get(i)?.isAssertion === true,
+      violated: reached.violated.get(i),
+      cut,
+    };
+  }
+  return undefined;
+}
+
+/** A corrupted copy was rejected if it went no further than its last whole event. */
+export function knownBadOf(runs: readonly BatchRun[]): { rejected: number; total: number } {
+  let rejected = 0;
+  let total = 0;
+  for (const { batch, reached, corrupted } of runs) {
+    for (const [i, { trace }] of corrupted.entries()) {
+      total += 1;
+      if (reached.matched[batch.length + i]! < trace.events.length) rejected += 1;
+    }
+  }
+  return { rejected, total };
+}
+
+interface TlcValidatorOptions {
+  readonly plan: TracePlan;
+  readonly model: LoadedModel;
+  readonly limits: TlcLimits;
+  readonly stepsMax: number;
+  readonly corruptedBefore: number;
+  /** Why the engine left each trace undecided. */
+  readonly errors: ReadonlyMap<PlannedTrace, Error>;
+  readonly explain?: boolean | undefined;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** Each diagnosis starts a JVM. */
+const diagnosedMax = 5;
+/** Enough to start a JVM and check a short trace. */
+const shareMsMin = 10_000;
+
+export class TlcValidator {
+  readonly runs: BatchRun[] = [];
+  #diagnosed = 0;
+
+  constructor(private readonly o: TlcValidatorOptions) {}
+
+  /** One judgement per trace, in the same order. */
+  async judge(given: readonly PlannedTrace[]): Promise<Judgement[]> {
+    const { errors, plan } = this.o;
+    const { variables } = plan.spec.declarations;
+    const lacksStart = ({ snapshot }: PlannedTrace): boolean =>
+      snapshot !== undefined && snapshot.length < variables.length;
+    const traces = given.filter((trace) => trace.events.length > 0 && !lacksStart(trace));
+    const hard = traces.filter((trace) => errors.get(trace) instanceof LimitReached);
+    await this.#run(traces.filter((trace) => !hard.includes(trace)));
+    await this.#runSeparately(hard);
+    const rejectedAt = (trace: PlannedTrace): number | undefined => {
+      const { matched = -1, cut } = placeOf(this.runs, trace) ?? {};
+      return matched >= 0 && matched < trace.events.length && !cut ? matched : undefined;
+    };
+    const settled = await settleOrders(given, { ...this.o, rejectedAt });
+    await this.#run(settled.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));
+    const judgements: Judgement[] = [];
+    for (const [i, each] of settled.entries()) {
+      const { trace } = each;
+      const error = errors.get(given[i]!);
+      const place = placeOf(this.runs, trace);
+      if (place === undefined) {
+        judgements.push({
+          ...each,
+          matched: 0,
+          ...(lacksStart(trace) && withoutTlc(trace, error)),
+        });
+        continue;
+      }
+      const isStuck = place.matched < trace.events.length && !place.cut && !each.open;
+      const reason = isStuck ? await this.#reason(trace, place, error) : {};
+      const open = place.cut && { open: `${trace.trace.name}: ${place.cut.message}` };
+      judgements.push({ ...each, ...open, ...reason, matched: place.matched, judgedBy: 'tlc' });
+    }
+    return judgements;
+  }
+
+  async #run(traces: readonly PlannedTrace[], limits = this.o.limits): Promise<void> {
+    for (const batch of batchesOf(traces)) {
+      if (limits.signal?.aborted) return;
+      this.o.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
+      const run = await runBatch(batch, { ...this.o, limits });
+      // One hard trace must not cost the others of its batch their verdicts.
+      if (run.reached.cut !== undefined && batch.length > 1) await this.#runSeparately(batch);
+      else this.runs.push(run);
+    }
+  }
+
+  async #runSeparately(traces: readonly PlannedTrace[]): Promise<void> {
+    const { limits } = this.o;
+    const total = limits.timeoutMs ?? Infinity;
+    const timeoutMs = Math.min(total, Math.max(shareMsMin, Math.ceil(total / traces.length)));
+    for (const trace of traces) await this.#run([trace], { ...limits, timeoutMs });
+  }
+
+  async #reason(
+    trace: PlannedTrace,
+    place: Place,
+    error: Error | undefined,
+  ): Promise<Partial<Judgement>> {
+    const { failure, failedAt, matched } = place;
+    const { name } = trace.trace;
+    const advice = limitAdvice(failure ?? '');
+    if (advice !== undefined)
+      return { open: `${name}: TLC cannot evaluate the spec on this run: ${failure}\n${advice}` };
+    const { property, undecided } = await violatedProperty(trace, place, this.o);
+    if (undecided !== undefined) return { open: undecided };
+    if (failure !== undefined && !place.isAssertion && (failedAt || error instanceof ActionError)) {
+      const why = failedAt
+        ? `${failedAt.file}:${failedAt.line}:${failedAt.column}: ${ownWords(failure)}`
+        : error!.message;
+      return { specError: specErrorText(name, trace.events[matched]?.event, why) };
+    }
+    const ask = this.o.explain !== false && this.#diagnosed++ < diagnosedMax;
+    const rejection = await diagnose({ ...this.o, trace, ...place, ask });
+    return { rejection: { ...rejection, ...(property && { property }) } };
+  }
+}
+
+function withoutTlc(
+  { trace: { name } }: PlannedTrace,
+  error: Error | undefined,
+): Partial<Judgement> {
+  if (error instanceof ActionError)
+    return { specError: specErrorText(name, undefined, error.message) };
+  const why = error?.message ?? 'the engine gave no verdict';
+  return { open: `${name}: ${why}. TLC can take over only if the snapshot has every variable.` };
+}
+
+export interface PropertyFinding {
+  readonly property?: ViolatedProperty;
+  /** Why the trace has no verdict. */
+  readonly undecided?: string;
+}
+
+async function passesWithoutProperties(
+  trace: PlannedTrace,
+  count: number,
+  o: TlcValidatorOptions,
+): Promise<boolean> {
+  const prefix = { ...trace, events: trace.events.slice(0, Math.max(1, count)) };
+  const model = { ...o.model, required: [] };
+  const { reached } = await runBatch([prefix], { ...o, model, corruptedBefore: 0 });
+  return reached.matched[0]! >= count;
+}
+
+/** Whether a trace stopped because of an invariant or property, rather than at an event that is no step. */
+async function violatedProperty(
+  trace: PlannedTrace,
+  { matched, violated, failure }: Place,
+  o: TlcValidatorOptions,
+): Promise<PropertyFinding> {
+  const { required } = o.model;
+  if (required.length === 0 || (violated ?? failure) === undefined) return {};
+  // An earlier violation may lie on a behaviour that would not have matched the event anyway.
+  const isCertain = failure === undefined && violated?.at === matched + 1;
+  if (!isCertain && !(await passesWithoutProperties(trace, matched + 1, o))) return {};
+  if (failure !== undefined || violated === undefined) {
+    return {
+      undecided: `${trace.trace.name}: an invariant or property cannot be evaluated on this run (--skip-property NAME leaves one out): ${failure}`,
+    };
+  }
+  return { property: propertyOf(required[violated.requirement]!) };
+}

@@ -1,0 +1,112 @@
+// A stored graph and the engine must be interchangeable within the bounds of a model.
+import { writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { modelGraph } from '../../../conformance/check/modelGraph.ts';
+import { exactly } from '../../../conformance/engine/filters.ts';
+import { textOf } from '../../../conformance/engine/tlaValues.ts';
+import { cacheFolder } from '../../../conformance/sources/cacheFolder.ts';
+import { EngineSystem, recordableTable } from '../../../conformance/system/engineSystem.ts';
+import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
+import type {
+  Call,
+  State,
+  TransitionSystem,
+} from '../../../conformance/system/transitionSystem.ts';
+import { loadModel } from '../../../conformance/validate/loadModel.ts';
+import { matchTrace, runSync } from '../../../conformance/validate/matchTrace.ts';
+import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { hasJava } from '../tlcPresent.ts';
+
+const { specIn } = writtenSpecs();
+const body = String.raw`EXTENDS Naturals
+VARIABLE held
+Init == held \in {{}, {1}}
+Take(n) == n \notin held /\ held' = held \cup {n}
+Drop == (held = {1, 2} /\ held' = {}) \/ (3 \in held /\ held' = {3})
+Look == UNCHANGED held
+Next == (\E n \in 1..3 : Take(n)) \/ Drop \/ Look`;
+const cfgText = 'INIT Init\nNEXT Next\n';
+
+const call = (action: string, n?: number): Call => ({
+  action,
+  args: new Map(n === undefined ? [] : [['n', exactly(n)]]),
+});
+const texts = (states: readonly State[]): string[] =>
+  [...new Set(states.map(([held]) => textOf(held!)))].sort();
+
+describe.skipIf(!hasJava)('a transition system', () => {
+  let graph: GraphSystem;
+  let engine: EngineSystem;
+  let one: State;
+
+  beforeAll(async () => {
+    const module = await specIn('Held', body);
+    const cfg = module.replace(/tla$/, 'cfg');
+    await writeFile(cfg, cfgText);
+    const files = { module, cfg, name: 'Held', libraryPaths: [], root: dirname(module) };
+    const { signal } = new AbortController();
+    const limits = { signal, seed: 1, timeoutMs: 120_000, memoryMb: 512 };
+    const checked = await modelGraph(files, { ...limits, cache: cacheFolder('results') });
+    graph = new GraphSystem(checked.graph, checked.facts.parameterNames);
+    const { actions } = await loadModel(files);
+    engine = await EngineSystem.load({ module, cfgText }, recordableTable(actions));
+    one = [graph.valueOf(new Set([1]))];
+  }, 180_000);
+
+  it('has the same states and steps, whether stored or evaluated', () => {
+    const describeState = (system: TransitionSystem, state: State): string[][] => [
+      ...[
+        undefined,
+        call('Take'),
+        call('Take', 2),
+        call('Take', 9),
+        call('Drop'),
+        call('None'),
+      ].map((each) => texts(system.successors(state, each))),
+      system
+        .transitions(state)
+        .map(({ action, args, state: next }) =>
+          [action, ...[...args.values()].map(textOf), ...texts([next])].join(),
+        )
+        .sort(),
+    ];
+    expect(texts(engine.initial())).toEqual(['{1}', '{}']);
+    expect(texts(graph.initial())).toEqual(texts(engine.initial()));
+    expect([graph, engine].map((system) => texts(system.initial(one)))).toEqual([['{1}'], ['{1}']]);
+    expect(graph.graph.nodeCount).toBe(8);
+    for (let node = 0; node < graph.graph.nodeCount; node++) {
+      const state = graph.stateOf(node);
+      expect(describeState(engine, state)).toEqual(describeState(graph, state));
+    }
+  });
+
+  it('explains a disabled call by every guard that could enable it', () => {
+    const guards = (each: Call) => engine.explain([one], each)?.conjuncts.map(({ text }) => text);
+    expect(guards(call('Take', 1))).toEqual([String.raw`n \notin held`]);
+    expect(guards(call('Drop'))).toEqual(['held = {1, 2}', String.raw`3 \in held`]);
+    expect(engine.explain([one], call('Take', 9))?.argument?.param).toBe('n');
+    expect(textOf(graph.explain([one], call('Take', 1))!.argument!.domain!)).toBe('{2, 3}');
+  });
+
+  it('knows which actions cannot change the state', () => {
+    const actions = ['Take', 'Drop', 'Look'];
+    expect(actions.filter((action) => engine.isReadOnly(call(action)))).toEqual(['Look']);
+  });
+
+  it('gives a trace the same verdict either way, and none if the search is cut short', () => {
+    for (const system of [graph, engine]) {
+      const match = (calls: readonly Call[], stepsMax = 100) => {
+        const events = calls.map((each) => ({ steps: [{ call: each }], changes: [] }));
+        const { verdict, matched } = runSync(
+          matchTrace(system, events, { starts: system.initial(), stepsMax }),
+        );
+        return [verdict, matched];
+      };
+      const fill = [call('Take', 2), call('Take', 1), call('Drop')];
+      expect(match(fill)).toEqual(['accepted', 3]);
+      expect(match([...fill, call('Drop')])).toEqual(['rejected', 3]);
+      expect(match(fill, 0)[0]).toBe('unknown');
+    }
+  });
+});
