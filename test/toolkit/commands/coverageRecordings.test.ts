@@ -81,15 +81,18 @@ describe('a recording on the state graph', () => {
     const [first, second] = events as [RecordedEvent, RecordedEvent];
     const both = {
       ...second,
-      actions: ['Both'],
+      actions: [...first.actions, ...second.actions],
       args: [...first.args, ...second.args],
       changed: new Map([...first.changed!, ...second.changed!]),
     };
-    const composed = { Both: [...first.actions, ...second.actions] };
-    expect(followed([both, ...events.slice(2)], { composed })).toEqual({
+    expect(followed([both, ...events.slice(2)])).toEqual({
       edges: tourEdges,
       followed: events.length - 1,
     });
+    const named = [{ ...both, actions: ['Both'], args: [] }, ...events.slice(2)];
+    const composed = followed(named, { composed: { Both: both.actions } });
+    expect(composed.edges.slice(2)).toEqual(tourEdges.slice(2));
+    expect(followed(named).followed).toBe(0);
   });
 
   it('understands changes of parts as the spec would', () => {
