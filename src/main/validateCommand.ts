@@ -1,55 +1,57 @@
-/**
- * `triad validate`: whether what a region recorded is a behaviour of its spec. What must hold: the toolkit
- * is a program of its own here, and its exit codes are passed on.
- */
+/** `triad validate`. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { text, until } from './command.ts';
+import { text, until, within } from './command.ts';
 
-/** Steps that only a region whose members change takes. */
-const ofMembership = /"action":"(?:Reconfigure|Announce|Install|Copy)"/;
-const interrupted = 130;
-
-function recordingsIn(folder: string): string[] {
-  const files = readdirSync(folder).filter((name) => name.endsWith('.ndjson'));
-  if (files.length > 0) return files.sort().map((name) => join(folder, name));
-  throw new BadConfig(
-    `${folder} contains no recordings. Pass the folder given to triad dev --record`,
-  );
+interface ValidateFlags {
+  readonly json: boolean;
+  readonly timeout: number;
 }
 
-async function validate(folder: string): Promise<void> {
-  const files = recordingsIn(folder);
-  const isChanged = files.some((file) => ofMembership.test(readFileSync(file, 'utf8')));
-  const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
-  const spec = isChanged ? 'membership' : 'replication';
-  const recorded = fileURLToPath(new URL(`../recorded/${spec}.js`, import.meta.url));
-  const program = join(root, 'dist/conformance/cli.js');
-  const toolkit = spawn(process.execPath, [program, 'validate', recorded, ...files], {
-    stdio: 'inherit',
-  });
-  const [exitCode] = (await once(toolkit, 'exit')) as [number | null];
-  process.exitCode = exitCode ?? interrupted;
+async function validate({ json, timeout }: ValidateFlags, folder: string): Promise<void> {
+  const { BadRecordings, validateRegion, ValidatorUnavailable } =
+    await import('../recorded/validateRegion.ts');
+  const { regionReportText } = await import('../recorded/regionReport.ts');
+  const interrupted = new AbortController();
+  const { signal } = interrupted;
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupted.abort());
+  try {
+    const { report, details } = await validateRegion(folder, { signal, timeoutSeconds: timeout });
+    const summary = `${details}${details === '' ? '' : '\n'}${regionReportText(report)}`;
+    process.stdout.write(json ? `${JSON.stringify(report)}\n` : summary);
+    process.exitCode = report.exitCode;
+  } catch (error) {
+    if (signal.aborted) process.exitCode = 130;
+    else if (error instanceof BadRecordings) throw new BadConfig(error.message, { cause: error });
+    else if (error instanceof ValidatorUnavailable) {
+      process.stderr.write(`triad validate: ${error.message}\n`);
+      process.exitCode = 3;
+    } else throw error;
+  }
 }
 
-export const validateCommand = buildCommand<object, [string], CommandContext>({
+export const validateCommand = buildCommand<ValidateFlags, [string], CommandContext>({
   docs: {
     brief: "Check a region's recorded traces against its TLA+ spec",
     fullDescription:
-      'Validates the traces written by triad dev --record against Replication.tla, or against ' +
-      "Membership.tla if membership changed. Requires Java. Each group's trace, translated to " +
-      "the spec's values, is saved next to the recordings.\n\n" +
+      'Validates the traces written by triad dev --record: every protocol step, read, condition ' +
+      'and reply of each group, across failovers, transactions and splits. The report lists what ' +
+      "was not checked. Requires Java. Each group's trace, translated to the spec's values, is " +
+      'saved next to the recordings. Exit codes: 0 accepted, 1 rejected, 2 unusable recordings, ' +
+      '3 environment problem, 4 some group was not fully checked, 130 interrupted.\n\n' +
       'Example: triad validate ./recorded',
   },
   parameters: {
-    flags: {},
+    flags: {
+      json: { kind: 'boolean', brief: 'Print the result as one JSON object', default: false },
+      timeout: {
+        kind: 'parsed',
+        parse: within(1, 86_400),
+        brief: 'Seconds after which unfinished groups are reported as not fully checked',
+        default: '600',
+      },
+    },
     positional: {
       kind: 'tuple',
       parameters: [
@@ -57,5 +59,5 @@ export const validateCommand = buildCommand<object, [string], CommandContext>({
       ],
     },
   },
-  func: (_flags: object, folder: string) => until('validate', () => validate(folder)),
+  func: (flags: ValidateFlags, folder: string) => until('validate', () => validate(flags, folder)),
 });

@@ -1,39 +1,58 @@
-/**
- * What the nodes of a region recorded (`triad dev --record`), as recordings in a spec's own values: one of
- * each group, in a folder beside them, where whoever reads a rejection finds its lines.
- */
+/** Translates a region's recordings into one trace per group. Each group succeeds or fails alone. */
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { RawStep } from './replicationTrace/rawSteps.ts';
-import { readGroups } from './replicationTrace/rawSteps.ts';
-import type { LoweredRun } from './replicationTrace/runLowering.ts';
-import { writeRun } from './replicationTrace/writeRun.ts';
+import type { Origin } from './membershipTrace/logEntries.ts';
+import { lower } from './membershipTrace/lower.ts';
+import type { LoweredRun } from './membershipTrace/lower.ts';
+import { readGroups } from './membershipTrace/rawSteps.ts';
+import type { RawStep } from './membershipTrace/rawSteps.ts';
+import { writeRun } from './membershipTrace/writeRun.ts';
 
-export type Lower = (steps: readonly RawStep[]) => LoweredRun;
-
-/** A recording that cannot be said in the values of the spec. */
-class NotLowered extends Error {
-  readonly next =
-    'Record all nodes of a new region from its first start. If membership ' +
-    'changes, triad validate uses Membership.tla.';
+export interface LoweredGroup extends Partial<Pick<LoweredRun, 'counts' | 'untranslated'>> {
+  readonly group: number;
+  /** The group that it split from. */
+  readonly parent?: number | undefined;
+  readonly recordedSteps: number;
+  /** Absent if no step was translated. */
+  readonly file?: string;
+  /** For each event of the trace, the recorded step that it comes from. */
+  readonly sources: readonly string[];
 }
 
-export function lowerGroups(name: string, lower: Lower) {
-  return async (recordings: readonly string[]): Promise<string[]> => {
-    const folder = join(dirname(recordings[0]!), name);
-    const groups = await readGroups(recordings);
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder);
-    return [...groups.keys()]
-      .sort((a, b) => a - b)
-      .map((group) => {
-        const file = join(folder, `group-${group}.ndjson`);
-        try {
-          writeRun(file, lower(groups.get(group)!));
-        } catch (cause) {
-          throw new NotLowered(`group ${group}: ${(cause as Error).message}`, { cause });
-        }
-        return file;
-      });
-  };
+function tryLower(steps: readonly RawStep[], origin: Origin | undefined): LoweredRun | Error {
+  try {
+    return lower(steps, origin);
+  } catch (error) {
+    return error as Error;
+  }
+}
+
+/** Writes the traces to a folder beside the recordings. Throws if a recording cannot be read. */
+export async function lowerGroups(recordings: readonly string[]): Promise<LoweredGroup[]> {
+  const groups = await readGroups(recordings);
+  const folder = join(dirname(recordings[0]!), 'as-membership');
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  const origins = new Map<number, Origin>();
+  const lowered: LoweredGroup[] = [];
+  // Groups are in the order of their first steps, so a parent comes before its children.
+  for (const [group, steps] of groups) {
+    const origin = origins.get(group);
+    const common = { group, parent: origin?.parent, recordedSteps: steps.length };
+    const run = tryLower(steps, origin);
+    if (run instanceof Error) {
+      const untranslated = { steps: steps.length, reason: run.message };
+      lowered.push({ ...common, sources: [], untranslated });
+      continue;
+    }
+    for (const [child, each] of run.children) origins.set(child, each);
+    const file = join(folder, `group-${group}.ndjson`);
+    // Time alone is no evidence.
+    const isEmpty = run.steps.every(({ action }) => action === 'Elapse');
+    if (!isEmpty) writeRun(file, run);
+    const { counts, untranslated } = run;
+    const sources = isEmpty ? [] : run.steps.map(({ source }) => source);
+    lowered.push({ ...common, counts, sources, ...(untranslated && { untranslated }), ...(!isEmpty && { file }) });
+  }
+  return lowered.sort((a, b) => a.group - b.group);
 }

@@ -2,25 +2,24 @@
  * A region of real processes that record what they do, with clients whose calls are a history: at
  * the end the recordings are held to the spec, and the history to linearizability.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { checkLinearizable, kv } from '../../conformance/history.ts';
 import type { HistoryResult, Operation } from '../../conformance/history.ts';
-import type { ValidateOutcome } from '../../conformance/validate/validateTraces.ts';
+import type { RegionReport } from '../../src/recorded/regionReport.ts';
+import { validateRegion } from '../../src/recorded/validateRegion.ts';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import * as membership from '../conformance/membershipTrace.ts';
-import * as replication from '../conformance/replicationTrace.ts';
 import { processRegion } from './processRegion.ts';
 import type { ProcessRegion, ProcessRegionOptions } from './processRegion.ts';
 
 export interface Checked {
   readonly history: HistoryResult;
-  readonly trace: ValidateOutcome;
-  /** How often each action was recorded. */
-  readonly actions: ReadonlyMap<string, number>;
+  readonly trace: RegionReport;
+  /** The actions that occur in the trace. */
+  readonly actions: ReadonlySet<string>;
 }
 
 export interface RecordedRegion {
@@ -100,10 +99,7 @@ export class RecordedCalls {
 }
 
 export interface RecordedRegionOptions extends Omit<ProcessRegionOptions, 'record' | 'groups'> {
-  /**
-   * The control plane puts others in the place of who is away, and the run is held to Membership;
-   * else it sleeps, the members stay as they are, and the run is held to Replication.
-   */
+  /** The control plane replaces unavailable replicas. Otherwise it is paused. */
   readonly changing?: boolean;
 }
 
@@ -121,7 +117,6 @@ export async function recordedRegion({
   };
   const region = await processRegion({ configOf, ...o, groups: 1, record });
   if (!changing) region.kill('control', 'SIGSTOP');
-  const { lowerInto, validateRun } = changing ? membership : replication;
   const calls = new RecordedCalls();
   let closed: Promise<void> | undefined;
   const close = (): Promise<void> => {
@@ -135,12 +130,9 @@ export async function recordedRegion({
     forget: (node) => rmSync(join(folder, 'config', node), { recursive: true }),
     async check() {
       await close();
-      const files = region.dev.region.nodes.map(({ id }) => join(record, `${id}.ndjson`));
-      const file = join(folder, 'run.ndjson');
-      const { steps } = await lowerInto(file, files, 1);
-      const actions = new Map<string, number>();
-      for (const { action } of steps) actions.set(action, 1 + (actions.get(action) ?? 0));
-      const trace = await validateRun(file, { from: folder });
+      const { report: trace } = await validateRegion(record, { signal: new AbortController().signal });
+      const lines = readFileSync(trace.groups[0]!.trace!, 'utf8').matchAll(/"action":"(\w+)"/g);
+      const actions = new Set([...lines].map(([, action]) => action!));
       return { history: checkLinearizable(calls.history, kv), trace, actions };
     },
     async end() {

@@ -1,6 +1,6 @@
 /**
  * What real processes did is held to the spec: faults included, it is a behaviour of
- * Replication.tla, and what clients saw is linearizable. A node with a planted bug fails both.
+ * RecordedGroup.tla, and what clients saw is linearizable. A node with a planted bug fails both.
  *
  * The long tier (BISIM_LONG=1) validates ten runs with kills (9 minutes).
  */
@@ -104,10 +104,10 @@ describe.skipIf(!hasJava)('what a region of processes recorded', () => {
           await faults(recorded, long ? 3 : 1);
           const { history, trace, actions } = await recorded.check();
           expect([history.verdict, history.reason]).toEqual(['ok', undefined]);
-          expect(trace.traces.map(({ rejection }) => rejection)).toEqual([undefined]);
-          expect([trace.verdict, trace.problems]).toEqual(['ok', []]);
+          expect(trace.groups.map(({ reason }) => reason)).toEqual([undefined]);
+          expect(trace.verdict).toBe('ok');
           const needed = ['Crash', 'Restart', 'StartElection', 'Join', 'Accept', 'Commit', 'Reply'];
-          needed.push('StrongRead', 'EventualRead', 'Renew', 'Grant', 'ReceiveGrant', 'Advance');
+          needed.push('StrongReadReturns', 'EventualReadReturns', 'Compares', 'Renew', 'GrantFor', 'ReceiveGrant', 'Elapse');
           expect(needed.filter((action) => !actions.has(action))).toEqual([]);
         } finally {
           await recorded.end();
@@ -126,7 +126,7 @@ describe.skipIf(!hasJava)('what a region of processes recorded', () => {
     // Which write is lost, and what is read instead, depends on who led when the cut was made.
     const answered = history.operationsInvolved!.filter(({ status }) => status === 'ok');
     expect(new Set(answered.map(({ op }) => op))).toEqual(new Set(['put', 'get']));
-    expect(trace.traces[0]?.rejection?.event?.actions).toEqual(['Commit']);
+    expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Commit']);
   });
 
   it('shows a leader that reads without its lease', { timeout: limitMs }, async () => {
@@ -136,8 +136,8 @@ describe.skipIf(!hasJava)('what a region of processes recorded', () => {
       replace: 'return true;',
     });
     expect(history.verdict).toBe('violation');
-    const rejection = trace.traces[0]?.rejection;
-    expect(rejection?.event?.actions).toEqual(['StrongRead']);
+    const rejection = trace.groups[0]?.rejection;
+    expect(rejection?.event?.actions).toEqual(['StrongReadReturns']);
     expect(rejection?.falseGuard?.text).toContain('Serving');
   });
 });

@@ -1,5 +1,5 @@
 /**
- * What real processes did while the members changed is held to Membership.tla, faults included, and
+ * What real processes did while the members changed is checked against the spec, faults included, and
  * what clients saw is linearizable. A node with a planted bug fails both.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -149,10 +149,10 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
           for (let round = 0; round < (long ? 4 : 1); round += 1) await changes(recorded, round);
           const { history, trace, actions } = await recorded.check();
           expect([history.verdict, history.reason]).toEqual(['ok', undefined]);
-          expect(trace.traces.map(({ rejection }) => rejection)).toEqual([undefined]);
-          expect([trace.verdict, trace.problems]).toEqual(['ok', []]);
-          const needed = ['Reconfigure', 'Announce', 'Install', 'LearnCommit', 'StrongRead'];
-          needed.push('StartElection', 'Persisted', 'Crash', 'Lose', 'Restart', 'Advance');
+          expect(trace.groups.map(({ reason }) => reason)).toEqual([undefined]);
+          expect(trace.verdict).toBe('ok');
+          const needed = ['Reconfigure', 'Announce', 'Install', 'LearnCommit', 'StrongReadReturns'];
+          needed.push('StartElection', 'Persisted', 'Crash', 'Lose', 'Restart', 'Elapse');
           needed.push('Relinquish', 'ReceiveRelinquish', 'Told', 'Truncate', 'Copy');
           expect(needed.filter((action) => !actions.has(action))).toEqual([]);
         } finally {
@@ -177,7 +177,7 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
       });
       expect(history.verdict).toBe('violation');
       expect(trace.verdict).toBe('violation');
-      expect(trace.traces[0]?.rejection?.event?.actions).toEqual(['Reconfigure']);
+      expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Reconfigure']);
     },
   );
 
@@ -190,6 +190,6 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
         for (const member of most) {`,
     });
     expect(trace.verdict).toBe('violation');
-    expect(trace.traces[0]?.rejection?.event?.actions).toEqual(['Truncate']);
+    expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Truncate']);
   });
 });

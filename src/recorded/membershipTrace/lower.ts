@@ -1,227 +1,501 @@
 /**
- * A recorded run as a trace of specs/membership/Membership.tla: each step of the code as the step of
- * the spec that it claims to be, with what it changed in the spec's values. See runLowering.ts and
- * ../replicationTrace/lower.ts.
+ * Translates the recorded steps of one group into a trace of RecordedGroup.tla. Each step becomes the
+ * action that it claims to be, with its changes in the spec's values; nothing is repaired on the way.
  *
- * Left out here, since Membership leaves it out and it changes nothing there: replies,
- * eventual reads, writes whose condition failed, and those that a leader finds in its log.
- *
- * A log that came piece by piece is copied whole in the spec: who announced the epoch announces it
- * there once more, from where the log of the new member ends. A replica that takes up behind what
- * others have dropped has their log here: that was chosen, and is compared where it still is.
- *
- * Membership omits fsync, leadership transfer and resending. `RecordedMembership` adds them without
- * replacing any action. Pending disk writes travel among the messages, because a leader can lose a
- * write that followers already hold. Replicas record what they have durably applied, so premature
- * truncation is rejected. Ballots are numbered within their epoch, and a resent message counts as
- * sent the first time. In tests, a leader that enters an epoch alone is rejected at `Reconfigure`,
- * and one that truncates to what only a quorum has kept is rejected at `Truncate`. A 450-step run
- * takes TLC two seconds.
+ * - Time becomes ticks (times.ts). A second renewal or grant within a tick is a stuttering step. So is
+ *   the grant of an expired renewal, which only makes its sender wait longer than the spec requires.
+ * - A crash is inferred at the next start. The recovered state must be one that the replica wrote.
+ * - Logs are whole in the spec, so truncated and copied slots are filled in from the log that they came
+ *   from. A log that arrived in pieces is announced once more, from where the new member's log ends.
+ * - Messages and leases are inferred by the validator.
  */
 import { change } from 'bisim/recorder';
-import type { RecordedChanges, RecordedValues } from 'bisim/recorder';
-import type { TlaValue } from 'bisim/recorder';
-import { none } from '../replicationTrace/names.ts';
-import type { Optional } from '../replicationTrace/names.ts';
-import type { Fields, RawStep } from '../replicationTrace/rawSteps.ts';
-import { RunLowering } from '../replicationTrace/runLowering.ts';
-import type { Command, Ended, Known, LoweredRun } from '../replicationTrace/runLowering.ts';
-import { EpochBallots, Plans } from './names.ts';
+import type { Change, RecordedChanges, RecordedValues, TlaValue } from 'bisim/recorder';
+import { ClientSteps } from './clientSteps.ts';
+import type { ClientCounts } from './clientSteps.ts';
+import { isSameImage, Writes } from './durable.ts';
+import type { Image } from './durable.ts';
+import { LogEntries, pairsOf, valueOf } from './logEntries.ts';
+import type { Entry, Origin } from './logEntries.ts';
+import { ballotOf, Ballots, Plans } from './names.ts';
+import type { Fields, RawStep } from './rawSteps.ts';
+import { longestTicks, TickClock } from './times.ts';
+import type { Ticks } from './times.ts';
 
-const leftOut = new Set(['Recognize', 'Reply', 'EventualRead']);
-const plainVariables = new Set([
-  'phase',
-  'barrier',
-  'commit',
-  'epoch',
-  'opened',
-  'members',
-  'first',
+export interface ModelStep {
+  readonly action: string;
+  readonly args: RecordedValues;
+  readonly changed: RecordedChanges;
+  /** Variables that are not named may have changed. */
+  readonly partial?: boolean;
+  /** The recorded step that this one comes from, as `FILE:LINE`. */
+  readonly source: string;
+}
+
+export interface LoweredRun {
+  readonly constants: RecordedValues;
+  readonly steps: readonly ModelStep[];
+  readonly counts: ClientCounts;
+  readonly children: ReadonlyMap<number, Origin>;
+  /** Present if the trace ends early, at a step that has no translation. */
+  readonly untranslated?: { readonly steps: number; readonly reason: string };
+}
+
+/** What the recording has shown of a replica so far. */
+class Known {
+  readonly writes = new Writes();
+  /** The whole log, including truncated slots. */
+  log: readonly string[] = [];
+  /** The number of truncated slots. */
+  base = 0;
+  commit = 0;
+  epoch = 0;
+  isStarted = false;
+  /** Its process records every key that an entry writes. */
+  isComplete = false;
+  /** The last ballot that it knows to be relinquished. */
+  relinquished: number | undefined;
+  /** The tick of its last renewal, and of the last grant from each member. */
+  readonly renewed = new Map<string, number>();
+}
+
+const ballotVariables = new Set(['promised', 'logBallot', 'ballot']);
+const plainVariables = new Set(['phase', 'barrier', 'commit', 'epoch', 'opened', 'members', 'first']);
+/** Actions whose only parameter is the replica. */
+const plainActions = new Set([
+  ...['Promise', 'Join', 'Accept', 'ReceiveAccepted', 'LearnCommit'],
+  ...['Resend', 'Relinquish', 'Truncate'],
 ]);
+/** Obsolete messages are discarded once they span this many slots. */
+const discardSlots = 8;
 
-class Lowering extends RunLowering {
-  protected readonly tick = {};
-  readonly #first: Readonly<Record<string, readonly string[]>>;
-  readonly #epochs: EpochBallots;
+interface Horizon {
+  readonly b: number;
+  readonly slot: number;
+}
+
+/** For each step, the earliest ballot and slot that it or a later step receives a message about. */
+function horizons(steps: readonly RawStep[], ballots: Ballots): Horizon[] {
+  let earliest: Horizon = { b: Infinity, slot: Infinity };
+  const latestFirst = steps.toReversed().map(({ args }) => {
+    const { ballot, slot, length } = (args['message'] ?? {}) as Fields;
+    if (ballot === undefined) return earliest;
+    const b = Math.min(earliest.b, ballots.number(ballot));
+    return (earliest = { b, slot: Math.min(earliest.slot, Number(slot ?? length ?? Infinity)) });
+  });
+  return latestFirst.reverse();
+}
+
+class Lowering {
+  readonly #steps: ModelStep[] = [];
+  readonly #recorded: readonly RawStep[];
+  readonly #ballots: Ballots;
   readonly #plans: Plans;
-  readonly #replicas: ReadonlySet<string>;
-  readonly #calls = new Set<string>();
-  readonly #starts = new Set<number>();
-  readonly #known = new Set<number>();
-  /** Who announced an epoch last, by epoch. */
+  readonly #entries = new LogEntries();
+  readonly #clients = new ClientSteps(this.#entries, (action, args) => this.#emit(action, args));
+  readonly #ticks: Ticks;
+  readonly #clock: TickClock;
+  readonly #first: { readonly members: readonly string[]; readonly storage: readonly string[] };
+  readonly #replicas = new Map<string, Known>();
+  readonly #withRecording: ReadonlySet<string>;
+  readonly #inherited: readonly string[];
+  /** The tick in which a leader asked for a lease, by its ballot and its own time. */
+  readonly #asked = new Map<string, number>();
+  /** The replica that announced each epoch last. */
   readonly #announcers = new Map<number, string>();
-  readonly #epochOf = new Map<string, number>();
-  /** The ballot that a replica was told of last as given up. */
-  readonly #relinquished = new Map<string, number>();
+  readonly #starts = new Set<number>();
+  readonly #keptSlots = new Set<number>();
+  /** The longest committed prefix of any log. */
+  #chosen: { readonly log: readonly string[]; readonly slots: number } = { log: [], slots: 0 };
+  #lastSlot: number;
+  #discarded: Horizon = { b: 0, slot: 0 };
   #batch = 1;
+  #crashes = 0;
+  #source = '';
 
-  constructor(steps: readonly RawStep[]) {
-    const ballots = new EpochBallots(steps);
-    super(steps[0], ballots);
-    this.#first = steps[0]!.args as Readonly<Record<string, readonly string[]>>;
-    this.#epochs = ballots;
+  constructor(steps: readonly RawStep[], origin: Origin | undefined) {
+    const [first] = steps;
+    if (first?.action !== 'Start') throw new Error('the recording does not begin at startup');
+    const { leaseMs, driftMs } = first.args;
+    this.#recorded = steps;
+    this.#ballots = new Ballots(steps);
     this.#plans = new Plans(steps);
-    this.#replicas = new Set([...this.#first['members']!, ...steps.map(({ r }) => r)]);
+    this.#ticks = longestTicks(Number(leaseMs), Number(driftMs));
+    this.#clock = new TickClock(this.#ticks, first.atMs);
+    const own = first.args as Readonly<Record<'members' | 'storage', readonly string[]>>;
+    this.#first = origin === undefined ? own : { members: origin.members, storage: origin.members };
+    this.#inherited = origin === undefined ? [] : this.#entries.inherit(origin);
+    this.#lastSlot = this.#inherited.length;
+    this.#withRecording = new Set(steps.map(({ r }) => r));
+    for (const r of [...this.#first.members, ...this.#withRecording]) this.#replicas.set(r, new Known());
+    for (const r of this.#first.members) this.#initialize(this.#of(r));
   }
 
-  get constants(): RecordedValues {
-    const { members, storage } = this.#first;
-    const owners = this.#epochs.owners;
+  #initialize(known: Known): void {
+    const log = this.#inherited;
+    // The members of a child have joined the first ballot of the first epoch.
+    const ballot = this.#ballots.rounds + (log.length > 0 ? 1 : 0);
+    Object.assign(known, { epoch: 1, log, base: log.length, commit: log.length });
+    known.writes.restart({ promised: ballot, logBallot: ballot, log });
+  }
+
+  run(): LoweredRun {
+    const untranslated = this.#translate();
+    const { log, slots } = this.#chosen;
+    const group = Number(this.#recorded[0]!.args['group']);
     return {
-      Replica: new Set(this.#replicas),
-      Storage: new Set([...storage!, ...this.#plans.storage]),
-      First: new Set(members),
-      Ballot: new Set(owners.keys()),
-      Rounds: this.#epochs.rounds,
-      Owner: owners,
-      Leader: storage![0]!,
-      Call: new Set(this.#calls),
-      Plan: this.#plans.constant,
-      Start: new Set(this.#starts),
-      Lease: this.ticks.lease,
-      Renewing: new Set(this.#replicas),
-      Keeping: new Set(this.#replicas),
-      Crashable: new Set(this.#replicas),
-      CrashLimit: this.crashes,
-      Batch: this.#batch,
-      Known: new Set(this.#known),
+      constants: this.#constants(),
+      steps: this.#steps,
+      counts: this.#clients.counts,
+      children: this.#entries.children(group, log.slice(0, slots), this.#inherited.length),
+      ...(untranslated && { untranslated }),
     };
   }
 
-  protected take(step: RawStep, known: Known): void {
-    const { action, r, args } = step;
+  #translate(): LoweredRun['untranslated'] {
+    const needed = horizons(this.#recorded, this.#ballots);
+    for (const [index, step] of this.#recorded.entries()) {
+      const before = this.#steps.length;
+      this.#source = step.source;
+      try {
+        const ticks = this.#clock.advance(step.atMs);
+        if (ticks > 0) this.#emit('Elapse', { ticks: Math.min(ticks, this.#ticks.lease) });
+        this.#discard(needed[index]!);
+        this.#take(step, index);
+      } catch (error) {
+        this.#steps.length = before;
+        const reason = `${step.source}: ${(error as Error).message}`;
+        return { steps: this.#recorded.length - index, reason };
+      }
+    }
+    return undefined;
+  }
+
+  #discard({ b, slot: needed }: Horizon): void {
+    const slot = Math.min(needed, this.#lastSlot);
+    const isWorthwhile = b > this.#discarded.b || slot >= this.#discarded.slot + discardSlots;
+    if (!isWorthwhile || !this.#ballots.owners.has(b)) return;
+    this.#discarded = { b, slot };
+    this.#emit('Discard', { b, slot });
+  }
+
+  #constants(): RecordedValues {
+    const { members, storage } = this.#first;
+    const replicas = new Set(this.#replicas.keys());
+    return {
+      Replica: replicas,
+      Storage: new Set([...storage, ...this.#plans.storage]),
+      First: new Set(members),
+      Ballot: new Set(this.#ballots.owners.keys()),
+      Rounds: this.#ballots.rounds,
+      Owner: this.#ballots.owners,
+      Leader: storage[0] ?? '',
+      Plan: this.#plans.constant,
+      Start: this.#starts,
+      Lease: this.#ticks.lease,
+      Renewing: replicas,
+      Keeping: replicas,
+      Crashable: replicas,
+      CrashLimit: this.#crashes,
+      Batch: this.#batch,
+      Known: this.#keptSlots,
+      Inherited: this.#inherited,
+      LastSlot: this.#lastSlot,
+      ...this.#entries.constants,
+    };
+  }
+
+  #of(r: string): Known {
+    return this.#replicas.get(r)!;
+  }
+
+  #emit(action: string, args: RecordedValues, changed: RecordedChanges = {}, partial = false): void {
+    this.#steps.push({ action, args, changed, partial, source: this.#source });
+  }
+
+  /** For a step whose actions change nothing that is compared: the recording must agree. */
+  #expectUnchanged(changed: RecordedChanges): void {
+    if (Object.keys(changed).length > 0) this.#emit('stutter', {}, changed);
+  }
+
+  #take(step: RawStep, index: number): void {
+    const { action, r } = step;
+    const known = this.#of(r);
+    if (action === 'Start') return this.#start(step, known, index);
+    if (!known.isStarted) throw new Error(`the recording of ${r} does not begin at startup`);
+    this.#checkSender(step);
     if (action === 'Put') return this.#put(step, known);
     if (action === 'Copy') return this.#copy(step, known);
-    const changed = this.changed(step, known);
-    this.#enters(step);
-    if (leftOut.has(action)) return;
+    if (action === 'Force') throw new Error('the spec has no forced recovery');
+    const changed = this.#changed(step, known);
+    if (this.#takeWithChanges(step, known, changed)) return;
+    this.#takeWithoutChanges(step, known);
+    this.#expectUnchanged(changed);
+  }
+
+  #checkSender({ args }: RawStep): void {
+    const { from, ballot } = (args['message'] ?? {}) as Fields;
+    const sender = from ?? (ballot === undefined ? undefined : ballotOf(ballot).replica);
+    if (typeof sender === 'string' && !this.#withRecording.has(sender))
+      throw new Error(`the recording of ${sender} is missing`);
+  }
+
+  /** False for an action that changes none of the compared variables. */
+  #takeWithChanges(step: RawStep, known: Known, changed: RecordedChanges): boolean {
+    const { action, r, args } = step;
     switch (action) {
-      case 'Persisted':
-        return this.#persisted(r, Number(args['writes']));
       case 'StartElection':
-        return this.emit(action, { r, b: this.ballots.number(args['ballot']!) }, changed);
+        this.#emit(action, { r, b: this.#ballots.number(args['ballot']!) }, changed);
+        return true;
       case 'Reconfigure':
-        return this.emit(action, { r, p: this.#plans.nameOf(args) }, changed);
-      case 'Keep':
-        return this.#keeps('Told', r, Number(args['kept']));
-      case 'Announce':
-        return this.#announce(r, Number(args['start']));
+        this.#emit(action, { r, p: this.#plans.nameOf(args) }, changed);
+        return true;
       case 'Install':
-        this.#copied(args['message'] as Fields);
-        return this.emit(action, { r }, changed);
-      case 'ReceiveRelinquish':
-        return this.#spared(r, this.ballots.number((args['message'] as Fields)['ballot']!));
+        this.#announceCopied(args['message'] as Fields);
+        this.#emit(action, { r }, changed);
+        return true;
       case 'ReceivePromise':
-        this.emit(action, { r }, changed);
-        // One that wins does not wait for leases of a ballot that it knows to be given up.
-        return step.changed.has('phase') ? this.#spared(r) : undefined;
+        this.#emit(action, { r }, changed);
+        // A new leader does not wait for the leases of a ballot that it knows to be relinquished.
+        if (step.changed.has('phase')) this.#receiveRelinquish(r, known.relinquished);
+        return true;
+      case 'Commit':
+        this.#emit(action, { r }, changed);
+        // A commit that ends the epoch also answers everything that was waiting.
+        this.#clients.reply(step);
+        return true;
       default:
-        this.emit(action, { r }, changed);
+        if (plainActions.has(action)) this.#emit(action, { r }, changed);
+        return plainActions.has(action);
     }
   }
 
-  #persisted(r: string, n: number): void {
-    this.#batch = Math.max(this.#batch, n);
-    this.emit('Persisted', { r, n });
-  }
-
-  #spared(r: string, b = this.#relinquished.get(r)): void {
-    if (b === undefined) return;
-    this.#relinquished.set(r, b);
-    this.emit('ReceiveRelinquish', { r, b });
-  }
-
-  /** So far it has durably kept what is chosen. */
-  #keeps(action: 'Told' | 'Kept', r: string, n: number): void {
-    this.#known.add(n);
-    this.emit(action, { r, n });
-  }
-
-  #enters({ r, changed }: RawStep): void {
-    const epoch = changed.get('epoch');
-    if (epoch !== undefined) this.#epochOf.set(r, Number(epoch.value));
-  }
-
-  #epochIn(r: string): number {
-    return this.#epochOf.get(r) ?? (this.#first['members']!.includes(r) ? 1 : 0);
-  }
-
-  /** Who has dropped what this one takes up behind; nobody: there is nothing to be copied. */
-  #sourceOf({ start, from }: Fields): string | undefined {
-    return [...this.#replicas].find((q) => {
-      return this.of(q).base === Number(start) && this.#epochIn(q) >= Number(from);
-    });
-  }
-
-  /** The log that it takes up behind is that of its source. */
-  #copy(step: RawStep, known: Known): void {
+  #takeWithoutChanges(step: RawStep, known: Known): void {
     const { action, r, args } = step;
-    const q = this.#sourceOf(args);
-    if (q !== undefined) known.log = this.of(q).log.slice(0, Number(args['start']));
-    const changed = this.changed(step, known);
-    this.#enters(step);
-    this.emit(action, { r, q: q ?? r }, changed);
+    const message = args['message'] as Fields;
+    switch (action) {
+      case 'StrongRead':
+      case 'EventualRead':
+        return this.#clients.read(step, known);
+      case 'Recognize':
+        return this.#clients.expectReply(step);
+      case 'Reply':
+        return this.#clients.reply(step);
+      case 'Persisted':
+        return this.#persisted(r, Number(args['writes']));
+      case 'Keep':
+        return this.#keep('Told', r, Number(args['kept']));
+      case 'Announce':
+        return this.#announce(r, Number(args['start']));
+      case 'ReceiveRelinquish':
+        return this.#receiveRelinquish(r, this.#ballots.number(message['ballot']!));
+      case 'Renew':
+        return this.#renew(step, known);
+      case 'Grant':
+        return this.#grant(r, this.#leaseLeft(message));
+      case 'ReceiveGrant':
+        return this.#receiveGrant(r, message);
+      default:
+        throw new Error(`the action ${action} is unknown to this version`);
+    }
   }
 
-  #announce(r: string, n: number): void {
-    this.#announcers.set(this.#epochOf.get(r) ?? 1, r);
-    this.#starts.add(n);
-    this.emit('Announce', { r, n });
+  /** Updates `known`, and returns the step's changes in the spec's values. */
+  #changed({ r, changed: parts }: RawStep, known: Known): RecordedChanges {
+    const changed: Record<string, Change> = {};
+    const numberOf = (name: string, otherwise: number): number => {
+      const value = parts.get(name)?.value;
+      if (value === undefined) return otherwise;
+      return ballotVariables.has(name) ? this.#ballots.number(value) : Number(value);
+    };
+    for (const [name, { value }] of parts) {
+      if (ballotVariables.has(name)) changed[name] = change().put([r], numberOf(name, 0));
+      else if (plainVariables.has(name)) changed[name] = change().put([r], value);
+      else if (name === 'acked') changed[name] = change().put([r], this.#acked(value as Fields));
+    }
+    known.base = numberOf('first', known.base);
+    known.commit = numberOf('commit', known.commit);
+    known.epoch = numberOf('epoch', known.epoch);
+    const part = parts.get('log');
+    if (part !== undefined) {
+      const isAppend = part.kind === 'append';
+      const before = isAppend ? known.log : known.log.slice(0, known.base);
+      const added = this.#names(part.value, before.length, known);
+      known.log = before.concat(added);
+      this.#lastSlot = Math.max(this.#lastSlot, known.log.length);
+      changed['log'] = isAppend ? change().append(added, [r]) : change().put([r], known.log);
+    }
+    if (part ?? parts.get('promised') ?? parts.get('logBallot')) {
+      const { promised, logBallot } = known.writes.image;
+      known.writes.write({
+        promised: numberOf('promised', promised),
+        logBallot: numberOf('logBallot', logBallot),
+        log: known.log,
+      });
+    }
+    known.writes.persisted(numberOf('unsynced', 0));
+    if (parts.has('phase')) known.renewed.clear();
+    if (known.commit > this.#chosen.slots) this.#chosen = { log: known.log, slots: known.commit };
+    return changed;
   }
 
-  #copied({ epoch, start }: Fields): void {
-    const told = this.#announcers.get(Number(epoch));
-    const has = (q: string): boolean => this.of(q).base <= Number(start);
-    if (told === undefined) return;
-    const fellows = [...this.#replicas].filter((q) => this.#epochIn(q) === Number(epoch));
-    this.#announce([told, ...fellows].find(has) ?? told, Number(start));
+  #acked(counts: Fields): TlaValue {
+    return Object.fromEntries([...this.#replicas.keys()].map((q) => [q, counts[q] ?? 0]));
+  }
+
+  #entryOf(write: Fields, slot: number, { isComplete }: Known): Entry {
+    const [token, key] = [String(write['call']), String(write['key'])];
+    const also = isComplete ? pairsOf(write['also']) : undefined;
+    return { slot, token, key, value: valueOf(write['value']), also };
+  }
+
+  /** The names of the commands that follow a slot. */
+  #names(commands: TlaValue, after: number, known: Known): string[] {
+    return (commands as unknown as readonly Fields[]).map((command, i) => {
+      if (command['kind'] === 'noop') return 'noop';
+      if (command['kind'] !== 'write') return this.#plans.nameOf(command);
+      const entry = this.#entryOf(command, after + i + 1, known);
+      return this.#entries.find(entry) ?? 'a write that no leader logged in this slot';
+    });
   }
 
   #put(step: RawStep, known: Known): void {
     const { r, args } = step;
-    const write = {
-      token: String(args['call']),
-      key: String(args['key']),
-      value: args['value'] as Optional,
+    this.#clients.decide(step, known);
+    const logged = step.changed.get('log')?.value as unknown as readonly Fields[] | undefined;
+    if (logged === undefined) this.#expectUnchanged(this.#changed(step, known));
+    else {
+      // The entry is named after the request, so a leader that logs something else is rejected.
+      const requested = { ...args, also: logged.at(-1)?.['also'] ?? [] };
+      const entry = this.#entryOf(requested, known.log.length + 1, known);
+      const earlier = this.#entries.find(entry);
+      if (earlier !== undefined) this.#emit('Retry', { c: earlier });
+      const c = earlier ?? this.#entries.add(entry);
+      this.#emit('Put', { r, c }, this.#changed(step, known));
+    }
+    this.#clients.expectReply(step);
+  }
+
+  #persisted(r: string, n: number): void {
+    this.#batch = Math.max(this.#batch, n);
+    this.#emit('Persisted', { r, n });
+  }
+
+  #keep(action: 'Told' | 'Kept', r: string, n: number): void {
+    this.#keptSlots.add(n);
+    this.#emit(action, { r, n });
+  }
+
+  #copy(step: RawStep, known: Known): void {
+    const { r, args } = step;
+    const [start, epoch] = [Number(args['start']), Number(args['from'])];
+    const [q = r, source] =
+      [...this.#replicas].find(([, each]) => each.base === start && each.epoch >= epoch) ?? [];
+    if (source !== undefined) known.log = source.log.slice(0, start);
+    this.#emit('Copy', { r, q }, this.#changed(step, known));
+  }
+
+  #announce(r: string, n: number): void {
+    this.#announcers.set(this.#of(r).epoch, r);
+    this.#starts.add(n);
+    this.#emit('Announce', { r, n });
+  }
+
+  #announceCopied({ epoch, start }: Fields): void {
+    const announcer = this.#announcers.get(Number(epoch));
+    if (announcer === undefined) return;
+    const members = [...this.#replicas.keys()].filter((q) => this.#of(q).epoch === Number(epoch));
+    const source = [announcer, ...members].find((q) => this.#of(q).base <= Number(start));
+    this.#announce(source ?? announcer, Number(start));
+  }
+
+  #start(step: RawStep, known: Known, index: number): void {
+    const { r, args, changed } = step;
+    known.isComplete = Number(args['version'] ?? 1) >= 2;
+    const base = Number(changed.get('first')?.value ?? 0);
+    const found = this.#names(changed.get('log')?.value ?? [], base, known);
+    const image = {
+      promised: this.#ballots.number(changed.get('promised')!.value),
+      logBallot: this.#ballots.number(changed.get('logBallot')!.value),
+      // Truncated slots were chosen, so they are in every log that the replica has had since.
+      log: [...known.log.slice(0, base), ...found],
     };
-    if (!step.changed.has('log')) return;
-    const c = this.calls.write(write, { kind: 'put', key: write.key, expected: none });
-    this.#calls.add(c);
-    this.emit('Put', { r, c }, this.taken(step, known, write, c));
+    const isInitial = isSameImage(image, known.writes.image) && base === known.base;
+    const isForked = this.#inherited.length > 0 && known.epoch > 0;
+    if (!known.isStarted && !isInitial && !isForked) {
+      const cause = ballotOf(changed.get('promised')!.value).round === 1 && base > 0 && found.length === 0
+        ? 'or its group split from one that is not recorded up to the split'
+        : 'so its state is unknown';
+      throw new Error(`${r} existed before its recording began, ${cause}`);
+    }
+    const isRestart = known.isStarted || !isInitial || (isForked && this.#lostLead(r, index));
+    known.isStarted = true;
+    if (isRestart) this.#restart(step, known, image, base);
   }
 
-  protected nameOf(command: Command): string {
-    return command.kind === 'noop' ? command.kind : this.#plans.nameOf({ ...command });
+  /** The designated leader of a child renews its lease at once, unless it crashed after the fork. */
+  #lostLead(r: string, index: number): boolean {
+    if (r !== this.#first.members[0]) return false;
+    return this.#recorded.find((step, i) => i > index && step.r === r)?.action !== 'Renew';
   }
 
-  protected valueOf(name: string, value: TlaValue): TlaValue | undefined {
-    if (name !== 'acked') return plainVariables.has(name) ? value : undefined;
-    const counts = value as Fields;
-    return Object.fromEntries([...this.#replicas].map((q) => [q, counts[q] ?? 0]));
-  }
-
-  protected crashed({ step: { r, args, changed }, known, survived, image, base }: Ended): void {
-    this.#epochOf.set(r, Number(args['epoch']));
-    this.#relinquished.delete(r);
-    if (survived > 0) this.#persisted(r, survived);
+  #restart({ r, args, changed }: RawStep, known: Known, image: Image, base: number): void {
+    const survived = known.writes.survived(image) ?? 0;
     const commit = Number(changed.get('commit')!.value);
-    this.#keeps('Kept', r, commit);
-    const first = { first: change().put([r], base) };
-    if (base > known.base) this.emit('Truncate', { r }, first);
-    this.#known.add(base);
-    this.steps.push({ action: 'Crash', args: { r }, changed: {}, partial: true });
-    const { promised, logBallot, log } = image;
-    const found = Object.entries({ promised, logBallot, log, commit, first: base });
-    const held: RecordedChanges = Object.fromEntries(
-      found.map(([name, value]) => [name, change().put([r], value)]),
-    );
-    this.steps.push({ action: 'Lose', args: { r, n: base }, changed: held, partial: true });
+    if (survived > 0) this.#persisted(r, survived);
+    this.#keep('Kept', r, commit);
+    if (base > known.base) this.#emit('Truncate', { r }, { first: change().put([r], base) });
+    this.#keptSlots.add(base);
+    this.#crashes += 1;
+    this.#emit('Crash', { r }, {}, true);
+    const found = Object.entries({ ...image, commit, first: base, epoch: args['epoch']! });
+    const recovered = found.map(([name, value]) => [name, change().put([r], value)] as const);
+    this.#emit('Lose', { r, n: base }, Object.fromEntries(recovered), true);
+    this.#emit('Restart', { r });
+    Object.assign(known, { log: image.log, base, commit, epoch: Number(args['epoch']) });
+    known.relinquished = undefined;
+    known.writes.restart(image);
+    known.renewed.clear();
+  }
+
+  #renew({ r, args }: RawStep, known: Known): void {
+    const { now } = this.#clock;
+    this.#asked.set(`${known.writes.image.logBallot} ${String(args['nowMs'])}`, now);
+    if (known.renewed.get(r) !== now) this.#emit('Renew', { r });
+    known.renewed.set(r, now);
+  }
+
+  /** The tick in which the leader asked for the lease that a message is about. */
+  #askedAt(message: Fields): number {
+    const ballot = this.#ballots.number(message['ballot']!);
+    return this.#asked.get(`${ballot} ${String(message['sentAtMs'])}`) ?? this.#clock.now;
+  }
+
+  #leaseLeft(message: Fields): number {
+    return this.#ticks.lease - (this.#clock.now - this.#askedAt(message));
+  }
+
+  #grant(r: string, left: number): void {
+    if (left > 0) this.#emit('GrantFor', { r, left });
+  }
+
+  #receiveGrant(r: string, message: Fields): void {
+    const from = String(message['from']);
+    const { renewed } = this.#of(r);
+    const [askedAt, left] = [this.#askedAt(message), this.#leaseLeft(message)];
+    if (renewed.get(from) === askedAt || left <= 0) return;
+    renewed.set(from, askedAt);
+    this.#emit('ReceiveGrant', { r }, { held: change().put([r, from], left) });
+  }
+
+  #receiveRelinquish(r: string, b: number | undefined): void {
+    if (b === undefined) return;
+    this.#of(r).relinquished = b;
+    this.#emit('ReceiveRelinquish', { r, b });
   }
 }
 
-/** The steps of a group's run, with the constants that it ran with. */
-export function lower(steps: readonly RawStep[]): LoweredRun {
-  const lowering = new Lowering(steps);
-  lowering.lower(steps);
-  return { constants: lowering.constants, steps: lowering.steps, ticks: lowering.ticks };
+/** `origin` is required for the child of a split. Throws if the first step is no start. */
+export function lower(steps: readonly RawStep[], origin?: Origin): LoweredRun {
+  return new Lowering(steps, origin).run();
 }

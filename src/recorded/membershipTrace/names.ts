@@ -1,45 +1,47 @@
-/**
- * Membership's names for what a run was about: ballots by epoch and by their order in it, and the
- * changes of the members by what they change.
- */
-import { sameBallot } from '../../protocol/replication/ballot.ts';
-import type { Ballot } from '../../protocol/replication/ballot.ts';
+/** The spec's names for the ballots and membership changes of a recorded run. */
 import type { TlaValue } from 'bisim/recorder';
-import { ballotOf, ballotsOf } from '../replicationTrace/names.ts';
-import type { BallotNumbers } from '../replicationTrace/names.ts';
-import type { Fields, RawStep } from '../replicationTrace/rawSteps.ts';
+import { compareBallots } from '../../protocol/replication/ballot.ts';
+import type { Ballot } from '../../protocol/replication/ballot.ts';
+import type { Fields, RawStep } from './rawSteps.ts';
 
-export class EpochBallots implements BallotNumbers {
-  readonly #all: readonly Ballot[];
+export function ballotOf(value: TlaValue): Ballot {
+  const [epoch, round, replica] = value as readonly [number, number, string];
+  return { epoch, round, replica };
+}
+
+const textOf = ({ epoch, round, replica }: Ballot): string => `${epoch} ${round} ${replica}`;
+
+/** Numbers ballots as Membership does: `epoch * rounds + rank`, where rank 0 has no leader. */
+export class Ballots {
   /** More than the ballots of any epoch. */
   readonly rounds: number;
+  readonly owners = new Map<number, string>();
+  readonly #ranks = new Map<string, number>();
 
   constructor(steps: readonly RawStep[]) {
-    this.#all = ballotsOf(steps);
-    const epochs = this.#all.map(({ epoch }) => this.#of(epoch).length);
-    this.rounds = 1 + epochs.reduce((most, each) => Math.max(most, each), 1);
+    const led = new Map<string, Ballot>();
+    for (const { args, changed } of steps) {
+      const message = args['message'] as Fields | undefined;
+      const stored = ['promised', 'logBallot', 'ballot'].map((name) => changed.get(name)?.value);
+      for (const value of [args['ballot'], message?.['ballot'], message?.['logBallot'], ...stored]) {
+        const ballot = value === undefined ? undefined : ballotOf(value);
+        if (ballot !== undefined && ballot.replica !== '') led.set(textOf(ballot), ballot);
+      }
+    }
+    const counts = new Map<number, number>();
+    for (const ballot of [...led.values()].sort(compareBallots)) {
+      const rank = 1 + (counts.get(ballot.epoch) ?? 0);
+      counts.set(ballot.epoch, rank);
+      this.#ranks.set(textOf(ballot), rank);
+    }
+    this.rounds = 1 + Math.max(1, ...counts.values());
+    for (const { epoch, round, replica } of led.values())
+      this.owners.set(this.number([epoch, round, replica]), replica);
   }
 
-  #of(epoch: number): readonly Ballot[] {
-    return this.#all.filter((each) => each.epoch === epoch);
-  }
-
-  /** The least of an epoch, which nobody leads, is a multiple of `rounds`. */
   number(value: TlaValue): number {
     const ballot = ballotOf(value);
-    const rank = 1 + this.#of(ballot.epoch).findIndex((each) => sameBallot(each, ballot));
-    return ballot.epoch * this.rounds + rank;
-  }
-
-  get owners(): ReadonlyMap<number, string> {
-    const owned = this.#all.map(({ epoch, round, replica }) => {
-      return [this.number([epoch, round, replica]), replica] as const;
-    });
-    return new Map(owned);
-  }
-
-  owner(number: number): string | undefined {
-    return this.owners.get(number);
+    return ballot.epoch * this.rounds + (this.#ranks.get(textOf(ballot)) ?? 0);
   }
 }
 

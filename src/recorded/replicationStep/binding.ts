@@ -10,7 +10,7 @@ import { slotOf } from './states.ts';
 export const replicationStep = {
   spec: join(root, 'src/recorded/replicationStep/ReplicationStep.tla'),
   model: join(root, 'src/recorded/replicationStep/ReplicationStep.cfg'),
-  libraries: ['src/recorded/replicationTrace', 'specs/replication', 'specs/library'].map((each) =>
+  libraries: ['specs/replication', 'specs/library'].map((each) =>
     join(root, each),
   ),
 };

@@ -8,7 +8,7 @@
  */
 import type { Output, State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
-import type { Command, CommandLog } from '../../protocol/replication/commandLog.ts';
+import type { Command, CommandLog, KeyValue } from '../../protocol/replication/commandLog.ts';
 import { machineUs, processMs, realClock } from '../../world/clock.ts';
 import type { Trace } from '../../world/drive.ts';
 
@@ -48,14 +48,19 @@ const ballotOf = ({ epoch, round, replica }: Ballot): Value => [epoch, round, re
 const optional = (value: string | null | undefined): Value =>
   value === null || value === undefined ? [] : [value];
 
+/** Version 2 adds `also` to the writes in a log, and `reads` to `Put`. Version 1 is not marked. */
+const version = 2;
+
+const pairOf = ({ key, value }: KeyValue): Value => ({ key, value: optional(value) });
+
 function commandOf(command: Command): Value {
   if (command.kind === 'noop') return { kind: command.kind };
   if (command.kind === 'reconfigure') {
     const { kind, epoch, members, storage } = command;
     return { kind, epoch, members, storage };
   }
-  const { kind, call, key, value } = command;
-  return { kind, call, key, value: optional(value) };
+  const { kind, call, key, value, also } = command;
+  return { kind, call, key, value: optional(value), ...(also && { also: also.map(pairOf) }) };
 }
 
 type AnyMessage = object & { readonly ballot?: Ballot; readonly logBallot?: Ballot };
@@ -96,6 +101,7 @@ interface Given {
   readonly value?: string | null;
   readonly condition?: { readonly expected: string | null };
   readonly decide?: object;
+  readonly reads?: readonly KeyValue[];
   readonly writes?: number;
   readonly kept?: number;
   readonly from?: { readonly epoch: number };
@@ -132,6 +138,7 @@ function argsOf(given: Given, outputs: readonly Seen[]): Fields {
     ...(key !== undefined && { key }),
     ...(value !== undefined && { value: optional(value) }),
     ...(condition !== undefined && { expected: [optional(condition.expected)] }),
+    ...(given.reads !== undefined && { reads: given.reads.map(pairOf) }),
     ...(writes !== undefined && { writes }),
     ...(kept !== undefined && { kept }),
     ...(from !== undefined && { from: from.epoch }),
@@ -244,7 +251,7 @@ export function replicationTrace<P extends Parts<P>>(
       const common = { at, group, r: replica, ...tokens };
       if (action === 'Start') {
         const { leaseMs, driftMs, members, storage } = after.group;
-        const facts = { leaseMs, driftMs, epoch: after.epoch, members, storage };
+        const facts = { version, leaseMs, driftMs, epoch: after.epoch, members, storage };
         recorder.record(action, { ...common, ...facts }, startOf(after, change));
       } else {
         const args = { ...common, ...argsOf(asWritten(given, after), outputs) };

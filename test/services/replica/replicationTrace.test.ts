@@ -7,7 +7,7 @@ import { change, createRecorder } from '../../../conformance/recorder.ts';
 import type { Change } from '../../../conformance/recorder.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
 import { replicationTrace } from '../../../src/services/replica/replicationTrace.ts';
-import { readSteps } from '../../../src/recorded/replicationTrace/rawSteps.ts';
+import { readGroups } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import { group } from '../../protocol/replication/replicas.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
@@ -33,7 +33,7 @@ function recording(node: string) {
 }
 
 const readActions = async (): Promise<string[]> =>
-  (await readSteps(nodes.map(fileOf), 1)).map(({ r, action }) => `${r} ${action}`);
+  (await readGroups(nodes.map(fileOf))).get(1)!.map(({ r, action }) => `${r} ${action}`);
 
 describe('steps of several nodes', () => {
   it('stand in the order of their times where none depends on another', async () => {

@@ -1,8 +1,4 @@
-/**
- * What each replica's disk holds, as the recordings tell: the images that its writes led to. What
- * must hold: a process that begins again says how many of them had become durable, or that it holds
- * what it never wrote.
- */
+/** The images that a replica's writes led to. After a crash, its disk must hold one of them. */
 export interface Image {
   readonly promised: number;
   readonly logBallot: number;
@@ -11,7 +7,7 @@ export interface Image {
 
 const emptyImage: Image = { promised: 0, logBallot: 0, log: [] };
 
-function same(a: Image, b: Image): boolean {
+export function isSameImage(a: Image, b: Image): boolean {
   if (a.promised !== b.promised || a.logBallot !== b.logBallot) return false;
   return a.log.length === b.log.length && a.log.every((name, i) => name === b.log[i]);
 }
@@ -28,18 +24,13 @@ export class Writes {
     this.#images.push(image);
   }
 
-  /** The last write is said in other words. */
-  rename(image: Image): void {
-    this.#images[this.#images.length - 1] = image;
-  }
-
   persisted(count: number): void {
     this.#images.splice(0, count);
   }
 
   /** How many more writes were durable when the process ended, given what it began with again. */
   survived(found: Image): number | undefined {
-    const at = this.#images.findLastIndex((image) => same(image, found));
+    const at = this.#images.findLastIndex((image) => isSameImage(image, found));
     return at < 0 ? undefined : at;
   }
 

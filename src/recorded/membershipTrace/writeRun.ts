@@ -1,6 +1,6 @@
 /** A lowered run as a recording of one process, with the constants that it ran with. */
 import { createRecorder } from 'bisim/recorder';
-import type { LoweredRun } from './runLowering.ts';
+import type { LoweredRun } from './lower.ts';
 
 export function writeRun(file: string, { constants, steps }: LoweredRun): void {
   const recorder = createRecorder({ file, process: 'region', constants });

@@ -20,6 +20,8 @@ export interface RawStep {
   readonly atMs: number;
   readonly clock: number;
   readonly process: string;
+  /** `FILE:LINE` */
+  readonly source: string;
   readonly args: Fields;
   /** One change of this replica's part, by variable. */
   readonly changed: ReadonlyMap<string, PartChange>;
@@ -40,7 +42,10 @@ function stepOf(event: RecordedEvent): RawStep {
   }
   const [action = ''] = event.actions;
   const { clock, process } = event;
-  return { action, r: String(args['r']), atMs: msOf(args['at']), clock, process, args, changed };
+  const source = `${event.file}:${event.line}`;
+  if (!Array.isArray(args['at']) || typeof args['group'] !== 'number')
+    throw new Error(`${source} is not a step of a storage node`);
+  return { action, r: String(args['r']), atMs: msOf(args['at']), clock, process, source, args, changed };
 }
 
 /** The last of its steps that a node had taken when it sent this token. */
@@ -87,9 +92,4 @@ export async function readGroups(files: readonly string[]): Promise<Map<number, 
     else known.push(step);
   }
   return groups;
-}
-
-/** Those of one group. */
-export async function readSteps(files: readonly string[], group: number): Promise<RawStep[]> {
-  return (await readGroups(files)).get(group) ?? [];
 }

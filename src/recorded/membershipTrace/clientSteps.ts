@@ -1,0 +1,104 @@
+/** Translates the steps in which a replica serves clients into the actions of RecordedGroup.tla. */
+import type { RecordedValues } from 'bisim/recorder';
+import { pairsOf, valueOf } from './logEntries.ts';
+import type { LogEntries } from './logEntries.ts';
+import type { Fields, RawStep } from './rawSteps.ts';
+
+/** The replica before the step. */
+interface Server {
+  readonly log: readonly string[];
+  readonly commit: number;
+}
+
+export interface ClientCounts {
+  /** Reads whose value is compared with the log. */
+  reads: number;
+  /** Writes that a leader logged or refused. */
+  writes: number;
+  /** Those among them whose outcome the leader computed from an expression or a transaction step. */
+  computedWrites: number;
+  /** Values that were read, but that a recording of version 1 does not determine. */
+  undeterminedValues: number;
+}
+
+/** Marks a refused write whose condition is not a comparison with one value. */
+const computedCondition = 'no item';
+
+export class ClientSteps {
+  readonly counts: ClientCounts = { reads: 0, writes: 0, computedWrites: 0, undeterminedValues: 0 };
+  readonly #entries: LogEntries;
+  readonly #emit: (action: string, args: RecordedValues) => void;
+
+  constructor(entries: LogEntries, emit: (action: string, args: RecordedValues) => void) {
+    this.#entries = entries;
+    this.#emit = emit;
+  }
+
+  /** The arguments that name a value that was read, unless the recording does not determine it. */
+  #observed(key: string, value: string | null, log: readonly string[], slots = log.length) {
+    if (this.#entries.determines(key, log, slots))
+      return { key: this.#entries.key(key), value: this.#entries.value(value) };
+    this.counts.undeterminedValues += 1;
+    return undefined;
+  }
+
+  read({ action, r, args }: RawStep, { log, commit }: Server): void {
+    const [reply] = args['replies'] as unknown as readonly Fields[];
+    const read = this.#observed(String(args['key']), valueOf(reply!['value']), log, commit);
+    if (read !== undefined) {
+      this.counts.reads += 1;
+      this.#emit(`${action}Returns`, { r, ...read });
+    } else if (action === 'StrongRead') this.#emit(action, { r });
+  }
+
+  /** What the leader read and compared before it logged or refused a write. */
+  decide(step: RawStep, { log }: Server): void {
+    const { r, args } = step;
+    const key = String(args['key']);
+    const pending = pendingReply(step);
+    const holds = pending['ok'] === true;
+    const [expected] = ((args['expected'] ?? []) as unknown as readonly (readonly string[])[]).map(valueOf);
+    const reads = pairsOf(args['reads']);
+    // A computed refusal reports the item only if it read it.
+    const isComputed = args['reads'] !== undefined || expected === computedCondition;
+    const seen = valueOf(pending['value']);
+    const isSeenRead = !isComputed || seen !== null || reads[0]?.key === key;
+    if (!holds && isSeenRead) reads.push({ key, value: seen });
+    this.counts.writes += 1;
+    if (isComputed) this.counts.computedWrites += 1;
+    const distinct = new Map(reads.map((read) => [JSON.stringify(read), read]));
+    for (const read of distinct.values()) {
+      const observed = this.#observed(read.key, read.value, log);
+      if (observed !== undefined) this.#emit('Sees', { r, ...observed });
+    }
+    if (isComputed) return;
+    if (expected === undefined && !holds) throw new Error('a write without a condition was refused');
+    const compared = expected === undefined ? undefined : this.#observed(key, expected, log);
+    if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds });
+  }
+
+  /** The leader holds back its reply until the slot is chosen. */
+  expectReply(step: RawStep): void {
+    const pending = pendingReply(step);
+    this.#emit(pending['ok'] === true ? 'Await' : 'Refuse', {
+      r: step.r,
+      request: this.#entries.request(String(step.args['call'])),
+      slot: pending['slot']!,
+      answer: this.#entries.value(valueOf(pending['value'])),
+    });
+  }
+
+  reply({ r, args }: RawStep): void {
+    for (const { call, status, value } of (args['replies'] ?? []) as unknown as readonly Fields[]) {
+      const request = this.#entries.request(String(call));
+      this.#emit('Reply', { r, request, status: status!, answer: this.#entries.value(valueOf(value)) });
+    }
+  }
+}
+
+function pendingReply({ args, changed }: RawStep): Fields {
+  const waiting = (changed.get('waiting')?.value ?? []) as unknown as Iterable<Fields>;
+  const found = [...waiting].find(({ call }) => call === args['call']);
+  if (found === undefined) throw new Error('the step records no pending reply');
+  return found;
+}

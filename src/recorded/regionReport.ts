@@ -1,0 +1,103 @@
+/** The result of validating a region's recordings, as `triad validate --json` prints it, and as text. */
+import type { ValidatedTrace } from 'bisim';
+import type { ClientCounts } from './membershipTrace/clientSteps.ts';
+
+export interface GroupReport extends Partial<Readonly<ClientCounts>> {
+  readonly group: number;
+  /** The group that it split from. */
+  readonly parent?: number | undefined;
+  /** `empty`: its replicas started, but took no step. */
+  readonly verdict: 'accepted' | 'rejected' | 'unknown' | 'empty';
+  /** Why it was rejected, or not checked to its end. */
+  readonly reason?: string;
+  readonly recordedSteps: number;
+  /** The file with its steps in the spec's terms, and how many of those the spec allows. */
+  readonly trace?: string | undefined;
+  readonly events: number;
+  readonly matched: number;
+  readonly rejection?: ValidatedTrace['rejection'];
+}
+
+export interface RegionReport {
+  readonly schema: 'triad.validate.1';
+  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly exitCode: number;
+  readonly groups: readonly GroupReport[];
+  readonly checked: readonly string[];
+  readonly notChecked: readonly string[];
+}
+
+const figure = (count: number): string => count.toLocaleString('en-US');
+
+const sum = (groups: readonly GroupReport[], name: keyof ClientCounts | 'recordedSteps'): number =>
+  groups.reduce((total, group) => total + (group[name] ?? 0), 0);
+
+function checkedIn(accepted: readonly GroupReport[]): string[] {
+  if (accepted.length === 0) return [];
+  const total = (name: Parameters<typeof sum>[1]): string => figure(sum(accepted, name));
+  const children = accepted.filter(({ parent }) => parent !== undefined).length;
+  return [
+    `${total('recordedSteps')} steps of elections, replication, leases, membership changes and restarts`,
+    `the values of ${total('reads')} single-item reads`,
+    `${total('writes')} writes and refusals: the values that they read, deduplication, and replies`,
+    ...(children === 0 ? [] : [`the items that each child of a split inherited (${children} in all)`]),
+  ];
+}
+
+function notCheckedIn(groups: readonly GroupReport[]): string[] {
+  const computed = sum(groups, 'computedWrites');
+  const undetermined = sum(groups, 'undeterminedValues');
+  return [
+    ...groups.flatMap(({ group, verdict, reason }) => {
+      if (verdict === 'unknown') return `group ${group}: ${reason}`;
+      if (verdict === 'rejected') return `group ${group}: everything after the rejected step`;
+      return verdict === 'empty' ? `group ${group}: it took no step` : [];
+    }),
+    ...(undetermined === 0
+      ? []
+      : [`${figure(undetermined)} values that were read: an earlier version recorded only one key per write`]),
+    ...(computed === 0
+      ? []
+      : [`how ${figure(computed)} writes followed from the values that they read (expressions, transaction steps)`]),
+    'range reads, such as Query, Scan and GetRecords, which nodes do not record',
+    'anything that spans groups: routing, atomicity of transactions, global indexes and tables',
+    'what endpoints and clients made of the replies; triad gameday --record checks client histories',
+  ];
+}
+
+/** `problems` are failures of the validator that concern no single group. */
+export function regionReport(groups: readonly GroupReport[], problems: readonly string[]): RegionReport {
+  const has = (verdict: GroupReport['verdict']): boolean => groups.some((each) => each.verdict === verdict);
+  const isComplete = has('accepted') && !has('unknown') && problems.length === 0;
+  const verdict = has('rejected') ? 'violation' : isComplete ? 'ok' : 'unknown';
+  // Recordings of which nothing can be translated are bad input.
+  const unknownCode = groups.some(({ trace }) => trace !== undefined) ? 4 : 2;
+  return {
+    schema: 'triad.validate.1',
+    verdict,
+    exitCode: { ok: 0, violation: 1, unknown: unknownCode }[verdict],
+    groups,
+    checked: checkedIn(groups.filter((group) => group.verdict === 'accepted')),
+    notChecked: [...problems, ...notCheckedIn(groups)],
+  };
+}
+
+export function regionReportText({ verdict, groups, checked, notChecked }: RegionReport): string {
+  const listed = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  - ${line}`), ''];
+  const counts = (['accepted', 'rejected', 'unknown', 'empty'] as const).flatMap((name) => {
+    const count = groups.filter((group) => group.verdict === name).length;
+    return count === 0 ? [] : `${count} ${name === 'unknown' ? 'not fully checked' : name}`;
+  });
+  const rejected = groups.filter((group) => group.verdict === 'rejected');
+  const headline = { ok: 'OK', violation: 'VIOLATION', unknown: 'INCONCLUSIVE' }[verdict];
+  const next = 'Record all nodes of a new region from their first start, on one machine.';
+  return [
+    ...listed('Rejected', rejected.map(({ group, reason }) => `group ${group}: ${reason}`)),
+    ...listed('Checked', checked),
+    ...listed('Not checked', notChecked),
+    `${headline}: ${groups.length} group${groups.length === 1 ? '' : 's'}${counts.map((each) => `, ${each}`).join('')}.`,
+    ...(verdict === 'unknown' ? [next] : []),
+    '',
+  ].join('\n');
+}

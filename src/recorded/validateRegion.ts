@@ -1,0 +1,125 @@
+/**
+ * Validates the recordings of a region, group by group. The verdict is `ok` only if every recorded step
+ * was translated and accepted. The toolkit runs as a child process, so that it can be interrupted.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import type { ValidatedTrace, ValidateOutcome } from 'bisim';
+import { lowerGroups } from './lowerGroups.ts';
+import type { LoweredGroup } from './lowerGroups.ts';
+import { regionReport } from './regionReport.ts';
+import type { GroupReport, RegionReport } from './regionReport.ts';
+
+export interface ValidateRegionOptions {
+  readonly signal: AbortSignal;
+  readonly timeoutSeconds?: number | undefined;
+}
+
+export interface RegionValidation {
+  readonly report: RegionReport;
+  /** The toolkit's own output, with the full diagnosis of each rejected trace. */
+  readonly details: string;
+}
+
+/** The folder is missing, or does not contain readable recordings. */
+export class BadRecordings extends Error {}
+
+/** The toolkit cannot run here, for example without Java. */
+export class ValidatorUnavailable extends Error {}
+
+const environmentExitCode = 3;
+
+async function lowerFolder(folder: string): Promise<LoweredGroup[]> {
+  const next = 'Pass the folder given to triad dev --record';
+  try {
+    const names = (await readdir(folder)).filter((name) => name.endsWith('.ndjson')).sort();
+    if (names.length === 0) throw new Error(`${folder} contains no recordings`);
+    return await lowerGroups(names.map((name) => join(folder, name)));
+  } catch (cause) {
+    throw new BadRecordings(`${(cause as Error).message.replace(/\.$/, '')}. ${next}`, { cause });
+  }
+}
+
+interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems'> {
+  readonly exitCode: number | null;
+  readonly output: string;
+}
+
+async function runToolkit(files: readonly string[], o: ValidateRegionOptions): Promise<ToolkitRun> {
+  const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
+  const binding = fileURLToPath(new URL('membershipTrace/binding.js', import.meta.url));
+  const scratch = await mkdtemp(join(tmpdir(), 'triad-validate-'));
+  try {
+    const json = join(scratch, 'report.json');
+    const args = [join(root, 'dist/conformance/cli.js'), 'validate', binding, ...files];
+    args.push('--reporter', 'text', '--reporter', `json=${json}`);
+    if (o.timeoutSeconds !== undefined) args.push('--timeout', String(o.timeoutSeconds));
+    o.signal.throwIfAborted();
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const interrupt = (): void => void child.kill('SIGINT');
+    o.signal.addEventListener('abort', interrupt);
+    const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    o.signal.removeEventListener('abort', interrupt);
+    o.signal.throwIfAborted();
+    const { exitCode } = child;
+    if (exitCode === environmentExitCode) throw new ValidatorUnavailable(stderr.trim() || stdout.trim());
+    const written = await readFile(json, 'utf8').catch(() => '{}');
+    const failure = `the validator failed: ${stderr.trim() || `exit ${exitCode ?? child.signalCode}`}`;
+    const { traces = [], problems = [failure] } = JSON.parse(written) as Partial<ValidateOutcome>;
+    return { exitCode, traces, problems, output: stdout };
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** A trace on which the toolkit fails must not take the verdicts of the others with it. */
+async function runForEach(files: readonly string[], o: ValidateRegionOptions): Promise<Map<string, ToolkitRun>> {
+  const runs = new Map<string, ToolkitRun>();
+  if (files.length === 0) return runs;
+  const together = await runToolkit(files, o);
+  const isShared = together.traces.length > 0 || files.length === 1;
+  for (const file of files) runs.set(file, isShared ? together : await runToolkit([file], o));
+  return runs;
+}
+
+function rejectionOf({ sources }: LoweredGroup, { rejection, matched }: ValidatedTrace): string {
+  const { event, falseGuard, differences = [] } = rejection ?? {};
+  const args = Object.entries(event?.args ?? {}).map(([name, value]) => `${name} = ${value}`);
+  const step = `${event?.actions.join(', ') ?? 'the first state'}(${args.join(', ')})`;
+  const variables = differences.map(({ variable }) => variable).join(', ');
+  const guard = falseGuard && `: ${falseGuard.text.replace(/\s+/g, ' ')} is false`;
+  const cause = guard ?? (variables === '' ? '' : `: the spec gives another ${variables}`);
+  return `${sources[matched] ?? sources[0]}: ${step} is not a step of the spec${cause}`;
+}
+
+function groupReport(lowered: LoweredGroup, run: ToolkitRun | undefined): GroupReport {
+  const { group, parent, recordedSteps, untranslated, file, counts } = lowered;
+  const trace = run?.traces.find(({ name }) => basename(name) === basename(file ?? ''));
+  const common = { group, parent, recordedSteps, trace: file, events: trace?.events ?? 0, matched: trace?.matched ?? 0, ...counts };
+  if (trace?.verdict === 'rejected')
+    return { ...common, verdict: 'rejected', reason: rejectionOf(lowered, trace), rejection: trace.rejection };
+  if (run !== undefined && trace?.verdict !== 'accepted')
+    return { ...common, verdict: 'unknown', reason: [...run.problems, ...(trace?.notes ?? [])].join('; ') };
+  if (untranslated === undefined) return { ...common, verdict: run === undefined ? 'empty' : 'accepted' };
+  const reason = `${untranslated.steps} of ${recordedSteps} steps cannot be translated: ${untranslated.reason}`;
+  return { ...common, verdict: 'unknown', reason };
+}
+
+export async function validateRegion(folder: string, o: ValidateRegionOptions): Promise<RegionValidation> {
+  const lowered = await lowerFolder(folder);
+  const byFile = await runForEach(lowered.flatMap(({ file }) => file ?? []), o);
+  const runs = [...new Set(byFile.values())];
+  const groups = lowered.map((group) => groupReport(group, byFile.get(group.file ?? '')));
+  // The toolkit also fails if it accepts one of its negative controls.
+  const problems = runs.flatMap(({ exitCode, traces, problems: all }) => {
+    const isExplained = traces.length === 0 || traces.some(({ verdict }) => verdict !== 'accepted');
+    return exitCode === 0 || isExplained ? [] : [`the validator exited with ${exitCode}`, ...all];
+  });
+  return { report: regionReport(groups, problems), details: runs.map(({ output }) => output).join('') };
+}
