@@ -21,6 +21,8 @@ interface GamedayFlags {
   readonly clients: number;
   readonly disks: boolean;
   readonly patience: number;
+  /** Empty if the flag is given without a folder. */
+  readonly record?: string;
   readonly html?: string;
   readonly json: boolean;
 }
@@ -36,14 +38,19 @@ async function played(flags: GamedayFlags, folder: string, signal: AbortSignal):
   const { gameday } = await import('../services/gameday/gameday.ts');
   const { checkGround } = await import('../services/gameday/ground.ts');
   const { hostsOf } = await import('../services/gameday/outages.ts');
-  await checkGround({ folder, hasOwnDisks: flags.disks, hasNodes: flags.nodes !== undefined });
+  const { record } = flags;
+  const isRecorded = record !== undefined;
+  await checkGround({ folder, hasOwnDisks: flags.disks, hasNodes: flags.nodes !== undefined, isRecorded });
+  const recorder = isRecorded ? await import('./gamedayRecording.ts') : undefined;
+  const recording = await recorder?.prepareRecording(resolve(record || join(folder, 'recorded')));
   if (flags.disks) {
     await makeFolder(folder).catch((cause: Error) => {
       throw new BadConfig(`${folder} cannot hold a region: ${cause.message}`, { cause });
     });
   }
-  return gameday({
+  const report = await gameday({
     folder,
+    recording,
     hosts: hostsOf(flags.nodes ?? usualNodes),
     program: () => [process.execPath, ...process.execArgv, main],
     rounds: flags.rounds,
@@ -55,7 +62,10 @@ async function played(flags: GamedayFlags, folder: string, signal: AbortSignal):
     rules: tableRules,
     progress: say,
     signal,
-  });
+  }).finally(() => recording?.close());
+  if (recorder === undefined || recording === undefined || signal.aborted) return report;
+  say(`checking the client history and the traces in ${recording.folder}`);
+  return recorder.withRecordedChecks(report, recording.folder, signal);
 }
 
 async function tell(report: Report, { json, html }: GamedayFlags): Promise<void> {
@@ -87,7 +97,7 @@ async function play(flags: GamedayFlags): Promise<void> {
   let isEvidence = false;
   try {
     const report = await played(flags, folder, broken.signal);
-    isEvidence = report.verdict === 'failed' || report.verdict === 'stuck';
+    isEvidence = report.verdict !== 'passed' && report.verdict !== 'interrupted';
     await tell(report, flags);
   } catch (error) {
     isEvidence ||= !broken.signal.aborted && !(error instanceof BadConfig);
@@ -109,8 +119,10 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
     fullDescription:
       'Starts a region on this machine and repeatedly kills parts of it while clients write. ' +
       'It then stops the region and verifies every stored item. Only processes that it started ' +
-      'are killed. Exit codes: 0 passed, 1 data was lost or a check failed, 2 usage error, 3 ' +
-      'the region did not start or recover in time, 130 interrupted.\n\n' +
+      'are killed. With --record, it also checks client histories for linearizability and the ' +
+      "nodes' steps against the TLA+ spec. Exit codes: 0 passed, 1 data was lost or a check " +
+      'failed, 2 usage error, 3 the region did not start or recover in time, 4 a recording could ' +
+      'not be fully checked, 130 interrupted.\n\n' +
       'Example: triad gameday --rounds 20 --html gameday.html',
   },
   parameters: {
@@ -167,6 +179,15 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
         parse: within(1, 3_600),
         brief: 'Seconds to wait for the region to recover before giving up with exit code 3',
         default: '120',
+      },
+      record: {
+        kind: 'parsed',
+        parse: text,
+        brief:
+          'Record traces and client histories, and check both (new regions only; requires Java). ' +
+          'Takes an optional folder to keep them in (default: recorded, in the data folder)',
+        inferEmpty: true,
+        optional: true,
       },
       html: {
         kind: 'parsed',

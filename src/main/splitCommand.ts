@@ -1,16 +1,10 @@
 /** `triad split`: a group of a table leaves a part of its items to a new one. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { NodeAsks } from '../services/control/nodeAsks.ts';
-import { Splitter, SplitRefused } from '../services/control/splitter.ts';
+import { splitTable } from '../services/control/splitTable.ts';
 import type { SplitDone } from '../services/control/splitter.ts';
-import { nodeStatuses, withoutLeft } from '../services/node/status/nodeStatus.ts';
-import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
-import { connect, isUnanswered } from '../services/requests/client.ts';
-import { ItemClient } from '../services/requests/itemClient.ts';
+import { regionSchema } from '../services/region/regionConfig.ts';
 import { isPlace } from '../services/requests/keyLayout.ts';
-import { realClock } from '../world/clock.ts';
-import { securedWire } from '../world/wire.ts';
 import { text, until } from './command.ts';
 import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
 import type { RegionFlags } from './whereRegion.ts';
@@ -26,40 +20,10 @@ const place = (input: string): string => {
   );
 };
 
-/** Most groups have no leader while two storage nodes are down: nobody is made to wait long for that. */
-const hopelessMs = 2_000;
-
-/** `down`: the storage nodes that do not answer. */
-function explained(error: unknown, down: readonly string[]): unknown {
-  if (error instanceof SplitRefused) return new BadConfig(error.message, { cause: error });
-  if (!isUnanswered(error) || down.length === 0) return error;
-  const why = `a required group has no leader while these nodes are down: ${down.join(', ')}`;
-  return new Error(`${why}. Start them; a split in progress will then resume.`, { cause: error });
-}
-
 async function split(flags: SplitFlags, table: string): Promise<SplitDone> {
   const { address, keys, region: known } = await whereOf(flags);
   const region = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
-  const to = { region, wire: securedWire(keys), clock: realClock };
-  const groups = region.groups.length;
-  const statuses = async () => withoutLeft(region, await nodeStatuses(region, keys));
-  const seen = await statuses();
-  const down = region.nodes
-    .filter(({ role, leaving }) => role !== 'log' && leaving !== true)
-    .flatMap(({ id }) => (seen.some((status) => status?.node === id) ? [] : id));
-  const patience = down.length > 1 && { timeoutMs: hopelessMs };
-  const client = connect(region.nodes, groups, { ...to, ...patience, region: region.region });
-  const nodes = new NodeAsks(to);
-  try {
-    const items = new ItemClient(client, groups);
-    const splitter = new Splitter({ items, nodes, statuses, clock: realClock });
-    return await splitter.split(table, flags.at, seen);
-  } catch (error) {
-    throw explained(error, down);
-  } finally {
-    client.close();
-    nodes.close();
-  }
+  return splitTable({ region, keys }, table, flags.at);
 }
 
 const doneText = ({ table, group, child, at }: SplitDone): string =>

@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path';
 import { realClock, wallMs } from '../../world/clock.ts';
+import { splitTable } from '../control/splitTable.ts';
 import { ForeignFolder, regionFile } from '../local/devLayout.ts';
 import { PortInUse } from '../region/portsFree.ts';
 import { BadConfig } from '../region/regionConfig.ts';
@@ -17,16 +18,26 @@ import type { MachinesOptions } from './machines.ts';
 import { outageOf } from './outages.ts';
 import type { Outage } from './outages.ts';
 import { OwnDisks } from './ownDisks.ts';
+import { splitPlace } from './registers.ts';
+import type { HistorySink } from './registers.ts';
 import { roundLine } from './report.ts';
 import type { Report, Round } from './report.ts';
-import { unready } from './standing.ts';
+import { statusOf, unready } from './standing.ts';
 import { Tally } from './tally.ts';
 import { Traffic } from './traffic.ts';
 import { verify } from './verification.ts';
 import type { TableRules, VerificationOptions } from './verification.ts';
 import { Stuck, Waiting } from './waiting.ts';
 
-export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'findings'> {
+export interface Recording {
+  /** Where the nodes record their steps. */
+  readonly folder: string;
+  readonly history: HistorySink;
+}
+
+export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'findings' | 'record'> {
+  /** Only for a new region. */
+  readonly recording?: Recording | undefined;
   readonly rounds: number;
   /** No round begins later than so long after the first. */
   readonly limitMs: number;
@@ -85,12 +96,30 @@ class Day {
     const { region, findings } = this.#parts;
     const dice = new Dice(seed, 'outages');
     await this.#written();
+    await this.#splitRegisters();
     for (let number = 1; number <= rounds && this.#tally.nowMs < limitMs; number += 1) {
       const round = await this.#round(number, outageOf(number, region.nodes, dice));
       this.#rounds.push(round);
       const found = findings.failed === 0 ? '' : `; ${findings.failed} FAILED CHECKS so far`;
       progress(roundLine(round, rounds) + found);
     }
+  }
+
+  /** Tables take many rounds to outgrow a partition, but every recording should include a split. */
+  async #splitRegisters(): Promise<void> {
+    const { traffic, waiting } = this.#parts;
+    const table = traffic.tables.registers;
+    if (table === undefined) return;
+    const groups = async (): Promise<number> => (await statusOf(this.#parts)).groups.length;
+    const before = await groups();
+    await waiting.until(() =>
+      splitTable(this.#parts, table, splitPlace).then(
+        () => undefined,
+        // A split whose answer was lost cannot be repeated at the same place.
+        async ({ message }: Error) => ((await groups()) > before ? undefined : `${table} has not split: ${message}`),
+      ),
+    );
+    await this.#written();
   }
 
   async #round(round: number, { darkMs, ...outage }: Outage): Promise<Round> {
@@ -148,6 +177,7 @@ class Day {
         requests,
         errors,
         seconds,
+        ...(traffic.registers && { registers: traffic.registers.counts }),
       },
       checks: findings.results,
       ...more,
@@ -164,7 +194,8 @@ async function playOn(machines: Machines, findings: Findings, o: GamedayOptions)
   const endpoint = endpointCalls(machines.endpoint);
   // Whoever waits for an answer stops waiting.
   signal.addEventListener('abort', () => void endpoint.close().catch(() => undefined));
-  const traffic = new Traffic({ call: endpoint.call, seed, clients, waiting, findings });
+  const history = o.recording?.history;
+  const traffic = new Traffic({ call: endpoint.call, seed, clients, waiting, findings, history });
   try {
     const keys = operatorKeys(region, regionFile(folder));
     const parts = { folder, region, keys, machines, traffic, rules, waiting, findings, signal };
@@ -195,7 +226,7 @@ export async function gameday(o: GamedayOptions): Promise<Report> {
   const disks = o.hasOwnDisks ? new OwnDisks(o.folder) : undefined;
   let machines: Machines | undefined;
   try {
-    machines = await started({ ...o, disks, findings });
+    machines = await started({ ...o, disks, findings, record: o.recording?.folder });
     o.progress(`${machines.region.nodes.length} nodes are up in ${o.folder}; seed ${o.seed}`);
     return await playOn(machines, findings, o);
   } finally {

@@ -12,10 +12,11 @@ export interface Ground {
   readonly hasOwnDisks: boolean;
   /** The number of nodes was given. */
   readonly hasNodes: boolean;
+  readonly isRecorded?: boolean;
 }
 
 /** Throws BadConfig unless the folder is new, empty, or has a region that this machine runs alone. */
-export async function checkGround({ folder, hasOwnDisks, hasNodes }: Ground): Promise<void> {
+export async function checkGround({ folder, hasOwnDisks, hasNodes, isRecorded }: Ground): Promise<void> {
   const why = hasOwnDisks ? await whyNoDisks() : undefined;
   if (why !== undefined)
     throw new BadConfig(`--disks is not available here: ${why}. Run without it.`);
@@ -31,6 +32,8 @@ export async function checkGround({ folder, hasOwnDisks, hasNodes }: Ground): Pr
   if (!names.includes(basename(regionFile(folder)))) refuse('is not empty, and holds no region');
   if (hasOwnDisks || hasNodes)
     refuse('already holds a region, but --disks and --nodes only apply to new ones');
+  if (isRecorded === true)
+    refuse('already holds a region, but --record must see a region from its first start');
   const region = await readRegion(regionFile(folder));
   if (region.inMemory) refuse('holds an in-memory region');
   const [far] = reachable(region);

@@ -27,6 +27,8 @@ export interface MachinesOptions {
   /** How a role's process is started: the program, and what stands before the role's arguments. */
   readonly program: (role: string) => readonly [string, ...string[]];
   readonly disks?: OwnDisks | undefined;
+  /** The folder in which nodes record their steps. */
+  readonly record?: string | undefined;
   readonly findings: Findings;
   readonly signal: AbortSignal;
 }
@@ -80,6 +82,7 @@ export class Machines {
     const [controlPort = 0, port = 0] = await freePorts(2, '127.0.0.1');
     const dev = await startDevRegion({
       ...newRegion,
+      ...(o.record !== undefined && { record: o.record }),
       folder: o.folder,
       hosts: o.hosts,
       controlPort,

@@ -4,6 +4,7 @@ import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
 import { outageKinds } from './outages.ts';
 import type { Outage } from './outages.ts';
+import type { RegisterCounts } from './registers.ts';
 import type { Second } from './tally.ts';
 import type { Inventory } from './verification.ts';
 
@@ -20,9 +21,28 @@ export interface Round extends Omit<Outage, 'darkMs'> {
   readonly slowestMs: number;
 }
 
+export const recordedChecks = {
+  histories: 'Client histories are linearizable',
+  traces: 'Recorded steps are behaviours of the spec',
+} as const;
+
+/** The result of one of the checkers that `--record` runs. */
+export interface RecordedCheck {
+  readonly check: keyof typeof recordedChecks;
+  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly violations: readonly string[];
+  readonly checked: readonly string[];
+  readonly notChecked: readonly string[];
+  /** For traces: the groups, as in `triad validate --json`. */
+  readonly groups?: readonly object[];
+}
+
 export interface Report {
-  /** `stuck`: the region did not come back in time. Only `passed` and `failed` have looked at all. */
-  readonly verdict: 'passed' | 'failed' | 'stuck' | 'interrupted';
+  /**
+   * `stuck`: the region did not recover in time. `inconclusive`: a recording could not be checked to its
+   * end. Only `passed` means that every check was completed.
+   */
+  readonly verdict: 'passed' | 'failed' | 'stuck' | 'inconclusive' | 'interrupted';
   /** What it was stuck at. */
   readonly why?: string | undefined;
   readonly lost: number;
@@ -41,10 +61,12 @@ export interface Report {
     readonly requests: Readonly<Record<string, number>>;
     readonly errors: Readonly<Record<string, number>>;
     readonly seconds: readonly Second[];
+    readonly registers?: RegisterCounts;
   };
   /** Undefined: it did not come to that. */
   readonly stored?: (Inventory & { readonly groups: number }) | undefined;
   readonly checks: readonly CheckResult[];
+  readonly recorded?: { readonly folder: string; readonly checks: readonly RecordedCheck[] };
 }
 
 export const powerOffs = {
@@ -52,13 +74,13 @@ export const powerOffs = {
   kill: 'SIGKILL: process memory is lost, but unsynced writes survive in the page cache',
 };
 
-export const exitCodes = { passed: 0, failed: 1, stuck: 3, interrupted: 130 };
+export const exitCodes = { passed: 0, failed: 1, stuck: 3, inconclusive: 4, interrupted: 130 };
 
 export const figure = (count: number): string => count.toLocaleString('en-US');
 export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 const counted = (count: number, what: string): string =>
   `${figure(count)} ${what}${count === 1 ? '' : 's'}`;
-const listed = (counts: Readonly<Record<string, number>>): string =>
+export const listed = (counts: Readonly<Record<string, number>>): string =>
   Object.entries(counts)
     .sort(([, a], [, b]) => b - a)
     .map(([name, count]) => `${figure(count)} ${name}`)
@@ -77,7 +99,7 @@ export function roundLine(round: Round, of: number): string {
 export function headline({ verdict, why, rounds, lost, violations, stored }: Report): string {
   const found = `${counted(rounds.length, 'round')}, ${figure(lost)} lost, ${counted(violations, 'violation')}`;
   const unverified = stored === undefined ? '; stored data was not verified' : '';
-  const begins = { passed: 'Passed', failed: 'FAILED', stuck: 'STUCK', interrupted: 'Interrupted' };
+  const begins = { passed: 'Passed', failed: 'FAILED', stuck: 'STUCK', inconclusive: 'INCONCLUSIVE', interrupted: 'Interrupted' };
   return `${begins[verdict]}: ${found}${unverified}${why === undefined ? '' : `: ${why}`}`;
 }
 
@@ -97,9 +119,10 @@ export function facts(report: Report): readonly (readonly [string, string])[] {
       `${report.region}: ${counted(hosts.length, 'node')}, ${counted(racks.size, 'rack')}, ${counted(zones.size, 'zone')}`,
     ],
     ['power-off', powerOffs[report.powerOff]],
+    ['untested', 'network partitions, clock faults and disk corruption'],
     [
       'traffic',
-      `${counted(traffic.clients, 'client')} for ${figure(traffic.seconds.length)} s on ${traffic.tables.join(' and ')}`,
+      `${counted(traffic.clients, 'client')} for ${figure(traffic.seconds.length)} s on ${new Intl.ListFormat('en-GB').format(traffic.tables)}`,
     ],
     ['requests', listed(traffic.requests) || 'none'],
     ['errors', listed(traffic.errors) || 'none'],
@@ -149,6 +172,19 @@ function checkLines(result: CheckResult): readonly string[] {
   return [head, ...examples.map((example) => `             ${example}`)];
 }
 
+export const recordedStates = { ok: 'ok', violation: 'FAILED', unknown: 'unknown' } as const;
+
+export const recordedDetails = ({ violations, checked, notChecked }: RecordedCheck): string[] => [
+  ...violations,
+  ...checked.map((line) => `checked: ${line}`),
+  ...notChecked.map((line) => `not checked: ${line}`),
+];
+
+const recordedLines = (result: RecordedCheck): readonly string[] => [
+  `  ${recordedStates[result.verdict].padEnd(9)}${recordedChecks[result.check]}`,
+  ...recordedDetails(result).map((line) => `             ${line}`),
+];
+
 export function reportText(report: Report): string {
   const rows = outageRows(report);
   const table = rows.map((row) =>
@@ -162,6 +198,7 @@ export function reportText(report: Report): string {
     ...table.map((line) => `  ${line.trimEnd()}`),
     '',
     ...report.checks.flatMap(checkLines),
+    ...(report.recorded?.checks.flatMap(recordedLines) ?? []),
     '',
     `${headline(report)}.`,
     '',

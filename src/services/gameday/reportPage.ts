@@ -2,8 +2,8 @@
 import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
 import { escaped } from './markup.ts';
-import { checkState, facts, figure, headline, outageRows, seconds, targetOf } from './report.ts';
-import type { Report } from './report.ts';
+import { checkState, facts, figure, headline, outageRows, recordedChecks, recordedDetails, recordedStates, seconds, targetOf } from './report.ts';
+import type { RecordedCheck, Report } from './report.ts';
 import { timeline } from './timeline.ts';
 
 const style = `
@@ -15,7 +15,7 @@ body { margin: 0 auto; padding: 32px 24px; max-width: 1040px; font: 15px/1.5 sys
   background: var(--paper); overflow-wrap: anywhere; }
 h1 { margin: 0 0 20px; font-size: 28px; line-height: 1.25; } h2 { margin: 32px 0 8px; font-size: 18px; }
 p { margin: 0; } p, th, dt, summary, .idle { color: var(--soft); } .ok, .passed { color: var(--good); }
-.FAILED, .failed, .stuck, li { color: var(--bad); }
+.FAILED, .failed, .stuck, .inconclusive, li { color: var(--bad); } .scope li { color: var(--soft); }
 .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); gap: 12px; }
 .figures p { padding: 12px 16px; border-radius: 8px; background: var(--card); }
 .figures b { display: block; font-size: 26px; color: var(--ink); }
@@ -46,6 +46,13 @@ function checkRow(result: CheckResult): string {
     failed === 0 ? `${figure(looked)} checked` : `${figure(failed)} of ${figure(looked)}`;
   const mark = `<td class="${state === 'not run' ? 'idle' : state}">${state}</td>`;
   return `<tr>${mark}<td>${checks[check]}${told && `<ul>${told}</ul>`}</td><td>${count}</td></tr>`;
+}
+
+function recordedRow(result: RecordedCheck): string {
+  const state = recordedStates[result.verdict];
+  const details = recordedDetails(result).map((line) => `<li>${escaped(line)}</li>`);
+  const mark = `<td class="${state === 'unknown' ? 'idle' : state}">${state}</td>`;
+  return `<tr>${mark}<td colspan="2">${recordedChecks[result.check]}<ul class="${state === 'FAILED' ? '' : 'scope'}">${details.join('')}</ul></td></tr>`;
 }
 
 function figures({ rounds, traffic, stored, lost, violations }: Report): string {
@@ -93,7 +100,7 @@ export function reportPage(report: Report): string {
 <h1 class="${report.verdict}">${escaped(headline(report))}</h1>
 <div class="figures">${figures(report)}</div>
 <h2>Checks</h2>
-<table class="checks">${report.checks.map(checkRow).join('\n')}</table>
+<table class="checks">${[...report.checks.map(checkRow), ...(report.recorded?.checks.map(recordedRow) ?? [])].join('\n')}</table>
 <h2>Outages</h2>
 ${table(outageRows(report))}
 <details><summary>Each round</summary>${table(roundRows(report))}</details>

@@ -8,6 +8,8 @@ import { Dice } from './dice.ts';
 import type { Call, ItemJson } from './endpointCalls.ts';
 import type { Findings } from './findings.ts';
 import { orderName, Orders, ordersTable, versionText } from './orders.ts';
+import { Registers } from './registers.ts';
+import type { HistorySink } from './registers.ts';
 import type { Tally } from './tally.ts';
 import type { Waiting } from './waiting.ts';
 
@@ -17,6 +19,8 @@ export interface TrafficOptions {
   readonly clients: number;
   readonly waiting: Waiting;
   readonly findings: Findings;
+  /** With a history, clients also contend for registers, and their calls are recorded. */
+  readonly history?: HistorySink | undefined;
 }
 
 /** All items that a table has stored. */
@@ -37,7 +41,8 @@ const mix = {
 const thinkMsMax = 100;
 
 export class Traffic {
-  readonly tables: { readonly orders: string; readonly bank: string };
+  readonly tables: { readonly orders: string; readonly bank: string; readonly registers?: string };
+  readonly registers: Registers | undefined;
   readonly #o: TrafficOptions;
   readonly #bank: Bank;
   readonly #orders: Orders[] = [];
@@ -48,7 +53,9 @@ export class Traffic {
   constructor(o: TrafficOptions) {
     this.#o = o;
     const day = randomName().slice(0, 8);
-    this.tables = { orders: `gameday-orders-${day}`, bank: `gameday-bank-${day}` };
+    const registers = `gameday-registers-${day}`;
+    this.tables = { orders: `gameday-orders-${day}`, bank: `gameday-bank-${day}`, ...(o.history && { registers }) };
+    this.registers = o.history && new Registers(registers, o.history);
     this.#bank = new Bank(this.tables.bank);
   }
 
@@ -60,12 +67,12 @@ export class Traffic {
   /** Makes the tables, and what the first transaction of a region needs. */
   async prepare(): Promise<void> {
     const owner = this.#customer('owner');
-    const { orders, bank } = this.tables;
-    for (const table of [ordersTable(orders), bankTable(bank)]) {
+    const { orders, ...keyedById } = this.tables;
+    for (const table of [ordersTable(orders), ...Object.values(keyedById).map(bankTable)]) {
       const answer = await settled(owner, 'CreateTable', table);
       if (answer.is !== 'ok' && !answer.wasUnknown) throw new Error(`CreateTable: ${said(answer)}`);
     }
-    for (const TableName of [orders, bank]) {
+    for (const TableName of Object.values(this.tables)) {
       await owner.waiting.until(async () => {
         const { body } = await owner.call('DescribeTable', { TableName });
         return body.Table?.TableStatus === 'ACTIVE' ? undefined : `${TableName} is not ACTIVE`;
@@ -92,6 +99,7 @@ export class Traffic {
       if (deed === 'transfer' || deed === 'count' || deed === 'visit')
         await this.#bank[deed](customer);
       else await orders[deed]();
+      await this.registers?.use(customer);
       await customer.waiting.pause(customer.dice.between(0, thinkMsMax));
     }
   }
@@ -114,6 +122,7 @@ export class Traffic {
     await auditor.waiting.until(async () => {
       return (await this.#bank.count(auditor)) ? undefined : 'an account is still locked';
     });
+    await this.registers?.readAll(auditor);
   }
 
   /** Holds what is stored to what customers were told. */

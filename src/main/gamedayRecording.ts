@@ -1,0 +1,104 @@
+/** What `triad gameday --record` adds: the files of a recording, and the two checkers that read them. */
+import { mkdirSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findJava } from 'bisim';
+import { createHistoryRecorder, linearizeFiles, operationText } from 'bisim/history';
+import type { HistoryRecorder } from 'bisim/history';
+import { validateRegion } from '../recorded/validateRegion.ts';
+import type { Recording } from '../services/gameday/gameday.ts';
+import type { RegisterCounts } from '../services/gameday/registers.ts';
+import { figure, listed } from '../services/gameday/report.ts';
+import type { RecordedCheck, Report } from '../services/gameday/report.ts';
+import { BadConfig } from '../services/region/regionConfig.ts';
+
+/** Not `.ndjson`, so that `triad validate` can be given the same folder. */
+const historyFile = (folder: string): string => join(folder, 'history.jsonl');
+const historyLimitMs = 600_000;
+
+/** Fails before the game day starts if its recording could not be checked afterwards. */
+export async function prepareRecording(folder: string): Promise<Recording & { close(): void }> {
+  await findJava().catch((cause: Error) => {
+    throw new BadConfig(`--record needs Java: ${cause.message}`, { cause });
+  });
+  const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT') return [];
+    throw new BadConfig(`--record: ${cause.message}`, { cause });
+  });
+  if (names.length > 0) throw new BadConfig(`--record: ${folder} is not empty. Pass a new folder.`);
+  // The file is created at the first call, because a region starts only in an empty folder.
+  let recorder: HistoryRecorder | undefined;
+  const opened = (): HistoryRecorder => {
+    if (recorder !== undefined) return recorder;
+    mkdirSync(folder, { recursive: true });
+    return (recorder = createHistoryRecorder({ to: historyFile(folder) }));
+  };
+  return {
+    folder,
+    history: { invoke: (call) => opened().invoke(call), return: (...end) => opened().return(...end) },
+    close: () => recorder?.close(),
+  };
+}
+
+const undecided = (error: unknown) =>
+  ({ verdict: 'unknown', violations: [], checked: [], notChecked: [(error as Error).message] }) as const;
+
+async function checkTraces(folder: string, signal: AbortSignal): Promise<RecordedCheck> {
+  try {
+    const { verdict, groups, checked, notChecked } = (await validateRegion(folder, { signal })).report;
+    const rejected = groups.filter((group) => group.verdict === 'rejected');
+    const violations = rejected.map(({ group, reason }) => `group ${group}: ${reason}`);
+    return { check: 'traces', verdict, violations, checked, notChecked, groups };
+  } catch (error) {
+    if (signal.aborted) throw error;
+    return { check: 'traces', ...undecided(error) };
+  }
+}
+
+async function checkHistory(folder: string, counts: RegisterCounts, signal: AbortSignal): Promise<RecordedCheck> {
+  try {
+    const options = { model: 'kv', limitMs: historyLimitMs, signal };
+    const result = await linearizeFiles([historyFile(folder)], options);
+    const { verdict, operations, reason = '', operationsInvolved = [] } = result;
+    const { keys, requests, failedConditions, retries, unknownOutcomes } = counts;
+    const covered = [
+      `${figure(operations)} calls on ${keys} keys: ${listed(requests)}`,
+      `failed conditions: ${figure(failedConditions)}; retries: ${figure(retries)}; unknown outcomes: ${figure(unknownOutcomes)}`,
+    ];
+    const witness = [reason, ...operationsInvolved.map((each) => operationText(each))].join('; ');
+    return {
+      check: 'histories',
+      verdict,
+      violations: verdict === 'violation' ? [witness] : [],
+      checked: verdict === 'unknown' ? [] : covered,
+      notChecked: [
+        ...(verdict === 'unknown' ? [reason] : []),
+        ...(unknownOutcomes === 0 ? ['a retry after an unknown outcome: no write had one'] : []),
+        'the orders and the bank, which have the checks above; Scan and eventually consistent reads',
+      ],
+    };
+  } catch (error) {
+    if (signal.aborted) throw error;
+    return { check: 'histories', ...undecided(error) };
+  }
+}
+
+/** Adds the verdicts of both checkers to the report of a region that has stopped. */
+export async function withRecordedChecks(report: Report, folder: string, signal: AbortSignal): Promise<Report> {
+  const checks: RecordedCheck[] = [];
+  try {
+    checks.push(await checkHistory(folder, report.traffic.registers!, signal));
+    checks.push(await checkTraces(folder, signal));
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  const violations = checks.flatMap((check) => check.violations).length;
+  const isDecided = checks.every(({ verdict }) => verdict === 'ok');
+  const ending = signal.aborted ? 'interrupted' : isDecided ? 'passed' : 'inconclusive';
+  return {
+    ...report,
+    verdict: violations > 0 ? 'failed' : report.verdict === 'passed' ? ending : report.verdict,
+    violations: report.violations + violations,
+    recorded: { folder, checks },
+  };
+}

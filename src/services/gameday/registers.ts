@@ -1,0 +1,171 @@
+/**
+ * A few items that all clients contend for, used as registers. Every request is recorded in a history
+ * for the linearizability checker. Only an answer that promises "no effect" is recorded as failed.
+ */
+import { partitionPrefix, placeOfKey, tableIdLength } from '../../storage/placement.ts';
+import { checkAnswer, settled } from './customer.ts';
+import type { Customer } from './customer.ts';
+import type { Answer, ItemJson } from './endpointCalls.ts';
+
+type Status = 'ok' | 'fail' | 'info';
+
+/** The history recorder of `bisim/history`, which services do not import. */
+export interface HistorySink {
+  invoke(call: { process: string; op: string; key: string; value?: unknown }): void;
+  return(process: string, status: Status, result?: unknown): void;
+}
+
+export interface RegisterCounts {
+  readonly keys: number;
+  /** Requests by kind. */
+  readonly requests: Readonly<Record<string, number>>;
+  /** Requests that were sent again after an unknown outcome, or after a success under the same token. */
+  readonly retries: number;
+  readonly failedConditions: number;
+  readonly unknownOutcomes: number;
+}
+
+const keys = ['a', 'b', 'c', 'd', 'e'];
+/** A split at this key hash moves the first register to a new partition. */
+export const splitPlace = placeOfKey(partitionPrefix('0'.repeat(tableIdLength), `S${keys[0]}`));
+
+const mix = { get: 3, query: 1, put: 2, delete: 1, putIf: 3, updateIf: 1, deleteIf: 1, transactIf: 1 };
+type Kind = keyof typeof mix;
+const conditionFailed = 'ConditionalCheckFailedException';
+const conflict = 'TransactionConflictException';
+const cancelled = 'TransactionCanceledException';
+
+const valueIn = (item: ItemJson | undefined): string | null => item?.['v']?.S ?? null;
+
+interface Write {
+  readonly kind: Kind;
+  readonly key: string;
+  readonly value: string | null;
+  /** Undefined for an unconditional write. */
+  readonly expected?: string | null;
+}
+
+export class Registers {
+  readonly #table: string;
+  readonly #history: HistorySink;
+  /** The value that was last seen under each key, so that many conditions hold. */
+  readonly #lastSeen = new Map<string, string | null>();
+  readonly #counts = { requests: {} as Record<string, number>, retries: 0, failedConditions: 0, unknownOutcomes: 0 };
+  #calls = 0;
+  #values = 0;
+
+  constructor(table: string, history: HistorySink) {
+    this.#table = table;
+    this.#history = history;
+  }
+
+  get counts(): RegisterCounts {
+    return { keys: keys.length, ...this.#counts };
+  }
+
+  async use(customer: Customer): Promise<void> {
+    const [kind, key] = [customer.dice.weighted(mix), customer.dice.oneOf(keys)];
+    if (kind === 'get' || kind === 'query') return void (await this.#read(customer, key, kind));
+    const value = kind.startsWith('delete') ? null : `v${(this.#values += 1)}`;
+    const condition = kind.endsWith('If') && { expected: this.#lastSeen.get(key) ?? null };
+    const write = { kind, key, value, ...condition };
+    if (kind === 'transactIf') return this.#transact(customer, write);
+    if ((await this.#write(customer, write)) !== 'info') return;
+    // Each unknown outcome stays pending for the checker, so the retry waits until the key is served.
+    await this.#readUntilAnswered(customer, key);
+    this.#counts.retries += 1;
+    await this.#write(customer, write);
+  }
+
+  /** A final read of every key exposes a lost write that no client has looked at. */
+  async readAll(customer: Customer): Promise<void> {
+    for (const key of keys) await this.#readUntilAnswered(customer, key);
+  }
+
+  #readUntilAnswered(customer: Customer, key: string): Promise<void> {
+    return customer.waiting.until(async () =>
+      (await this.#read(customer, key, 'get')) ? undefined : `register ${key} cannot be read`,
+    );
+  }
+
+  /** A call whose outcome is unknown never ends, so each call is a process of its own. */
+  #invoke({ name }: Customer, kind: Kind, call: { op: string; key: string; value?: unknown }): string {
+    const process = `${name}/${(this.#calls += 1)} ${kind}`;
+    this.#counts.requests[kind] = (this.#counts.requests[kind] ?? 0) + 1;
+    this.#history.invoke({ process, ...call });
+    return process;
+  }
+
+  async #read(customer: Customer, key: string, kind: 'get' | 'query'): Promise<boolean> {
+    const process = this.#invoke(customer, kind, { op: 'get', key });
+    const common = { TableName: this.#table, ConsistentRead: true };
+    const query = { KeyConditionExpression: 'id = :id', ExpressionAttributeValues: { ':id': { S: key } } };
+    const answer = await (kind === 'get'
+      ? customer.call('GetItem', { ...common, Key: { id: { S: key } } })
+      : customer.call('Query', { ...common, ...query }));
+    checkAnswer(customer, answer);
+    const value = valueIn(answer.body.Item ?? answer.body.Items?.[0]);
+    this.#history.return(process, answer.is === 'ok' ? 'ok' : 'fail', value);
+    if (answer.is === 'ok') this.#lastSeen.set(key, value);
+    return answer.is === 'ok';
+  }
+
+  #request({ kind, key, value, expected }: Write): readonly [string, object] {
+    const Key = { id: { S: key } };
+    const isUpdate = kind === 'updateIf';
+    const values = {
+      ...(typeof expected === 'string' && { ':expected': { S: expected } }),
+      ...(isUpdate && { ':value': { S: value } }),
+    };
+    const common = {
+      TableName: this.#table,
+      ...(expected !== undefined && {
+        ConditionExpression: expected === null ? 'attribute_not_exists(v)' : 'v = :expected',
+      }),
+      ...(Object.keys(values).length > 0 && { ExpressionAttributeValues: values }),
+    };
+    if (value === null) return ['DeleteItem', { ...common, Key }];
+    if (isUpdate) return ['UpdateItem', { ...common, Key, UpdateExpression: 'SET v = :value' }];
+    return ['PutItem', { ...common, Item: { ...Key, v: { S: value } } }];
+  }
+
+  #begin(customer: Customer, { kind, key, value, expected }: Write): string {
+    if (expected !== undefined)
+      return this.#invoke(customer, kind, { op: 'cas', key, value: [expected, value] });
+    return this.#invoke(customer, kind, value === null ? { op: 'delete', key } : { op: 'put', key, value });
+  }
+
+  #end(process: string, { key, value }: Write, { is, error, body }: Answer): Status {
+    const isFalse = error === conditionFailed || body.CancellationReasons?.[0]?.Code === 'ConditionalCheckFailed';
+    const status = is === 'unknown' ? 'info' : is === 'ok' || isFalse ? 'ok' : 'fail';
+    this.#history.return(process, status, status === 'ok' ? !isFalse : null);
+    if (is === 'ok') this.#lastSeen.set(key, value);
+    if (status === 'info') this.#counts.unknownOutcomes += 1;
+    else if (isFalse) this.#counts.failedConditions += 1;
+    return status;
+  }
+
+  async #write(customer: Customer, write: Write): Promise<Status> {
+    const process = this.#begin(customer, write);
+    const answer = await customer.call(...this.#request(write));
+    const isFalse = write.expected !== undefined && answer.error === conditionFailed;
+    checkAnswer(customer, answer, isFalse ? conditionFailed : conflict);
+    return this.#end(process, write, answer);
+  }
+
+  /** All attempts under one token are one call. A success is repeated, as if its reply had been lost. */
+  async #transact(customer: Customer, write: Write): Promise<void> {
+    const process = this.#begin(customer, write);
+    const input = {
+      ClientRequestToken: `${this.#table}${write.value}`.slice(-36),
+      TransactItems: [{ Put: this.#request(write)[1] }],
+    };
+    const answer = await settled(customer, 'TransactWriteItems', input);
+    checkAnswer(customer, answer, cancelled);
+    // An attempt that was not answered may still be on its way when a later one is cancelled.
+    const isOpen = answer.wasUnknown && answer.is !== 'ok';
+    this.#end(process, write, isOpen ? { ...answer, is: 'unknown' } : answer);
+    if (answer.wasUnknown || answer.is === 'ok') this.#counts.retries += 1;
+    if (answer.is === 'ok') checkAnswer(customer, await settled(customer, 'TransactWriteItems', input));
+  }
+}
