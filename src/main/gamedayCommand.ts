@@ -40,7 +40,12 @@ async function played(flags: GamedayFlags, folder: string, signal: AbortSignal):
   const { hostsOf } = await import('../services/gameday/outages.ts');
   const { record } = flags;
   const isRecorded = record !== undefined;
-  await checkGround({ folder, hasOwnDisks: flags.disks, hasNodes: flags.nodes !== undefined, isRecorded });
+  await checkGround({
+    folder,
+    hasOwnDisks: flags.disks,
+    hasNodes: flags.nodes !== undefined,
+    isRecorded,
+  });
   const recorder = isRecorded ? await import('./gamedayRecording.ts') : undefined;
   const recording = await recorder?.prepareRecording(resolve(record || join(folder, 'recorded')));
   if (flags.disks) {

@@ -35,17 +35,26 @@ export async function prepareRecording(folder: string): Promise<Recording & { cl
   };
   return {
     folder,
-    history: { invoke: (call) => opened().invoke(call), return: (...end) => opened().return(...end) },
+    history: {
+      invoke: (call) => opened().invoke(call),
+      return: (...end) => opened().return(...end),
+    },
     close: () => recorder?.close(),
   };
 }
 
 const undecided = (error: unknown) =>
-  ({ verdict: 'unknown', violations: [], checked: [], notChecked: [(error as Error).message] }) as const;
+  ({
+    verdict: 'unknown',
+    violations: [],
+    checked: [],
+    notChecked: [(error as Error).message],
+  }) as const;
 
 async function checkTraces(folder: string, signal: AbortSignal): Promise<RecordedCheck> {
   try {
-    const { verdict, groups, checked, notChecked } = (await validateRegion(folder, { signal })).report;
+    const { verdict, groups, checked, notChecked } = (await validateRegion(folder, { signal }))
+      .report;
     const rejected = groups.filter((group) => group.verdict === 'rejected');
     const violations = rejected.map(({ group, reason }) => `group ${group}: ${reason}`);
     return { check: 'traces', verdict, violations, checked, notChecked, groups };
@@ -55,7 +64,11 @@ async function checkTraces(folder: string, signal: AbortSignal): Promise<Recorde
   }
 }
 
-async function checkHistory(folder: string, counts: RegisterCounts, signal: AbortSignal): Promise<RecordedCheck> {
+async function checkHistory(
+  folder: string,
+  counts: RegisterCounts,
+  signal: AbortSignal,
+): Promise<RecordedCheck> {
   try {
     const options = { model: 'kv', limitMs: historyLimitMs, signal };
     const result = await linearizeFiles([historyFile(folder)], options);
@@ -84,7 +97,11 @@ async function checkHistory(folder: string, counts: RegisterCounts, signal: Abor
 }
 
 /** Adds the verdicts of both checkers to the report of a region that has stopped. */
-export async function withRecordedChecks(report: Report, folder: string, signal: AbortSignal): Promise<Report> {
+export async function withRecordedChecks(
+  report: Report,
+  folder: string,
+  signal: AbortSignal,
+): Promise<Report> {
   const checks: RecordedCheck[] = [];
   try {
     checks.push(await checkHistory(folder, report.traffic.registers!, signal));

@@ -52,7 +52,13 @@ export async function lowerGroups(recordings: readonly string[]): Promise<Lowere
     if (!isEmpty) writeRun(file, run);
     const { counts, untranslated } = run;
     const sources = isEmpty ? [] : run.steps.map(({ source }) => source);
-    lowered.push({ ...common, counts, sources, ...(untranslated && { untranslated }), ...(!isEmpty && { file }) });
+    lowered.push({
+      ...common,
+      counts,
+      sources,
+      ...(untranslated && { untranslated }),
+      ...(!isEmpty && { file }),
+    });
   }
   return lowered.sort((a, b) => a.group - b.group);
 }

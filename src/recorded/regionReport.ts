@@ -40,7 +40,9 @@ function checkedIn(accepted: readonly GroupReport[]): string[] {
     `${total('recordedSteps')} steps of elections, replication, leases, membership changes and restarts`,
     `the values of ${total('reads')} single-item reads`,
     `${total('writes')} writes and refusals: the values that they read, deduplication, and replies`,
-    ...(children === 0 ? [] : [`the items that each child of a split inherited (${children} in all)`]),
+    ...(children === 0
+      ? []
+      : [`the items that each child of a split inherited (${children} in all)`]),
   ];
 }
 
@@ -55,10 +57,14 @@ function notCheckedIn(groups: readonly GroupReport[]): string[] {
     }),
     ...(undetermined === 0
       ? []
-      : [`${figure(undetermined)} values that were read: an earlier version recorded only one key per write`]),
+      : [
+          `${figure(undetermined)} values that were read: an earlier version recorded only one key per write`,
+        ]),
     ...(computed === 0
       ? []
-      : [`how ${figure(computed)} writes followed from the values that they read (expressions, transaction steps)`]),
+      : [
+          `how ${figure(computed)} writes followed from the values that they read (expressions, transaction steps)`,
+        ]),
     'range reads, such as Query, Scan and GetRecords, which nodes do not record',
     'anything that spans groups: routing, atomicity of transactions, global indexes and tables',
     'what endpoints and clients made of the replies; triad gameday --record checks client histories',
@@ -66,8 +72,12 @@ function notCheckedIn(groups: readonly GroupReport[]): string[] {
 }
 
 /** `problems` are failures of the validator that concern no single group. */
-export function regionReport(groups: readonly GroupReport[], problems: readonly string[]): RegionReport {
-  const has = (verdict: GroupReport['verdict']): boolean => groups.some((each) => each.verdict === verdict);
+export function regionReport(
+  groups: readonly GroupReport[],
+  problems: readonly string[],
+): RegionReport {
+  const has = (verdict: GroupReport['verdict']): boolean =>
+    groups.some((each) => each.verdict === verdict);
   const isComplete = has('accepted') && !has('unknown') && problems.length === 0;
   const verdict = has('rejected') ? 'violation' : isComplete ? 'ok' : 'unknown';
   // Recordings of which nothing can be translated are bad input.
@@ -93,7 +103,10 @@ export function regionReportText({ verdict, groups, checked, notChecked }: Regio
   const headline = { ok: 'OK', violation: 'VIOLATION', unknown: 'INCONCLUSIVE' }[verdict];
   const next = 'Record all nodes of a new region from their first start, on one machine.';
   return [
-    ...listed('Rejected', rejected.map(({ group, reason }) => `group ${group}: ${reason}`)),
+    ...listed(
+      'Rejected',
+      rejected.map(({ group, reason }) => `group ${group}: ${reason}`),
+    ),
     ...listed('Checked', checked),
     ...listed('Not checked', notChecked),
     `${headline}: ${groups.length} group${groups.length === 1 ? '' : 's'}${counts.map((each) => `, ${each}`).join('')}.`,

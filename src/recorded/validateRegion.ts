@@ -64,11 +64,16 @@ async function runToolkit(files: readonly string[], o: ValidateRegionOptions): P
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const interrupt = (): void => void child.kill('SIGINT');
     o.signal.addEventListener('abort', interrupt);
-    const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    const [stdout, stderr] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      once(child, 'close'),
+    ]);
     o.signal.removeEventListener('abort', interrupt);
     o.signal.throwIfAborted();
     const { exitCode } = child;
-    if (exitCode === environmentExitCode) throw new ValidatorUnavailable(stderr.trim() || stdout.trim());
+    if (exitCode === environmentExitCode)
+      throw new ValidatorUnavailable(stderr.trim() || stdout.trim());
     const written = await readFile(json, 'utf8').catch(() => '{}');
     const failure = `the validator failed: ${stderr.trim() || `exit ${exitCode ?? child.signalCode}`}`;
     const { traces = [], problems = [failure] } = JSON.parse(written) as Partial<ValidateOutcome>;
@@ -79,7 +84,10 @@ async function runToolkit(files: readonly string[], o: ValidateRegionOptions): P
 }
 
 /** A trace on which the toolkit fails must not take the verdicts of the others with it. */
-async function runForEach(files: readonly string[], o: ValidateRegionOptions): Promise<Map<string, ToolkitRun>> {
+async function runForEach(
+  files: readonly string[],
+  o: ValidateRegionOptions,
+): Promise<Map<string, ToolkitRun>> {
   const runs = new Map<string, ToolkitRun>();
   if (files.length === 0) return runs;
   const together = await runToolkit(files, o);
@@ -101,19 +109,43 @@ function rejectionOf({ sources }: LoweredGroup, { rejection, matched }: Validate
 function groupReport(lowered: LoweredGroup, run: ToolkitRun | undefined): GroupReport {
   const { group, parent, recordedSteps, untranslated, file, counts } = lowered;
   const trace = run?.traces.find(({ name }) => basename(name) === basename(file ?? ''));
-  const common = { group, parent, recordedSteps, trace: file, events: trace?.events ?? 0, matched: trace?.matched ?? 0, ...counts };
+  const common = {
+    group,
+    parent,
+    recordedSteps,
+    trace: file,
+    events: trace?.events ?? 0,
+    matched: trace?.matched ?? 0,
+    ...counts,
+  };
   if (trace?.verdict === 'rejected')
-    return { ...common, verdict: 'rejected', reason: rejectionOf(lowered, trace), rejection: trace.rejection };
+    return {
+      ...common,
+      verdict: 'rejected',
+      reason: rejectionOf(lowered, trace),
+      rejection: trace.rejection,
+    };
   if (run !== undefined && trace?.verdict !== 'accepted')
-    return { ...common, verdict: 'unknown', reason: [...run.problems, ...(trace?.notes ?? [])].join('; ') };
-  if (untranslated === undefined) return { ...common, verdict: run === undefined ? 'empty' : 'accepted' };
+    return {
+      ...common,
+      verdict: 'unknown',
+      reason: [...run.problems, ...(trace?.notes ?? [])].join('; '),
+    };
+  if (untranslated === undefined)
+    return { ...common, verdict: run === undefined ? 'empty' : 'accepted' };
   const reason = `${untranslated.steps} of ${recordedSteps} steps cannot be translated: ${untranslated.reason}`;
   return { ...common, verdict: 'unknown', reason };
 }
 
-export async function validateRegion(folder: string, o: ValidateRegionOptions): Promise<RegionValidation> {
+export async function validateRegion(
+  folder: string,
+  o: ValidateRegionOptions,
+): Promise<RegionValidation> {
   const lowered = await lowerFolder(folder);
-  const byFile = await runForEach(lowered.flatMap(({ file }) => file ?? []), o);
+  const byFile = await runForEach(
+    lowered.flatMap(({ file }) => file ?? []),
+    o,
+  );
   const runs = [...new Set(byFile.values())];
   const groups = lowered.map((group) => groupReport(group, byFile.get(group.file ?? '')));
   // The toolkit also fails if it accepts one of its negative controls.
@@ -121,5 +153,8 @@ export async function validateRegion(folder: string, o: ValidateRegionOptions): 
     const isExplained = traces.length === 0 || traces.some(({ verdict }) => verdict !== 'accepted');
     return exitCode === 0 || isExplained ? [] : [`the validator exited with ${exitCode}`, ...all];
   });
-  return { report: regionReport(groups, problems), details: runs.map(({ output }) => output).join('') };
+  return {
+    report: regionReport(groups, problems),
+    details: runs.map(({ output }) => output).join(''),
+  };
 }

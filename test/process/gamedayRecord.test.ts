@@ -16,37 +16,55 @@ afterAll(() => rmSync(root, { recursive: true }));
 const gameday = (flags: string) =>
   execa(process.execPath, [main, 'gameday', ...flags.split(' ')], { reject: false, cwd: root });
 
-it.skipIf(!hasJava)('checks histories and traces across a split and a crash', { timeout: 900_000 }, async () => {
-  const ran = await gameday('--record --data day --nodes 3 --clients 3 --rounds 1 --seed 1 --json');
-  expect(ran.exitCode, ran.stderr + ran.stdout).toBe(0);
-  const report = JSON.parse(ran.stdout) as Report;
-  const { folder, checks } = report.recorded!;
-  expect(checks).toMatchObject([
-    { check: 'histories', verdict: 'ok' },
-    { check: 'traces', verdict: 'ok' },
-  ]);
-  expect(checks[1]!.groups).toContainEqual(expect.objectContaining({ parent: expect.any(Number) as number }));
-  expect(reportText(report)).toMatch(/linearizable\n +checked: \d+ calls on 5 keys.*not checked: range reads/s);
+it.skipIf(!hasJava)(
+  'checks histories and traces across a split and a crash',
+  { timeout: 900_000 },
+  async () => {
+    const ran = await gameday(
+      '--record --data day --nodes 3 --clients 3 --rounds 1 --seed 1 --json',
+    );
+    expect(ran.exitCode, ran.stderr + ran.stdout).toBe(0);
+    const report = JSON.parse(ran.stdout) as Report;
+    const { folder, checks } = report.recorded!;
+    expect(checks).toMatchObject([
+      { check: 'histories', verdict: 'ok' },
+      { check: 'traces', verdict: 'ok' },
+    ]);
+    expect(checks[1]!.groups).toContainEqual(
+      expect.objectContaining({ parent: expect.any(Number) as number }),
+    );
+    expect(reportText(report)).toMatch(
+      /linearizable\n +checked: \d+ calls on 5 keys.*not checked: range reads/s,
+    );
 
-  const again = await gameday('--record --data day');
-  expect([again.exitCode, again.stderr]).toEqual([2, expect.stringContaining('from its first start')]);
+    const again = await gameday('--record --data day');
+    expect([again.exitCode, again.stderr]).toEqual([
+      2,
+      expect.stringContaining('from its first start'),
+    ]);
 
-  // Without its traces, a game day whose other checks pass is inconclusive.
-  const { signal } = new AbortController();
-  const traces = readdirSync(folder).filter((name) => name.endsWith('.ndjson'));
-  for (const name of traces) rmSync(join(folder, name));
-  expect((await withRecordedChecks(report, folder, signal)).verdict).toBe('inconclusive');
+    // Without its traces, a game day whose other checks pass is inconclusive.
+    const { signal } = new AbortController();
+    const traces = readdirSync(folder).filter((name) => name.endsWith('.ndjson'));
+    for (const name of traces) rmSync(join(folder, name));
+    expect((await withRecordedChecks(report, folder, signal)).verdict).toBe('inconclusive');
 
-  const time = Number(process.hrtime.bigint() / 1_000n);
-  const read = [
-    { type: 'invoke', process: 'late', op: 'get', key: 'a', time },
-    { type: 'return', process: 'late', status: 'ok', result: 'never written', time: time + 1 },
-  ];
-  appendFileSync(join(folder, 'history.jsonl'), read.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  const failed = await withRecordedChecks(report, folder, signal);
-  expect(failed).toMatchObject({ verdict: 'failed', violations: 1 });
-  expect(reportText(failed)).toMatch(/FAILED +Client histories are linearizable\n.*never written/);
-});
+    const time = Number(process.hrtime.bigint() / 1_000n);
+    const read = [
+      { type: 'invoke', process: 'late', op: 'get', key: 'a', time },
+      { type: 'return', process: 'late', status: 'ok', result: 'never written', time: time + 1 },
+    ];
+    appendFileSync(
+      join(folder, 'history.jsonl'),
+      read.map((line) => `${JSON.stringify(line)}\n`).join(''),
+    );
+    const failed = await withRecordedChecks(report, folder, signal);
+    expect(failed).toMatchObject({ verdict: 'failed', violations: 1 });
+    expect(reportText(failed)).toMatch(
+      /FAILED +Client histories are linearizable\n.*never written/,
+    );
+  },
+);
 
 it.skipIf(!hasJava)('refuses to record into a folder that is not empty', async () => {
   appendFileSync(join(root, 'notes.txt'), '');

@@ -130,7 +130,9 @@ export async function recordedRegion({
     forget: (node) => rmSync(join(folder, 'config', node), { recursive: true }),
     async check() {
       await close();
-      const { report: trace } = await validateRegion(record, { signal: new AbortController().signal });
+      const { report: trace } = await validateRegion(record, {
+        signal: new AbortController().signal,
+      });
       const lines = readFileSync(trace.groups[0]!.trace!, 'utf8').matchAll(/"action":"(\w+)"/g);
       const actions = new Set([...lines].map(([, action]) => action!));
       return { history: checkLinearizable(calls.history, kv), trace, actions };

@@ -36,54 +36,85 @@ it('says of a folder without recordings what to name', () => {
   expect([exit, said]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
 });
 
-describe.skipIf(!hasJava)('across a transaction, a split and a failover', { timeout: 600_000 }, () => {
-  function reportOn(recording: string): RegionReport {
-    const args = [main, 'validate', '.', '--json'];
-    const { status, stdout } = spawnSync(process.execPath, args, { cwd: recording, encoding: 'utf8' });
-    const report = JSON.parse(stdout) as RegionReport;
-    expect(status).toBe(report.exitCode);
-    return report;
-  }
-  const verdicts = ({ groups }: RegionReport): string[] => groups.map(({ verdict }) => verdict);
+describe.skipIf(!hasJava)(
+  'across a transaction, a split and a failover',
+  { timeout: 600_000 },
+  () => {
+    function reportOn(recording: string): RegionReport {
+      const args = [main, 'validate', '.', '--json'];
+      const { status, stdout } = spawnSync(process.execPath, args, {
+        cwd: recording,
+        encoding: 'utf8',
+      });
+      const report = JSON.parse(stdout) as RegionReport;
+      expect(status).toBe(report.exitCode);
+      return report;
+    }
+    const verdicts = ({ groups }: RegionReport): string[] => groups.map(({ verdict }) => verdict);
 
-  it('accepts a correct run, and compares every value that was read', () => {
-    const report = reportOn(unpacked(savedRecordings.version2));
-    expect([report.exitCode, ...verdicts(report)]).toEqual([0, 'accepted', 'accepted', 'accepted']);
-    const [, parent, child] = report.groups;
-    expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
-    expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
-  });
+    it('accepts a correct run, and compares every value that was read', () => {
+      const report = reportOn(unpacked(savedRecordings.version2));
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        0,
+        'accepted',
+        'accepted',
+        'accepted',
+      ]);
+      const [, parent, child] = report.groups;
+      expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
+      expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
+    });
 
-  it('accepts a recording of release 8e5fea97, and counts the values that it does not determine', () => {
-    const report = reportOn(unpacked(savedRecordings.version1));
-    expect([report.exitCode, ...verdicts(report)]).toEqual([0, 'accepted', 'accepted', 'accepted']);
-    expect(report.notChecked[0]).toMatch(/^\d+ values that were read: an earlier version/);
-  });
+    it('accepts a recording of release 8e5fea97, and counts the values that it does not determine', () => {
+      const report = reportOn(unpacked(savedRecordings.version1));
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        0,
+        'accepted',
+        'accepted',
+        'accepted',
+      ]);
+      expect(report.notChecked[0]).toMatch(/^\d+ values that were read: an earlier version/);
+    });
 
-  const withUnknownAction = (line: string): string =>
-    /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
+    const withUnknownAction = (line: string): string =>
+      /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
 
-  it('is inconclusive if one group cannot be translated, and checks the others', () => {
-    const report = reportOn(unpacked(savedRecordings.version2, (lines) => lines.map(withUnknownAction)));
-    expect([report.exitCode, ...verdicts(report)]).toEqual([4, 'unknown', 'accepted', 'accepted']);
-    expect(report.notChecked[0]).toMatch(/^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/);
-  });
+    it('is inconclusive if one group cannot be translated, and checks the others', () => {
+      const report = reportOn(
+        unpacked(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+      );
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        4,
+        'unknown',
+        'accepted',
+        'accepted',
+      ]);
+      expect(report.notChecked[0]).toMatch(
+        /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
+      );
+    });
 
-  it('reports a stale read in an old recording, beside a group that cannot be translated', () => {
-    const stale = (line: string): string =>
-      line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
-    const edit = (lines: string[]): string[] => lines.map(stale).map(withUnknownAction);
-    const report = reportOn(unpacked(savedRecordings.version1, edit));
-    expect([report.exitCode, ...verdicts(report).sort()]).toEqual([1, 'accepted', 'rejected', 'unknown']);
-    const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
-    expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
-  });
+    it('reports a stale read in an old recording, beside a group that cannot be translated', () => {
+      const stale = (line: string): string =>
+        line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
+      const edit = (lines: string[]): string[] => lines.map(stale).map(withUnknownAction);
+      const report = reportOn(unpacked(savedRecordings.version1, edit));
+      expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
+        1,
+        'accepted',
+        'rejected',
+        'unknown',
+      ]);
+      const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
+      expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
+    });
 
-  it('names a member whose recording is missing instead of rejecting the run', () => {
-    const recording = unpacked(savedRecordings.version2);
-    rmSync(join(recording, 'n1.ndjson'));
-    const report = reportOn(recording);
-    expect(report.verdict).toBe('unknown');
-    expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
-  });
-});
+    it('names a member whose recording is missing instead of rejecting the run', () => {
+      const recording = unpacked(savedRecordings.version2);
+      rmSync(join(recording, 'n1.ndjson'));
+      const report = reportOn(recording);
+      expect(report.verdict).toBe('unknown');
+      expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
+    });
+  },
+);

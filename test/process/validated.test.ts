@@ -107,7 +107,15 @@ describe.skipIf(!hasJava)('what a region of processes recorded', () => {
           expect(trace.groups.map(({ reason }) => reason)).toEqual([undefined]);
           expect(trace.verdict).toBe('ok');
           const needed = ['Crash', 'Restart', 'StartElection', 'Join', 'Accept', 'Commit', 'Reply'];
-          needed.push('StrongReadReturns', 'EventualReadReturns', 'Compares', 'Renew', 'GrantFor', 'ReceiveGrant', 'Elapse');
+          needed.push(
+            'StrongReadReturns',
+            'EventualReadReturns',
+            'Compares',
+            'Renew',
+            'GrantFor',
+            'ReceiveGrant',
+            'Elapse',
+          );
           expect(needed.filter((action) => !actions.has(action))).toEqual([]);
         } finally {
           await recorded.end();

@@ -3,7 +3,7 @@
  * step. The long tier (BISIM_LONG=1) falsifies every kind of step in every phase.
  */
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { boundModel } from '../../conformance/model/bindingFiles.ts';
 import { validateTraces } from '../../conformance/validate/validateTraces.ts';
@@ -33,65 +33,112 @@ const stale = { find: /-txn-/g, replace: '-put-' };
 
 const tableFaults: Readonly<Record<string, Fault>> = {
   'a stale consistent read': { action: 'StrongRead', ...stale, at: 'StrongReadReturns' },
-  'a condition decided on a stale item': { action: 'Put', find: /(?<="reads".*)-txn-/g, replace: '-put-', at: 'Sees' },
-  'a failed condition reported as a success': { action: 'Reply', find: /"failed"/g, replace: '"ok"', at: 'Reply' },
+  'a condition decided on a stale item': {
+    action: 'Put',
+    find: /(?<="reads".*)-txn-/g,
+    replace: '-put-',
+    at: 'Sees',
+  },
+  'a failed condition reported as a success': {
+    action: 'Reply',
+    find: /"failed"/g,
+    replace: '"ok"',
+    at: 'Reply',
+  },
   'a failed condition that returns a stale item': { action: 'Reply', ...stale, at: 'Reply' },
-  'a follower that logs another value': { action: 'Accept', find: /-put-/g, replace: '-other-', part: 'changed', at: 'Accept' },
-  'a follower that logs another transaction': { action: 'Accept', ...stale, part: 'changed', at: 'Accept' },
-  'an eventual read of an unwritten value': { action: 'EventualRead', find: /-(put|txn)-/g, replace: '-other-', at: 'EventualReadReturns' },
+  'a follower that logs another value': {
+    action: 'Accept',
+    find: /-put-/g,
+    replace: '-other-',
+    part: 'changed',
+    at: 'Accept',
+  },
+  'a follower that logs another transaction': {
+    action: 'Accept',
+    ...stale,
+    part: 'changed',
+    at: 'Accept',
+  },
+  'an eventual read of an unwritten value': {
+    action: 'EventualRead',
+    find: /-(put|txn)-/g,
+    replace: '-other-',
+    at: 'EventualReadReturns',
+  },
 };
 
 const keyFaults: Readonly<Record<string, Fault>> = {
-  'a stale consistent read': { action: 'StrongRead', find: /-2"/g, replace: '-1"', at: 'StrongReadReturns' },
-  'a false condition that holds': { action: 'Put', find: /("expected":\[\["\w+)-1"/g, replace: '$1-0"', at: 'Compares' },
+  'a stale consistent read': {
+    action: 'StrongRead',
+    find: /-2"/g,
+    replace: '-1"',
+    at: 'StrongReadReturns',
+  },
+  'a false condition that holds': {
+    action: 'Put',
+    find: /("expected":\[\["\w+)-1"/g,
+    replace: '$1-0"',
+    at: 'Compares',
+  },
 };
 
 function falsified(step: RawStep, phase: string, fault: Fault): RawStep | undefined {
   const isLog = fault.part === 'changed';
   const text = JSON.stringify(isLog ? (step.changed.get('log') ?? {}) : step.args);
   const edited = text.replace(fault.find, fault.replace);
-  if (step.action !== fault.action || !text.includes(`${phase}-`) || edited === text) return undefined;
+  if (step.action !== fault.action || !text.includes(`${phase}-`) || edited === text)
+    return undefined;
   const value = JSON.parse(edited) as never;
-  return isLog ? { ...step, changed: new Map(step.changed).set('log', value) } : { ...step, args: value };
+  return isLog
+    ? { ...step, changed: new Map(step.changed).set('log', value) }
+    : { ...step, args: value };
 }
 
-it.skipIf(!hasJava)('rejects each falsified step where it occurs', { timeout: 900_000 }, async () => {
-  const folder = unpacked(savedRecordings.version2);
-  const groups = await readGroups(readdirSync(folder).map((name) => join(folder, name)));
-  const [native, parent, child] = [...groups.values()];
-  const [origin] = lower(parent!).children.values();
-  const subjects = [
-    { name: 'native key', steps: native!, faults: keyFaults },
-    { name: 'parent', steps: parent!, faults: tableFaults },
-    { name: 'child', steps: child!, faults: tableFaults, origin: origin! },
-  ];
-  const cases = subjects.flatMap((subject) =>
-    Object.entries(subject.faults).flatMap(([what, fault], nth) =>
-      phases.flatMap((phase) => {
-        // The child only reads what it inherited from the first phase.
-        const isInherited = subject.origin !== undefined && phase === 'before';
-        if (isInherited && nth > 3) return [];
-        return isLong || nth === 0 || phase === 'after' ? { ...subject, what, fault, phase } : [];
-      }),
-    ),
-  );
-  const runs = cases.map(({ name, steps, origin: from, what, fault, phase }, i) => {
-    const title = `${name}, ${phase}: ${what}`;
-    const index = steps.findIndex((step) => falsified(step, phase, fault) !== undefined);
-    expect(index, title).toBeGreaterThan(0);
-    const run = lower([...steps.slice(0, index), falsified(steps[index]!, phase, fault)!], from);
-    const file = join(folder, `case-${i}.ndjson`);
-    writeRun(file, run);
-    return { title, file, run, expected: `${title}: ${fault.at} at ${steps[index]!.source}` };
-  });
+it.skipIf(!hasJava)(
+  'rejects each falsified step where it occurs',
+  { timeout: 900_000 },
+  async () => {
+    const folder = unpacked(savedRecordings.version2);
+    const groups = await readGroups(readdirSync(folder).map((name) => join(folder, name)));
+    const [native, parent, child] = [...groups.values()];
+    const [origin] = lower(parent!).children.values();
+    const subjects = [
+      { name: 'native key', steps: native!, faults: keyFaults },
+      { name: 'parent', steps: parent!, faults: tableFaults },
+      { name: 'child', steps: child!, faults: tableFaults, origin: origin! },
+    ];
+    const cases = subjects.flatMap((subject) =>
+      Object.entries(subject.faults).flatMap(([what, fault], nth) =>
+        phases.flatMap((phase) => {
+          // The child only reads what it inherited from the first phase.
+          const isInherited = subject.origin !== undefined && phase === 'before';
+          if (isInherited && nth > 3) return [];
+          return isLong || nth === 0 || phase === 'after' ? { ...subject, what, fault, phase } : [];
+        }),
+      ),
+    );
+    const runs = cases.map(({ name, steps, origin: from, what, fault, phase }, i) => {
+      const title = `${name}, ${phase}: ${what}`;
+      const index = steps.findIndex((step) => falsified(step, phase, fault) !== undefined);
+      expect(index, title).toBeGreaterThan(0);
+      const run = lower([...steps.slice(0, index), falsified(steps[index]!, phase, fault)!], from);
+      const file = join(folder, `case-${i}.ndjson`);
+      writeRun(file, run);
+      return { title, file, run, expected: `${title}: ${fault.at} at ${steps[index]!.source}` };
+    });
 
-  const bound = await boundModel(recorded, { path: import.meta.filename, from: folder });
-  const { traces } = await validateTraces(bound, runs.map(({ file }) => file), { explain: false });
+    const bound = await boundModel(recorded, { path: import.meta.filename, from: folder });
+    const { traces } = await validateTraces(
+      bound,
+      runs.map(({ file }) => file),
+      { explain: false },
+    );
 
-  const found = runs.map(({ title, file, run }) => {
-    const { verdict, matched } = traces.find(({ name }) => file.endsWith(name))!;
-    const step = verdict === 'rejected' ? run.steps[matched] : undefined;
-    return `${title}: ${step?.action ?? verdict} at ${step?.source}`;
-  });
-  expect(found).toEqual(runs.map(({ expected }) => expected));
-});
+    const found = runs.map(({ title, file, run }) => {
+      const { verdict, matched } = traces.find(({ name }) => basename(name) === basename(file))!;
+      const step = verdict === 'rejected' ? run.steps[matched] : undefined;
+      return `${title}: ${step?.action ?? verdict} at ${step?.source}`;
+    });
+    expect(found).toEqual(runs.map(({ expected }) => expected));
+  },
+);

@@ -57,7 +57,9 @@ export class ClientSteps {
     const key = String(args['key']);
     const pending = pendingReply(step);
     const holds = pending['ok'] === true;
-    const [expected] = ((args['expected'] ?? []) as unknown as readonly (readonly string[])[]).map(valueOf);
+    const [expected] = ((args['expected'] ?? []) as unknown as readonly (readonly string[])[]).map(
+      valueOf,
+    );
     const reads = pairsOf(args['reads']);
     // A computed refusal reports the item only if it read it.
     const isComputed = args['reads'] !== undefined || expected === computedCondition;
@@ -72,7 +74,8 @@ export class ClientSteps {
       if (observed !== undefined) this.#emit('Sees', { r, ...observed });
     }
     if (isComputed) return;
-    if (expected === undefined && !holds) throw new Error('a write without a condition was refused');
+    if (expected === undefined && !holds)
+      throw new Error('a write without a condition was refused');
     const compared = expected === undefined ? undefined : this.#observed(key, expected, log);
     if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds });
   }
@@ -91,7 +94,12 @@ export class ClientSteps {
   reply({ r, args }: RawStep): void {
     for (const { call, status, value } of (args['replies'] ?? []) as unknown as readonly Fields[]) {
       const request = this.#entries.request(String(call));
-      this.#emit('Reply', { r, request, status: status!, answer: this.#entries.value(valueOf(value)) });
+      this.#emit('Reply', {
+        r,
+        request,
+        status: status!,
+        answer: this.#entries.value(valueOf(value)),
+      });
     }
   }
 }

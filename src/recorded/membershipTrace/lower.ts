@@ -60,7 +60,15 @@ class Known {
 }
 
 const ballotVariables = new Set(['promised', 'logBallot', 'ballot']);
-const plainVariables = new Set(['phase', 'barrier', 'commit', 'epoch', 'opened', 'members', 'first']);
+const plainVariables = new Set([
+  'phase',
+  'barrier',
+  'commit',
+  'epoch',
+  'opened',
+  'members',
+  'first',
+]);
 /** Actions whose only parameter is the replica. */
 const plainActions = new Set([
   ...['Promise', 'Join', 'Accept', 'ReceiveAccepted', 'LearnCommit'],
@@ -127,7 +135,8 @@ class Lowering {
     this.#inherited = origin === undefined ? [] : this.#entries.inherit(origin);
     this.#lastSlot = this.#inherited.length;
     this.#withRecording = new Set(steps.map(({ r }) => r));
-    for (const r of [...this.#first.members, ...this.#withRecording]) this.#replicas.set(r, new Known());
+    for (const r of [...this.#first.members, ...this.#withRecording])
+      this.#replicas.set(r, new Known());
     for (const r of this.#first.members) this.#initialize(this.#of(r));
   }
 
@@ -209,7 +218,12 @@ class Lowering {
     return this.#replicas.get(r)!;
   }
 
-  #emit(action: string, args: RecordedValues, changed: RecordedChanges = {}, partial = false): void {
+  #emit(
+    action: string,
+    args: RecordedValues,
+    changed: RecordedChanges = {},
+    partial = false,
+  ): void {
     this.#steps.push({ action, args, changed, partial, source: this.#source });
   }
 
@@ -423,9 +437,10 @@ class Lowering {
     const isInitial = isSameImage(image, known.writes.image) && base === known.base;
     const isForked = this.#inherited.length > 0 && known.epoch > 0;
     if (!known.isStarted && !isInitial && !isForked) {
-      const cause = ballotOf(changed.get('promised')!.value).round === 1 && base > 0 && found.length === 0
-        ? 'or its group split from one that is not recorded up to the split'
-        : 'so its state is unknown';
+      const cause =
+        ballotOf(changed.get('promised')!.value).round === 1 && base > 0 && found.length === 0
+          ? 'or its group split from one that is not recorded up to the split'
+          : 'so its state is unknown';
       throw new Error(`${r} existed before its recording began, ${cause}`);
     }
     const isRestart = known.isStarted || !isInitial || (isForked && this.#lostLead(r, index));

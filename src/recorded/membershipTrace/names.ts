@@ -23,7 +23,12 @@ export class Ballots {
     for (const { args, changed } of steps) {
       const message = args['message'] as Fields | undefined;
       const stored = ['promised', 'logBallot', 'ballot'].map((name) => changed.get(name)?.value);
-      for (const value of [args['ballot'], message?.['ballot'], message?.['logBallot'], ...stored]) {
+      for (const value of [
+        args['ballot'],
+        message?.['ballot'],
+        message?.['logBallot'],
+        ...stored,
+      ]) {
         const ballot = value === undefined ? undefined : ballotOf(value);
         if (ballot !== undefined && ballot.replica !== '') led.set(textOf(ballot), ballot);
       }

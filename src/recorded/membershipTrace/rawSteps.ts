@@ -45,7 +45,16 @@ function stepOf(event: RecordedEvent): RawStep {
   const source = `${event.file}:${event.line}`;
   if (!Array.isArray(args['at']) || typeof args['group'] !== 'number')
     throw new Error(`${source} is not a step of a storage node`);
-  return { action, r: String(args['r']), atMs: msOf(args['at']), clock, process, source, args, changed };
+  return {
+    action,
+    r: String(args['r']),
+    atMs: msOf(args['at']),
+    clock,
+    process,
+    source,
+    args,
+    changed,
+  };
 }
 
 /** The last of its steps that a node had taken when it sent this token. */

@@ -10,9 +10,7 @@ import { slotOf } from './states.ts';
 export const replicationStep = {
   spec: join(root, 'src/recorded/replicationStep/ReplicationStep.tla'),
   model: join(root, 'src/recorded/replicationStep/ReplicationStep.cfg'),
-  libraries: ['specs/replication', 'specs/library'].map((each) =>
-    join(root, each),
-  ),
+  libraries: ['specs/replication', 'specs/library'].map((each) => join(root, each)),
 };
 
 /** Membership's, what an operator forces, and how a process begins. */

@@ -116,7 +116,8 @@ class Day {
       splitTable(this.#parts, table, splitPlace).then(
         () => undefined,
         // A split whose answer was lost cannot be repeated at the same place.
-        async ({ message }: Error) => ((await groups()) > before ? undefined : `${table} has not split: ${message}`),
+        async ({ message }: Error) =>
+          (await groups()) > before ? undefined : `${table} has not split: ${message}`,
       ),
     );
     await this.#written();

@@ -16,7 +16,12 @@ export interface Ground {
 }
 
 /** Throws BadConfig unless the folder is new, empty, or has a region that this machine runs alone. */
-export async function checkGround({ folder, hasOwnDisks, hasNodes, isRecorded }: Ground): Promise<void> {
+export async function checkGround({
+  folder,
+  hasOwnDisks,
+  hasNodes,
+  isRecorded,
+}: Ground): Promise<void> {
   const why = hasOwnDisks ? await whyNoDisks() : undefined;
   if (why !== undefined)
     throw new BadConfig(`--disks is not available here: ${why}. Run without it.`);

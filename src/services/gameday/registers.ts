@@ -29,7 +29,16 @@ const keys = ['a', 'b', 'c', 'd', 'e'];
 /** A split at this key hash moves the first register to a new partition. */
 export const splitPlace = placeOfKey(partitionPrefix('0'.repeat(tableIdLength), `S${keys[0]}`));
 
-const mix = { get: 3, query: 1, put: 2, delete: 1, putIf: 3, updateIf: 1, deleteIf: 1, transactIf: 1 };
+const mix = {
+  get: 3,
+  query: 1,
+  put: 2,
+  delete: 1,
+  putIf: 3,
+  updateIf: 1,
+  deleteIf: 1,
+  transactIf: 1,
+};
 type Kind = keyof typeof mix;
 const conditionFailed = 'ConditionalCheckFailedException';
 const conflict = 'TransactionConflictException';
@@ -50,7 +59,12 @@ export class Registers {
   readonly #history: HistorySink;
   /** The value that was last seen under each key, so that many conditions hold. */
   readonly #lastSeen = new Map<string, string | null>();
-  readonly #counts = { requests: {} as Record<string, number>, retries: 0, failedConditions: 0, unknownOutcomes: 0 };
+  readonly #counts = {
+    requests: {} as Record<string, number>,
+    retries: 0,
+    failedConditions: 0,
+    unknownOutcomes: 0,
+  };
   #calls = 0;
   #values = 0;
 
@@ -89,7 +103,11 @@ export class Registers {
   }
 
   /** A call whose outcome is unknown never ends, so each call is a process of its own. */
-  #invoke({ name }: Customer, kind: Kind, call: { op: string; key: string; value?: unknown }): string {
+  #invoke(
+    { name }: Customer,
+    kind: Kind,
+    call: { op: string; key: string; value?: unknown },
+  ): string {
     const process = `${name}/${(this.#calls += 1)} ${kind}`;
     this.#counts.requests[kind] = (this.#counts.requests[kind] ?? 0) + 1;
     this.#history.invoke({ process, ...call });
@@ -99,7 +117,10 @@ export class Registers {
   async #read(customer: Customer, key: string, kind: 'get' | 'query'): Promise<boolean> {
     const process = this.#invoke(customer, kind, { op: 'get', key });
     const common = { TableName: this.#table, ConsistentRead: true };
-    const query = { KeyConditionExpression: 'id = :id', ExpressionAttributeValues: { ':id': { S: key } } };
+    const query = {
+      KeyConditionExpression: 'id = :id',
+      ExpressionAttributeValues: { ':id': { S: key } },
+    };
     const answer = await (kind === 'get'
       ? customer.call('GetItem', { ...common, Key: { id: { S: key } } })
       : customer.call('Query', { ...common, ...query }));
@@ -132,11 +153,16 @@ export class Registers {
   #begin(customer: Customer, { kind, key, value, expected }: Write): string {
     if (expected !== undefined)
       return this.#invoke(customer, kind, { op: 'cas', key, value: [expected, value] });
-    return this.#invoke(customer, kind, value === null ? { op: 'delete', key } : { op: 'put', key, value });
+    return this.#invoke(
+      customer,
+      kind,
+      value === null ? { op: 'delete', key } : { op: 'put', key, value },
+    );
   }
 
   #end(process: string, { key, value }: Write, { is, error, body }: Answer): Status {
-    const isFalse = error === conditionFailed || body.CancellationReasons?.[0]?.Code === 'ConditionalCheckFailed';
+    const isFalse =
+      error === conditionFailed || body.CancellationReasons?.[0]?.Code === 'ConditionalCheckFailed';
     const status = is === 'unknown' ? 'info' : is === 'ok' || isFalse ? 'ok' : 'fail';
     this.#history.return(process, status, status === 'ok' ? !isFalse : null);
     if (is === 'ok') this.#lastSeen.set(key, value);
@@ -166,6 +192,7 @@ export class Registers {
     const isOpen = answer.wasUnknown && answer.is !== 'ok';
     this.#end(process, write, isOpen ? { ...answer, is: 'unknown' } : answer);
     if (answer.wasUnknown || answer.is === 'ok') this.#counts.retries += 1;
-    if (answer.is === 'ok') checkAnswer(customer, await settled(customer, 'TransactWriteItems', input));
+    if (answer.is === 'ok')
+      checkAnswer(customer, await settled(customer, 'TransactWriteItems', input));
   }
 }

@@ -99,7 +99,13 @@ export function roundLine(round: Round, of: number): string {
 export function headline({ verdict, why, rounds, lost, violations, stored }: Report): string {
   const found = `${counted(rounds.length, 'round')}, ${figure(lost)} lost, ${counted(violations, 'violation')}`;
   const unverified = stored === undefined ? '; stored data was not verified' : '';
-  const begins = { passed: 'Passed', failed: 'FAILED', stuck: 'STUCK', inconclusive: 'INCONCLUSIVE', interrupted: 'Interrupted' };
+  const begins = {
+    passed: 'Passed',
+    failed: 'FAILED',
+    stuck: 'STUCK',
+    inconclusive: 'INCONCLUSIVE',
+    interrupted: 'Interrupted',
+  };
   return `${begins[verdict]}: ${found}${unverified}${why === undefined ? '' : `: ${why}`}`;
 }
 

@@ -2,7 +2,18 @@
 import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
 import { escaped } from './markup.ts';
-import { checkState, facts, figure, headline, outageRows, recordedChecks, recordedDetails, recordedStates, seconds, targetOf } from './report.ts';
+import {
+  checkState,
+  facts,
+  figure,
+  headline,
+  outageRows,
+  recordedChecks,
+  recordedDetails,
+  recordedStates,
+  seconds,
+  targetOf,
+} from './report.ts';
 import type { RecordedCheck, Report } from './report.ts';
 import { timeline } from './timeline.ts';
 

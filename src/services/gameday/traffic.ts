@@ -54,7 +54,11 @@ export class Traffic {
     this.#o = o;
     const day = randomName().slice(0, 8);
     const registers = `gameday-registers-${day}`;
-    this.tables = { orders: `gameday-orders-${day}`, bank: `gameday-bank-${day}`, ...(o.history && { registers }) };
+    this.tables = {
+      orders: `gameday-orders-${day}`,
+      bank: `gameday-bank-${day}`,
+      ...(o.history && { registers }),
+    };
     this.registers = o.history && new Registers(registers, o.history);
     this.#bank = new Bank(this.tables.bank);
   }
