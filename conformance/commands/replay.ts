@@ -36,9 +36,9 @@ const flags = {
       'then the spec (.tla). --debug shows what the adapter prints',
   ),
   mode: choice(
-    ['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
+    ['edges', 'tours', 'simulate', 'simulation', 'walk', 'overlap', 'trace', 'guided'],
     'What to run: edges (each transition; default for a pure binding), tours (covering ' +
-      'paths), simulation (random behaviours from TLC), walk (random walks of the graph), ' +
+      'paths), simulate (random behaviours from TLC), walk (random walks of the graph), ' +
       'overlap (enabled actions of a running binding, begun together), trace (the --trace ' +
       'files) or guided (walks of a model too large to enumerate, steered towards what they ' +
       'have not seen). By default a running binding gets tours, walks and overlaps',
@@ -57,7 +57,7 @@ const flags = {
   trace: repeatable(
     text('Replay only this trace file (ITF, NDJSON or TLC simulation output). Repeatable'),
   ),
-  num: integer(1, 1e9, 'Number of behaviours in simulation mode (default: 1000)'),
+  num: integer(1, 1e9, 'Number of behaviours with --mode simulate (default: 1000)'),
   depth: integer(
     1,
     1e6,

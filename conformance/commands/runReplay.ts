@@ -59,7 +59,7 @@ function refuseSpec(path: string): void {
 
 function refuseGuided({ mode }: ReplayFlags): void {
   if (mode !== 'guided') return;
-  const next = 'For a model that is too large to enumerate, use --mode simulation.';
+  const next = 'For a model that is too large to enumerate, use --mode simulate.';
   throw new UsageError('exec-mode', '--exec cannot be combined with --mode guided', next);
 }
 
@@ -68,7 +68,7 @@ async function replayBound(
   flags: ReplayFlags,
   around: CommandEnvironment,
 ): Promise<Outcome> {
-  const { trace, timeout, memory, budget, ...rest } = flags;
+  const { trace, timeout, memory, budget, mode, ...rest } = flags;
   const { signal, cwd: from, environment } = around;
   const progress = makeProgress({ sink: around.progress, environment, total: 1 });
   const task = `replay of ${bound.binding.name}`;
@@ -76,6 +76,7 @@ async function replayBound(
   try {
     const { report } = await replayBinding(bound, {
       ...rest,
+      ...(mode && { mode: mode === 'simulate' ? 'simulation' : mode }),
       from,
       signal,
       ...(trace !== undefined && { traces: trace }),

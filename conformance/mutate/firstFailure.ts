@@ -16,6 +16,7 @@ interface Found {
   readonly unfinished: string | undefined;
   /** The pairs of a model state and a code state that were explored; 0 for running code. */
   readonly pairs: number;
+  readonly warnings: readonly string[];
 }
 
 export async function firstFailure(
@@ -33,10 +34,12 @@ export async function firstFailure(
     throw new Error(`its replay did not end within ${timeoutMs / 1_000} s: ${run.reason}`);
   const first = run.failures[0]?.failure;
   const isExhaustive = run.phases === undefined && run.histories === undefined;
+  const neverEnabled = run.gaps.filter(({ kind }) => kind === 'never-enabled');
   return {
     failure: first?.summary ?? run.histories?.problems[0],
     first,
     unfinished: isExhaustive ? run.reason : undefined,
     pairs: isExhaustive ? run.paths : 0,
+    warnings: [...run.warning, ...neverEnabled.map(({ text }) => text)],
   };
 }

@@ -55,6 +55,8 @@ interface MutateOptions {
 const cacheFormat = 'mutate-6';
 /** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
 const baselineTimeoutMs = defaultLimits.timeoutMs;
+/** The limit for one call of the unchanged code also covers the start of its thread. */
+const callMsMin = 10_000;
 /** A mutant's state is unbounded if it reaches more than `factor * pairs + spare` pairs. */
 const pairsFactor = 20;
 const pairsSpare = 2_000;
@@ -64,6 +66,7 @@ interface Run {
   readonly options: MutateOptions;
   readonly temporary: string;
   readonly cache: Cache;
+  readonly cacheFolder: string;
   readonly model: ModelGraph;
   readonly code: OnCode;
   /** The text of each mutated file. */
@@ -115,7 +118,8 @@ async function mutateIn(
     signal,
     subjects: Math.floor(subjects / options.parallel),
   };
-  const rows = await judgeAll(chosen, { bound, options, temporary, cache, model, code, texts });
+  const run = { bound, options, temporary, cache, cacheFolder: folder, model, code, texts };
+  const rows = await judgeAll(chosen, run);
   const count = (verdict: MutantRow['verdict']): number =>
     rows.filter((row) => row.verdict === verdict).length;
   const [killed, holes] = [count('killed'), count('hole')];
@@ -170,16 +174,23 @@ async function judgeAll(chosen: readonly Mutant[], run: Run): Promise<MutantRow[
 }
 
 /** A kill proves nothing if the unchanged code fails too. */
-async function replayOriginal({ bound, model, code }: Run): Promise<{ pairs: number; ms: number }> {
+async function replayOriginal(run: Run): Promise<{ pairs: number; ms: number }> {
+  const { bound, model, code, cacheFolder: cache } = run;
+  const { jar, onWarning } = run.options;
   const started = performance.now();
-  const { failure, pairs } = await firstFailure(model, {
+  const { failure, first, unfinished, pairs, warnings } = await firstFailure(model, {
     ...code,
-    timeoutMs: baselineTimeoutMs,
+    spec: { files: bound.files, cache, ...(jar !== undefined && { jar }) },
+    timeoutMs: code.limitsEachCall ? Math.max(code.timeoutMs, callMsMin) : baselineTimeoutMs,
   });
-  if (failure === undefined) return { pairs, ms: performance.now() - started };
+  for (const warning of [...(model.facts.warnings ?? []), ...warnings]) onWarning?.(warning);
+  if (failure === undefined && unfinished === undefined)
+    return { pairs, ms: performance.now() - started };
+  if (failure === undefined)
+    throw new Error(`the replay of the unchanged code is inconclusive: ${unfinished}`);
   throw new UsageError(
     'not-conforming',
-    `the code does not conform to ${bound.files.name}: ${failure}`,
+    `the code does not conform to ${bound.files.name}: ${first?.text ?? failure}`,
     'Run bisim replay first: mutants are judged against code that conforms.',
   );
 }

@@ -89,14 +89,14 @@ const rows: readonly Row[] = [
     raise: `level === 2 ? spin() : ${raise}`,
     verdict: 'inconclusive',
     says: ['last started: Raise'],
-    appliesTo: ['replay', 'verify', 'library'],
+    appliesTo: replayers,
   },
   {
     title: 'an action that is never enabled',
     spec: ['Reset == level = 3', 'Reset == level = 4'],
     verdict: 'ok',
-    says: ['Reset', /never enabled/],
-    appliesTo: ['check', 'replay', 'verify', 'vitest', 'library'],
+    says: ['Reset', /never (enabled|taken)/],
+    appliesTo: ['check', ...replayers],
   },
   {
     title: 'a violated invariant',
@@ -148,10 +148,18 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a syntax error',
-    spec: ['level > 0 /\\', 'level > /\\'],
+    spec: ['level > 0 /\\', 'level > 0) /\\'],
     verdict: 'invalid',
     says: [/Dial\.tla(:|, line )6\b/],
     appliesTo: all,
+  },
+  {
+    title: 'an expression that cannot be evaluated',
+    spec: ['level > 0 /\\', '1 \\div (level - 1) < 9 /\\ level > 0 /\\'],
+    verdict: 'invalid',
+    says: [/Dial\.tla(:|, line )6\b/],
+    appliesTo: [...searchers, 'simulate'],
+    long: true,
   },
   {
     title: 'an unknown keyword in the cfg',
@@ -169,14 +177,12 @@ const rows: readonly Row[] = [
   },
 ];
 
-/** The cells that still disagree. Remove a cell when it is fixed. */
-const disagreements: readonly string[] = [];
-
-function expectedExit({ title, verdict }: Row, entry: EntryPoint): number {
+function expectedExit({ title, verdict, raise: isOfCode }: Row, entry: EntryPoint): number {
   const isGate = entry === 'verify' || entry === 'vitest';
   if (isGate && title === 'an action that is never enabled') return 1;
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
-  if (entry === 'mutate' && verdict === 'violation') return 2;
+  const needsPass = entry === 'mutate' || (!isOfCode && ['replay', 'library'].includes(entry));
+  if (needsPass && verdict === 'violation') return 2;
   return verdictExits[verdict];
 }
 
@@ -246,34 +252,25 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   });
 
-  async function check(row: Row, entry: EntryPoint): Promise<void> {
+  async function observe(row: Row, entry: EntryPoint): Promise<Observation> {
     const project = projects.get(row)!;
-    const suites = chosen.filter(({ appliesTo }) => appliesTo.includes('vitest'));
-    const { exitCode, text } =
-      entry === 'vitest'
-        ? (
-            await (byVitest ??= runVitest(
-              folder,
-              suites.map((each) => projects.get(each)!),
-            ))
-          ).get(project.root)!
-        : await entryPoints[entry](project);
-    if (process.env['PARITY_LOG'])
-      (await import('node:fs')).appendFileSync(
-        process.env['PARITY_LOG'],
-        `\n#### ${row.title} | ${entry} | ${exitCode}\n${text}`,
-      );
-    expect(exitCode, text).toBe(expectedExit(row, entry));
-    for (const part of row.says ?? []) expect(text).toMatch(part);
+    if (entry !== 'vitest') return entryPoints[entry](project);
+    const suites = [...projects].filter(([{ appliesTo }]) => appliesTo.includes('vitest'));
+    byVitest ??= runVitest(
+      folder,
+      suites.map(([, each]) => each),
+    );
+    return (await byVitest).get(project.root)!;
   }
 
   // Vitest comes last, when the other entry points have filled the cache.
   const cells = chosen.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
   cells.sort((a, b) => Number(a.entry === 'vitest') - Number(b.entry === 'vitest'));
   for (const { row, entry } of cells) {
-    const title = `${row.title}: ${entry}`;
-    // `verify` cannot be stopped yet.
-    if (title === 'code that never returns: verify') it.todo(title);
-    else (disagreements.includes(title) ? it.fails : it)(title, () => check(row, entry));
+    it(`${row.title}: ${entry}`, async () => {
+      const { exitCode, text } = await observe(row, entry);
+      expect(exitCode, text).toBe(expectedExit(row, entry));
+      for (const part of row.says ?? []) expect(text).toMatch(part);
+    });
   }
 });

@@ -92,7 +92,7 @@ async function turnUp(session: Session): Promise<string[]> {
     const [next] = action?.firstPage?.items ?? codeOnly;
     if (next === undefined) return [];
     const [step] = (await session.follow({ from: node, keys: [next.key] })).steps;
-    if (step!.problem !== undefined) return [step!.problem];
+    if (step!.problem !== undefined) return [`${step!.action}: ${step!.problem}`];
     node = step!.node;
   }
 }
@@ -158,7 +158,7 @@ export const entryPoints = {
   validate: command('validate', spec, 'run.ndjson'),
   explore,
   replay: command('replay', binding, '--timeout', 'SECONDS'),
-  mutate: command('mutate', binding, '--code', '--max', '1', '--parallel', '1'),
+  mutate: command('mutate', binding, '--code', '--max', '1', '--timeout', 'SECONDS'),
   verify: command('verify'),
   library,
 } as const;

@@ -9,19 +9,15 @@ import { makeProgress, type Progress, type ProgressSink } from '../../report/pro
 import type { ReportPage } from '../../report/reportPage.ts';
 import { shellWord } from '../../sources/shellWord.ts';
 import { mutateBinding } from '../../mutate/mutateBinding.ts';
+import type { CommandContext } from '../command.ts';
 import type { MutateFlags } from '../mutate.ts';
 
-interface Around {
-  readonly signal: AbortSignal;
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly progress: ProgressSink;
-}
+type Context = Omit<CommandContext, 'progress'> & { readonly progress: ProgressSink };
 
 export async function runMutate(
   path: string,
   flags: MutateFlags,
-  { signal, cwd: from, environment, progress: sink }: Around,
+  { signal, cwd: from, environment, progress: sink }: Context,
 ): Promise<Outcome> {
   const { config, jar, max, only = [], seed, cache } = flags;
   const bound = await bindingFiles({
@@ -50,7 +46,8 @@ export async function runMutate(
       onStart: (id) => progress?.started(id),
       onDone: ({ id, verdict, by }) =>
         progress?.finished(id, by === '' ? verdict : `killed by ${by}`),
-      onWarning: (text) => progress?.note(text),
+      onWarning: (text) =>
+        progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
     return outcomeOf(report, path);
   } finally {

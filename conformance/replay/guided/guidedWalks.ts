@@ -45,7 +45,7 @@ export async function guidedWalks(
 
 function explained(error: unknown): unknown {
   if (error instanceof Refused) {
-    const next = 'Use --mode simulation, in which TLC generates the behaviours.';
+    const next = 'Use --mode simulate, in which TLC generates the behaviours.';
     return new UsageError('engine', `guided walks are not possible: ${error.message}`, next, error);
   }
   if (error instanceof NoValue) {
