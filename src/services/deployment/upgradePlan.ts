@@ -39,8 +39,23 @@ function runs({ state, version, reads }: Surveyed, target: UpgradePlan['target']
   return reads === target.reads || (reads === undefined && version === undefined);
 }
 
+/** The precedence of semantic versions: a prerelease comes before its release. */
+function isLaterVersion(version: string, other: string): boolean {
+  const partsOf = (text: string): readonly string[] => /^([^-+]*)-?([^+]*)/.exec(text)!.slice(1);
+  const compare = (a = '', b = ''): number => a.localeCompare(b, 'en', { numeric: true });
+  const [release, prerelease] = partsOf(version);
+  const [otherRelease, otherPrerelease] = partsOf(other);
+  if (release !== otherRelease) return compare(release, otherRelease) > 0;
+  return otherPrerelease !== '' && (prerelease === '' || compare(prerelease, otherPrerelease) > 0);
+}
+
+/** Versions decide between programs that read the same formats. */
 const goesBack = ({ processes }: Survey, target: UpgradePlan['target']): boolean =>
-  processes.some(({ reads = 0 }) => reads > target.reads);
+  processes.some(({ reads = 0, version }) => {
+    if (reads !== target.reads) return reads > target.reads;
+    if (version === undefined || target.version === undefined) return false;
+    return isLaterVersion(version, target.version);
+  });
 
 function orderOf(survey: Survey, target: UpgradePlan['target']): readonly Surveyed[] {
   const { processes, status } = survey;

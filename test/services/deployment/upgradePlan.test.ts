@@ -48,6 +48,24 @@ it('takes the nodes first, those that lead last of them, and goes back from the 
 });
 
 it.each([
+  ['0.1.0', '0.2.0'],
+  ['0.9.0', '0.10.0'],
+  ['1.0.0-rc.2', '1.0.0-rc.10'],
+  ['1.0.0-rc.1', '1.0.0'],
+  ['1.0.0+9', '1.0.1-rc.1+1'],
+])('orders by version between %s and %s, which read the same formats', (earlier, later) => {
+  const program = (version: string) => ({ version, reads: 3 });
+  const running = (version: string, names = Object.keys(all)) =>
+    Object.fromEntries(names.map((name) => [name, program(version)]));
+  const order = (changed: Parameters<typeof surveyOf>[0], version: string): string =>
+    upgradePlan(surveyOf(changed), program(version)).order.join(' ');
+  expect(order(running(earlier), later)).toBe('n2 n3 n1 e control');
+  expect(order(running(later), earlier)).toBe('control e n2 n3 n1');
+  const halfway = { ...running(earlier), ...running(later, [...ids, 'e']) };
+  expect([order(halfway, earlier), order(halfway, later)]).toEqual(['e n2 n3 n1', 'control']);
+});
+
+it.each([
   [
     surveyOf({ n2: { ...next, state: 'unready', reasons: ['it is copying'] } }),
     'n2 is not ready: it is copying',
