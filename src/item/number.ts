@@ -32,11 +32,11 @@ function checked(big: Big): string {
   return numberFrom(big.s < 0 ? '-' : '', big.c.join(''), big.e);
 }
 
-/** big.js discards the exponent of a zero, but DynamoDB rejects one that is too large. */
+/** big.js discards the exponent of a zero, but DynamoDB rejects one that is out of range. */
 function checkZero(text: string): void {
   const [mantissa = '', exponent] = text.split(/e/i);
   const [, fraction = ''] = mantissa.split('.');
-  if (exponent !== undefined) checkExponent(Math.max(0, Number(exponent) - fraction.length));
+  if (exponent !== undefined) checkExponent(Number(exponent) - fraction.length);
 }
 
 /** The text that is kept of a number that somebody wrote. */

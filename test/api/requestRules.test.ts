@@ -76,14 +76,65 @@ function usesOf(value: object, id: string): readonly Step[] {
 it.each([
   ['Nesting Levels', lists(31), lists(32)],
   ['Number overflow', N('0e125'), N('0e126')],
-  ['Number underflow', { NS: ['-0E-131', '1E-130'] }, { NS: ['1E-131'] }],
+  ['Number underflow', { NS: ['-0E-130', '1E-130'] }, { NS: ['1E-131'] }],
+  ['Number underflow', N('0e-130'), N('0e-131')],
 ])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
-  for (const step of usesOf(valid, message)) expect(await verdict(step), step[0]).toBe('ok');
+  for (const step of usesOf(valid, JSON.stringify(valid).slice(0, 20))) expect(await verdict(step), step[0]).toBe('ok');
   for (const step of usesOf(invalid, message)) {
     const text = String(await verdict(step));
     expect(text, step[0]).toContain(message);
     expect(text.startsWith(prefix), step[0]).toBe(/^(Put|Update|Delete)Item$/.test(step[0]));
   }
+});
+
+it.each([
+  ['2e126', 'larger than supported range under root'],
+  ['[1, -1e-131]', 'smaller than supported range under root'],
+  ['1'.repeat(39), 'significant digits in a Number under root'],
+])('locates the invalid number literal %s in a statement', async (literal, ending) => {
+  expect(await verdict(sql(`SELECT k FROM rules ${byKey} AND n = ${literal}`))).toContain(ending);
+  expect(await verdict(sql(`UPDATE rules SET n = ${literal} ${byKey}`))).toContain(ending);
+});
+
+it('rejects two conditions on one key', async () => {
+  const KeyConditionExpression = 'k = :v AND s > :v AND s < :v';
+  const ExpressionAttributeValues = { ':v': S('a') };
+  expect(
+    await verdict(['Query', { TableName, KeyConditionExpression, ExpressionAttributeValues }]),
+  ).toMatch(/^Invalid KeyConditionExpression: KeyConditionExpressions must only contain one/);
+});
+
+it.each([
+  ['ListStreams', 'ExclusiveStartStreamArn'],
+  ['ListBackups', 'ExclusiveStartBackupArn'],
+])('%s rejects a start that is no ARN of its kind', async (operation, parameter) => {
+  for (const start of ['q'.repeat(50), 'arn:aws:dynamodb:local:000000000000:table/rules'])
+    expect(await verdict([operation, { [parameter]: start }])).toBe(`Invalid ${parameter}`);
+});
+
+it('neither offers nor accepts a start key for a query of a table without a sort key', async () => {
+  const [table, Item] = [{ TableName: 'unsorted' }, { k: S('a') }];
+  await call([
+    'CreateTable',
+    {
+      ...table,
+      BillingMode: 'PAY_PER_REQUEST',
+      KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+      AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+    },
+  ]);
+  await expect.poll(() => call(['PutItem', { ...table, Item }]), patience).toEqual({});
+  const query = {
+    ...table,
+    KeyConditionExpression: 'k = :k',
+    ExpressionAttributeValues: { ':k': Item.k },
+    ConsistentRead: true,
+    Limit: 1,
+  };
+  expect(await call(['Query', query])).toEqual({ Count: 1, ScannedCount: 1, Items: [Item] });
+  expect(await verdict(['Query', { ...query, ExclusiveStartKey: Item }])).toBe(
+    'The query can return at most one row and cannot be restarted',
+  );
 });
 
 const nested = (depth: number): string => `${'NOT ('.repeat(depth)}k <> s${')'.repeat(depth)}`;

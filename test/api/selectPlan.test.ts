@@ -143,6 +143,13 @@ it.each([
   expect(await pagesOf(`grid WHERE ${where}`)).toContain(message);
 });
 
+it.each(["p = 'a' AND (s >= 1 AND s <= 2)", "p = 1 AND s >= 'a' AND s <= 'b'"])(
+  'finds nothing for a key of another type if the clause is no Query: %s',
+  async (where) => {
+    expect(await pagesOf(`grid WHERE ${where}`)).toMatchObject([{ labels: [] }]);
+  },
+);
+
 type Clause = readonly [text: string, holds: (row: Row) => boolean];
 
 const comparison = fc

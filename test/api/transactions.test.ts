@@ -157,6 +157,11 @@ describe('TransactWriteItems', () => {
     ['an empty key', [put('')], invalid('cannot contain an empty string')],
     ['a key of another type', [put('a', { k: { N: '1' } })], cancelled('None', 'ValidationError')],
     [
+      'two keys of another type',
+      [put('a', { k: { N: '1' } }), put('b', { k: { N: '2' } })],
+      cancelled('None', 'ValidationError', 'None'),
+    ],
+    [
       'an item that is too large',
       [put('a', { text: { S: 'x'.repeat(409_600) } })],
       invalid('Item size'),

@@ -50,24 +50,33 @@ function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
   );
 }
 
-/** Validates what a Query would take: the first test of each leading sort key attribute. */
-function checkKeys(
+/**
+ * Validates what a Query would take: the first test of each leading sort key attribute. A clause that
+ * tests one of them twice is no Query, and there a key of another type only matches nothing. Returns
+ * the partitions that can match.
+ */
+function checkedPartitions(
   source: Source,
   { where, values }: Clause,
   partitions: readonly (readonly KeyValue[])[],
-): void {
+): readonly (readonly KeyValue[])[] {
   const tests = where.flatMap((each) => keyTestIn(each, values, source.names.sort) ?? []);
+  const isQuery = new Set(tests.map(({ name }) => name)).size === tests.length;
   const sort: KeyTest[] = [];
   for (const name of source.names.sort) {
     const first = tests.find((test) => test.name === name);
     if (first !== undefined) sort.push(first);
     if (first?.op !== '=') break;
   }
-  for (const partition of partitions) {
+  return partitions.filter((partition) => {
     const key = [...partition, ...sort.map((test) => test.values[0]!)];
+    const isOtherType = (value: Value, i: number): boolean =>
+      isKeyValue(value) && value.type !== source.keys[i]!.type;
+    if (!isQuery && key.some(isOtherType)) return false;
     for (const [i, value] of key.entries()) checkKeyType(source.keys[i]!, value);
     checkKeyValues(source, { partition, sort });
-  }
+    return true;
+  });
 }
 
 /** A bound that no key can equal has no stored form, and is left to the filter. */
@@ -152,8 +161,7 @@ export function planSelect(
 ): readonly PartitionRead[] | undefined {
   const named = partitionKeysIn(clause.where, clause.values, source.names.partition);
   if (named === undefined) return undefined;
-  checkKeys(source, clause, named);
-  const partitions = named
+  const partitions = checkedPartitions(source, clause, named)
     .toSorted(compareKeys)
     .filter((key, i, all) => i === 0 || compareKeys(key, all[i - 1]!) !== 0);
   if (partitions.length > partitionsMax)

@@ -8,6 +8,7 @@ import {
 } from '../backup/backups.ts';
 import type { FoundBackup } from '../backup/backups.ts';
 import type { Context, Operation } from '../context.ts';
+import { validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
@@ -35,7 +36,9 @@ function isWanted(given: Parameters, backup: FoundBackup): boolean {
 }
 
 export const listBackups: Operation = async (given, context) => {
-  const after = partInArn(given.text('ExclusiveStartBackupArn') ?? '', 'backup')?.label ?? '';
+  const start = given.text('ExclusiveStartBackupArn');
+  const after = start === undefined ? '' : partInArn(start, 'backup')?.label;
+  if (after === undefined) throw validation('Invalid ExclusiveStartBackupArn');
   const page: FoundBackup[] = [];
   for await (const backup of backupsAfter(context, after)) {
     if (!isWanted(given, backup) || isExpired(backup, context.nowMs())) continue;

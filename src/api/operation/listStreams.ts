@@ -1,9 +1,9 @@
 import type { Context, Operation } from '../context.ts';
-import { tableNotThere } from '../errors.ts';
+import { tableNotThere, validation } from '../errors.ts';
 import { listKept } from '../stream/keptStreams.ts';
 import type { KeptStream } from '../stream/keptStreams.ts';
 import { labelOf, readableStreams, streamArn } from '../stream/streams.ts';
-import { describedRegion, nameOfTable, withRegion } from '../table/tableArn.ts';
+import { describedRegion, nameOfTable, partInArn, withRegion } from '../table/tableArn.ts';
 
 const pageMax = 100;
 
@@ -26,7 +26,10 @@ async function streamsOf(
 }
 
 export const listStreams: Operation = async (given, context) => {
-  const after = withRegion(given.text('ExclusiveStartStreamArn') ?? '', describedRegion);
+  const start = given.text('ExclusiveStartStreamArn');
+  if (start !== undefined && partInArn(start, 'stream') === undefined)
+    throw validation('Invalid ExclusiveStartStreamArn');
+  const after = withRegion(start ?? '', describedRegion);
   const all = (await streamsOf(context, given.text('TableName')))
     .map(({ table, stream }) => ({
       StreamArn: streamArn(table, stream),

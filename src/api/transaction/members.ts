@@ -1,7 +1,7 @@
 /**
  * The items of a transaction, whether it reads or writes, before any group hears of them. What must hold:
  * what is wrong with the request refuses it; what is wrong with an item in its table cancels it, with a
- * reason for each.
+ * reason for the first such item.
  */
 import { Refused } from '../../item/refused.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -42,6 +42,13 @@ function allOrCancelled<T>(all: readonly (T | ApiError)[]): readonly T[] {
   return all as readonly T[];
 }
 
+/** DynamoDB stops at the first item that does not fit its table, and reports `None` for the rest. */
+function allValid<T>(all: readonly (T | ApiError)[]): readonly T[] {
+  const first = all.find((each) => each instanceof ApiError);
+  if (first === undefined) return all as readonly T[];
+  throw transactionCancelled(all.map((each) => (each === first ? first : undefined)));
+}
+
 function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | ApiError {
   try {
     return { name: asked.name, table, ...asked.in(table) };
@@ -72,7 +79,7 @@ export async function membersOf<T extends Keyed>(
   const known = await Promise.all(all.map(({ name }) => tables.get(name)));
   const found = known.some(isStrong) ? await asTheyAre(tables, known) : known;
   if (found.some(isStrong)) throw notOfStrong('Transactions are');
-  const members = allOrCancelled(all.map((asked, i) => memberOf(asked, found[i]!)));
+  const members = allValid(all.map((asked, i) => memberOf(asked, found[i]!)));
   if (new Set(members.map(({ key }) => key)).size < members.length)
     throw validation('Transaction request cannot include multiple operations on one item');
   return members;

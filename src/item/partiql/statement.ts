@@ -10,6 +10,7 @@ import { Placeholders } from '../expressions/placeholders.ts';
 import type { Condition, Path, Update } from '../expressions/tree.ts';
 import { UpdateReader } from '../expressions/updateReader.ts';
 import { valueOf } from '../json.ts';
+import { numberOf } from '../number.ts';
 import { Refused } from '../refused.ts';
 import { isSet } from '../value.ts';
 import type { Attributes } from '../value.ts';
@@ -58,10 +59,20 @@ function setJson(elements: readonly Json[]): Json {
   return { [`${type}S`]: elements.map((each) => each[type]) };
 }
 
+/** DynamoDB adds a location to the errors of a number that is written in the statement. */
+function checkNumber(text: string): void {
+  try {
+    numberOf(text);
+  } catch (error) {
+    throw error instanceof Refused ? new Refused(`${error.message} under root`) : error;
+  }
+}
+
 function jsonOf(literal: Literal, parameters: readonly unknown[]): Json {
   const inner = (each: Literal): Json => jsonOf(each, parameters);
   switch (literal.is) {
     case 'json':
+      if (typeof literal.json['N'] === 'string') checkNumber(literal.json['N']);
       return literal.json;
     case 'parameter':
       return parameters[literal.at] as Json;
