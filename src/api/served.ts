@@ -5,11 +5,17 @@
  */
 import { addTo, noCounts, wholeService } from '../services/availability/counts.ts';
 import { BadReport, readReport } from '../services/availability/readReport.ts';
-import type { Batch, Report, Row, SentReport } from '../services/availability/report.ts';
+import type {
+  Batch,
+  RegionTrouble,
+  Report,
+  Row,
+  SentReport,
+} from '../services/availability/report.ts';
 import { Reporter } from '../services/availability/reporter.ts';
 import { hasFailedPart, subjectOf } from '../services/availability/subject.ts';
 import type { Subject } from '../services/availability/subject.ts';
-import type { Clock } from '../world/clock.ts';
+import type { Clock, Timer } from '../world/clock.ts';
 import { apiErrorOf } from './apiErrorOf.ts';
 import { mayRead } from './policy/authorization.ts';
 import type { Rights } from './policy/authorization.ts';
@@ -26,6 +32,8 @@ export const reportsPerSecondMax = 100;
 export interface ServedOptions {
   readonly tables: Pick<Tables, 'isKnown' | 'all'>;
   readonly clock: Clock;
+  /** Absent if no other regions are configured. */
+  readonly regionTroubles?: (() => readonly RegionTrouble[]) | undefined;
   /** To the control plane. */
   readonly send: (report: SentReport) => Promise<void>;
 }
@@ -39,12 +47,22 @@ const isDenied = (thrown: unknown): boolean =>
 export class Served {
   readonly #o: ServedOptions;
   readonly #reporter: Reporter;
+  readonly #regionsTimer: Timer | undefined;
   #passed = { second: 0, reports: 0 };
 
   constructor(o: ServedOptions) {
     this.#o = o;
     const send = (report: Report): Promise<void> => o.send({ ...report, by: 'endpoint' });
     this.#reporter = new Reporter({ clock: o.clock, everyMs: reportMs, send });
+    this.#regionsTimer = o.regionTroubles && o.clock.every(reportMs, () => this.#reportRegions());
+  }
+
+  /** Does not wait for requests to count. A report that is lost is replaced by the next. */
+  #reportRegions(): void {
+    const regions = this.#o.regionTroubles?.() ?? [];
+    if (regions.length === 0) return;
+    const { name: reporter } = this.#reporter;
+    this.#o.send({ by: 'endpoint', reporter, batches: [], regions }).catch(() => undefined);
   }
 
   /** Counts a request when it is answered. */
@@ -107,6 +125,7 @@ export class Served {
   }
 
   close(): Promise<void> {
+    this.#regionsTimer?.cancel();
     return this.#reporter.close();
   }
 }

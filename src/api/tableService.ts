@@ -26,6 +26,7 @@ import { JobQueue } from './jobs/jobQueue.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
 import { Feed } from './indexes/feed.ts';
+import { regionTroubles } from './global/link.ts';
 import { Regions } from './global/regions.ts';
 import { Contributors } from './insights/contributors.ts';
 import { Served } from './served.ts';
@@ -106,7 +107,9 @@ export class TableService {
     if (o.router !== undefined) items.goBy(o.router);
     const groups = o.ownGroups && new TableGroups(items, o.ownGroups);
     const tables = new Tables({ items, clock, nowMs, groups });
-    this.served = o.report && new Served({ tables, clock, send: o.report });
+    const troubles = o.regions && (() => regionTroubles(this.context.regions.links.values(), o));
+    this.served =
+      o.report && new Served({ tables, clock, regionTroubles: troubles, send: o.report });
     const failed = (error: unknown, worker?: string): void => this.#failed(error, worker);
     this.context = {
       items,
@@ -159,6 +162,7 @@ export class TableService {
       hasArchive: this.context.archive !== undefined,
       isTestMode: this.#o.testMode !== undefined,
       hasOtherRegions: this.#o.regions !== undefined,
+      isMetered: this.context.tolls !== undefined,
     });
     for (const { name, run } of workers) {
       const context: Context = {

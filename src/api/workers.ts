@@ -1,6 +1,7 @@
 /** The background workers of an endpoint. */
 import type { Context } from './context.ts';
 import { runArchiveJobs } from './backup/backupWork.ts';
+import { runWarming } from './capacity/warming.ts';
 import { runGlobalReplication } from './global/replicating.ts';
 import { runIndexPropagation } from './indexes/feeding.ts';
 import { runIndexBuilds } from './indexes/indexWork.ts';
@@ -26,6 +27,7 @@ export interface EndpointFeatures {
   readonly hasTableGroups: boolean;
   readonly hasArchive: boolean;
   readonly hasOtherRegions: boolean;
+  readonly isMetered?: boolean;
   /** Requests delete tables and maintain indexes themselves. */
   readonly isTestMode?: boolean;
 }
@@ -54,6 +56,7 @@ export function workersFor(features: EndpointFeatures): readonly Worker[] {
     { name: 'transaction-recovery', run: runTransactionRecovery },
     { name: 'change-capture', run: runChangeCapture },
     { name: 'stream-trimming', run: runStreamTrimming },
+    { name: 'warm-throughput', run: runWarming, enabled: features.isMetered === true },
   ];
   return workers.filter(({ enabled = true }) => enabled);
 }

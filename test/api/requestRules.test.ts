@@ -79,7 +79,8 @@ it.each([
   ['Number underflow', { NS: ['-0E-130', '1E-130'] }, { NS: ['1E-131'] }],
   ['Number underflow', N('0e-130'), N('0e-131')],
 ])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
-  for (const step of usesOf(valid, JSON.stringify(valid).slice(0, 20))) expect(await verdict(step), step[0]).toBe('ok');
+  for (const step of usesOf(valid, JSON.stringify(valid).slice(0, 20)))
+    expect(await verdict(step), step[0]).toBe('ok');
   for (const step of usesOf(invalid, message)) {
     const text = String(await verdict(step));
     expect(text, step[0]).toContain(message);

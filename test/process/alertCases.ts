@@ -63,6 +63,8 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   TriadCanaryFails: alarm('canary'),
   TriadClientsFail: alarm('clients'),
   TriadCanarySilent: alarm('silent'),
+  TriadRegionFailing: alarm('region'),
+  TriadReplicationLag: gauge('triad_endpoint_replication_lag_seconds', 31, 29, 10),
   TriadNoCanary: {
     minutes: 15,
     trouble: { [canary]: never },
@@ -75,6 +77,7 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
     harmless: { triad_nodes_up: `_x4 ${stays(4)}` },
   },
   TriadNodeDown: gauge('triad_nodes_up', 3, 4, 5),
+  TriadMetadataDown: gauge('triad_metadata_up{node="m1"}', 0, 1, 5),
   TriadMajorityInOneZone: gauge('triad_group_majority_in_zone{group="1",zone="z3"}', 1, 0, 5),
   TriadNodeUnwell: gauge('triad_nodes_degraded', 1, 0, 15),
   TriadDiskFilling: gauge('triad_disk_free_bytes', 99, 101, 10),

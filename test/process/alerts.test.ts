@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { connect } from '../../src/services/requests/client.ts';
+import { startedEndpoint } from '../api/startedEndpoint.ts';
 import { alertCases, wellRegion } from './alertCases.ts';
 import type { AlertCase, Series } from './alertCases.ts';
 import { main } from './endpointProcess.ts';
@@ -28,7 +29,7 @@ const drawn = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 const data = mkdtempSync(join(tmpdir(), 'triad-alerts-'));
-/** Of the control plane, a metadata instance, and the nodes. */
+/** Of the control plane, a metadata instance, the nodes and an endpoint. */
 let pages: readonly string[];
 let status: string;
 
@@ -46,6 +47,9 @@ beforeAll(async () => {
   );
   status = (await execa(process.execPath, [main, 'status'], { env: { TRIAD_DATA: data } })).stdout;
   await close();
+  const endpoint = await startedEndpoint();
+  pages = [...pages, await (await fetch(new URL('/metrics', endpoint.url))).text()];
+  await endpoint.close();
 });
 afterAll(() => rmSync(data, { recursive: true }));
 
@@ -60,6 +64,7 @@ describe('the alert rules, and the dashboard', () => {
     expect(drawn.every((expr) => expr.includes('triad_'))).toBe(true);
     named.push(...drawn.flatMap((expr) => expr.match(/triad_\w+/g) ?? []));
     expect(named.filter((name) => !known.has(name))).toEqual([]);
+    expect(pages[0]).toMatch(/^triad_metadata_up\{node="m1"\} 1$/m);
     expect(pages.join('\n')).toMatch(/^triad_requests_total\{op="put",status="ok"\} [1-9]/m);
   });
 

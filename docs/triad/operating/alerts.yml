@@ -1,4 +1,4 @@
-# Rules for a Prometheus that scrapes one region: /metrics of its nodes, metadata instances and control plane.
+# Rules for a Prometheus that scrapes one region: /metrics of its nodes, metadata instances, endpoints and control plane.
 groups:
   - name: triad
     rules:
@@ -32,6 +32,19 @@ groups:
         annotations:
           summary: The canary in {{ $labels.subject }} is not reporting, so that zone is unmonitored
           next: Start the canary; if it is running, its zone may be unreachable
+      - alert: TriadRegionFailing
+        expr: triad_alarm{rule="region"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: Region {{ $labels.subject }} of a global table is unreachable or over a minute behind
+          next: Run triad status here for the reason, then check that region and the network between them
+      - alert: TriadReplicationLag
+        expr: triad_endpoint_replication_lag_seconds > 30
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: Writes to a global table take over 30 seconds to reach another region
+          next: Find the table and region under replicas in the endpoint's /health, and check the load there
       - alert: TriadNoCanary
         expr: absent(triad_canary_silent_seconds) and on () max(triad_table_partitions) > 0
         for: 15m
@@ -60,6 +73,13 @@ groups:
         annotations:
           summary: A node is down, and other nodes are replacing its replicas
           next: Check its log and restart it; exit code 5 means a disk failure
+      - alert: TriadMetadataDown
+        expr: triad_metadata_up == 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: Metadata instance {{ $labels.node }} is down
+          next: Restart it; meanwhile, endpoints use the other instances or ask the storage nodes
       - alert: TriadMajorityInOneZone
         expr: triad_group_majority_in_zone > 0
         for: 5m

@@ -1,4 +1,6 @@
 /** What one endpoint knows of a member in another region, and shows of it. None of it outlasts the endpoint. */
+import { printable, regionsMax } from '../../services/availability/report.ts';
+import type { RegionTrouble } from '../../services/availability/report.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Json } from '../errors.ts';
@@ -17,6 +19,10 @@ interface Clocks {
   readonly nowMs: () => number;
 }
 
+/** Longer than a failover or the restart of an endpoint in the other region. */
+const unreachableMs = 20_000;
+const lagMsMax = 60_000;
+
 export class Link {
   readonly table: string;
   readonly to: Member;
@@ -26,6 +32,8 @@ export class Link {
   carriedUntilMs: number;
   /** Why the last greeting has failed; undefined: it has not. */
   away: string | undefined;
+  /** When a greeting last succeeded, by the monotonic clock. */
+  greetedMs: number;
   compared: Compared | undefined;
   /** Items that differed for no write on its way. */
   differences = 0;
@@ -36,6 +44,7 @@ export class Link {
     this.table = table;
     this.to = to;
     this.beganMs = clock.nowMs();
+    this.greetedMs = this.beganMs;
     this.carriedUntilMs = nowMs();
   }
 
@@ -52,10 +61,27 @@ export class Link {
     this.#isWoken = false;
   }
 
+  lagMs(nowMs: number): number {
+    return Math.max(0, Math.round(nowMs - this.carriedUntilMs));
+  }
+
   /** For the endpoint's page of health. */
   page(nowMs: number): Json {
     const { table, away, compared, differences } = this;
-    const lagMs = Math.max(0, Math.round(nowMs - this.carriedUntilMs));
-    return { table, region: this.to.region, lagMs, away, compared, differences };
+    return { table, region: this.to.region, lagMs: this.lagMs(nowMs), away, compared, differences };
   }
+}
+
+/** One entry for each region that an operator should know about, however many tables it shares. */
+export function regionTroubles(links: Iterable<Link>, { clock, nowMs }: Clocks): RegionTrouble[] {
+  const troubles = new Map<string, RegionTrouble>();
+  for (const link of links) {
+    const { region } = link.to;
+    const known = troubles.get(region);
+    const away = clock.nowMs() - link.greetedMs >= unreachableMs ? link.away : undefined;
+    const why = away === undefined ? known?.why : printable(away);
+    const lagMs = Math.max(link.lagMs(nowMs()), known?.lagMs ?? 0);
+    if (why !== undefined || lagMs > lagMsMax) troubles.set(region, { region, lagMs, why });
+  }
+  return [...troubles.values()].slice(0, regionsMax);
 }

@@ -54,6 +54,7 @@ async function greetOnce({ context, link, signal }: Job, way: Way): Promise<void
   try {
     await greet(context, way);
     link.away = undefined;
+    link.greetedMs = context.clock.nowMs();
   } catch (error) {
     link.away = (error as Error).message;
     throw error;

@@ -79,10 +79,15 @@ export const query: Operation = async (given, context) => {
   if (startKey !== undefined) {
     const start = source.start(context.items, startKey);
     checkStart(start, source.partition(context.items, condition.partition), range);
-    if (isSingleItem) throw validation('The query can return at most one row and cannot be restarted');
+    if (isSingleItem)
+      throw validation('The query can return at most one row and cannot be restarted');
     range = rangeAfter(range, start.text, isReverse);
   }
   const parts = isEmptyRange(range) ? [] : [range];
   const key = partitionKeyOf(source, condition);
-  return readItems(context, { startKey, ...parameters }, { source, parts, isReverse, shown, key, isSingleItem });
+  return readItems(
+    context,
+    { startKey, ...parameters },
+    { source, parts, isReverse, shown, key, isSingleItem },
+  );
 };

@@ -57,6 +57,7 @@ export interface Index {
   readonly throughput?: Throughput;
   readonly onDemand?: UnitsASecond;
   readonly warm?: UnitsASecond;
+  readonly reached?: UnitsASecond;
   readonly insights?: Insights;
   /** Of an index that came to its table later: the table's version since which it has it. */
   readonly since?: number;
@@ -224,6 +225,8 @@ export interface Table {
   readonly onDemand?: UnitsASecond;
   /** What it is to be ready for. */
   readonly warm?: UnitsASecond;
+  /** The highest rates on demand in this region. Unlike `warm`, they are not a replicated setting. */
+  readonly reached?: UnitsASecond;
   readonly isProtected: boolean;
   readonly tableClass?: string;
   /** When it was last changed. */

@@ -15,7 +15,7 @@ export interface LimitsAsked {
   readonly warm?: Asked;
 }
 
-type Limited = Pick<Table, 'throughput' | 'onDemand' | 'warm'>;
+type Limited = Pick<Table, 'throughput' | 'onDemand' | 'warm' | 'reached'>;
 
 const kinds = ['read', 'write'] as const;
 const names = {
@@ -45,9 +45,9 @@ export function limitsIn(given: Parameters): LimitsAsked {
   return { ...(onDemand && { onDemand }), ...(warm && { warm }) };
 }
 
-/** What it is ready for: that which was asked for, and no less than what it may consume anyway. */
-export const warmOf = ({ throughput, warm }: Limited, kind: Kind): number =>
-  Math.max(warm?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
+/** The highest of what was requested, what it has reached on demand, and what it may consume anyway. */
+export const warmOf = ({ throughput, warm, reached }: Limited, kind: Kind): number =>
+  Math.max(warm?.[kind] ?? 0, reached?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
 
 /** With these units from now on it is still ready for what it was; nothing where that needs no record. */
 function keptWarm(before: Limited, units: UnitsASecond): Pick<Limited, 'warm'> {

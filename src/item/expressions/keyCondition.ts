@@ -103,7 +103,9 @@ const partsOf = (condition: Condition): readonly Condition[] =>
 export function keyTests(condition: Condition, values: Attributes): readonly KeyTest[] {
   const tests = partsOf(condition).map((each) => testIn(each, values));
   if (new Set(tests.map(({ name }) => name)).size < tests.length)
-    throw new Refused('Invalid KeyConditionExpression: KeyConditionExpressions must only contain one condition per key');
+    throw new Refused(
+      'Invalid KeyConditionExpression: KeyConditionExpressions must only contain one condition per key',
+    );
   return tests;
 }
 

@@ -42,6 +42,12 @@ export class Peak {
     this.#units += units;
   }
 
+  /** The highest rate of any completed span, in units a second. */
+  highest(nowMs: number): number {
+    this.#pass(nowMs);
+    return Math.max(this.#earlier, this.#highest);
+  }
+
   /** In units a second. */
   allowed(nowMs: number): number {
     this.#pass(nowMs);

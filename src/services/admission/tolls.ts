@@ -7,7 +7,9 @@ import type { Kind } from '../../protocol/partitionAdmission.ts';
 import type { Clock } from '../../world/clock.ts';
 import { HashRing } from './hashRing.ts';
 import { partitionMax, unitTokens } from './limits.ts';
+import { Peak } from './peak.ts';
 import type { TokensAnswer, TokensAsk } from './tableBuckets.ts';
+import { onDemandUnits } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
 import { TableTokens } from './tableTokens.ts';
 import type { Toll } from './toll.ts';
@@ -40,6 +42,9 @@ export interface Sent {
   readonly toll: Toll;
 }
 
+/** A rate that a table or index is known to support, in units a second. */
+export type ReachedRate = Pick<Payer, 'id' | 'kind' | 'units'>;
+
 export interface TollsOptions {
   readonly clock: Clock;
   /** Of this endpoint, and of this start of it. */
@@ -66,6 +71,8 @@ const awayMs = 5_000;
 /** A table that nobody has used for so long is forgotten: it may be gone. */
 const idleMs = 3_600_000;
 
+const peaksMax = 10_000;
+
 export class Tolls {
   readonly #o: TollsOptions;
   readonly #ring: HashRing;
@@ -73,6 +80,8 @@ export class Tolls {
   readonly #tables = new Map<string, TableTokens>();
   /** Of groups, and of each kind: what was consumed there and not charged yet. */
   readonly #owed = { read: new Map<number, number>(), write: new Map<number, number>() };
+  /** By table or index, if nothing is throttled: then no server sees what they consume. */
+  readonly #peaks = { read: new Map<string, Peak>(), write: new Map<string, Peak>() };
   #tidiedMs = 0;
 
   constructor(o: TollsOptions) {
@@ -106,6 +115,36 @@ export class Tolls {
     return this.at(group, kind, { cost: Math.round(units * unitTokens), share: 0, isHeld: false });
   }
 
+  /** Measures the consumption of a table that is not throttled. */
+  measure({ id, kind }: Payer, units: number): void {
+    if (this.#o.isHeld || units <= 0) return;
+    const peaks = this.#peaks[kind];
+    const nowMs = this.#o.clock.nowMs();
+    let peak = peaks.get(id);
+    if (peak === undefined) {
+      if (peaks.size >= peaksMax) peaks.delete(peaks.keys().next().value!);
+      peaks.set(id, (peak = new Peak(nowMs, false)));
+    }
+    peak.note(units, nowMs);
+  }
+
+  /**
+   * The rates above a new on-demand table's. Under throttling these are the rates that the servers
+   * allow: a measured one includes bursts, and allowing it would let a table grow without waiting.
+   */
+  reachedRates(): readonly ReachedRate[] {
+    const nowMs = this.#o.clock.nowMs();
+    const allowed = [...this.#tables].flatMap(([bucket, { rate }]) =>
+      rate.isOnDemand ? { ...payerIn(bucket), units: rate.units } : [],
+    );
+    const measured = (['read', 'write'] as const).flatMap((kind) =>
+      [...this.#peaks[kind]].map(([id, peak]) => ({ id, kind, units: peak.highest(nowMs) })),
+    );
+    return [...allowed, ...measured]
+      .map((rate) => ({ ...rate, units: Math.floor(rate.units) }))
+      .filter(({ kind, units }) => units > onDemandUnits[kind]);
+  }
+
   /** With what was consumed there before and not charged. */
   at(group: number, kind: Kind, toll: Toll): Toll {
     const owed = this.#owed[kind].get(group);
@@ -129,6 +168,7 @@ export class Tolls {
   /** A request consumed more than it paid for. */
   owe(payer: Payer, group: number, units: number): void {
     if (units <= 0) return;
+    this.measure(payer, units);
     const cost = Math.round(units * unitTokens);
     this.#oweAt(group, payer.kind, cost);
     if (this.#o.isHeld) this.#tokensOf(payer).owe(cost);
@@ -136,6 +176,7 @@ export class Tolls {
 
   /** For what no request brings to a partition. */
   charge(payer: Payer, units: number): void {
+    this.measure(payer, units);
     if (this.#o.isHeld && units > 0) this.#tokensOf(payer).charge(Math.round(units * unitTokens));
   }
 

@@ -7,6 +7,7 @@
  */
 import { availabilityOf, kinds, percent } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';
+import type { RegionTrouble } from './report.ts';
 
 /** A failover stops a group for less than a hundredth of five minutes. */
 export const availabilityMin = 0.99;
@@ -17,13 +18,16 @@ export const silentMs = 60_000;
 export const calmMs = 60_000;
 const endedMax = 20;
 
-/** By who has seen it: the endpoints, of all tables or of one; the clients of a table; the canary of a zone. */
-const rules = ['service', 'table', 'clients', 'canary', 'silent'] as const;
+/**
+ * By who observed it: the endpoints, for all tables or one; the clients of a table; the canary of a zone; the
+ * endpoints that replicate to another region.
+ */
+const rules = ['service', 'table', 'clients', 'canary', 'silent', 'region'] as const;
 export type Rule = (typeof rules)[number];
 
 export interface Finding {
   readonly rule: Rule;
-  /** A table or a zone; '' for the service. */
+  /** A table, zone or region; '' for the service. */
   readonly subject: string;
   readonly kind?: Kind;
   readonly text: string;
@@ -35,7 +39,7 @@ export interface Alarm extends Finding {
   readonly untilMs?: number;
 }
 
-const whose: Record<Exclude<Rule, 'silent'>, (subject: string) => string> = {
+const whose: Record<Exclude<Rule, 'silent' | 'region'>, (subject: string) => string> = {
   service: () => 'of the service',
   table: (table) => `of the table ${table}`,
   clients: (table) => `of the table ${table}, as its clients see them,`,
@@ -58,6 +62,13 @@ export const silent = (zone: string): Finding => ({
   subject: zone,
   text: `the canary in ${zone} has stopped reporting`,
 });
+
+export function regionFailing({ region, lagMs, why }: RegionTrouble): Finding {
+  const behind = `replication to it is ${Math.round(lagMs / 1_000)} s behind`;
+  const state =
+    why === undefined ? `responds, but ${behind}` : `is unreachable, and ${behind}: ${why}`;
+  return { rule: 'region', subject: region, text: `the region ${region} ${state}` };
+}
 
 export class Alarms {
   /** The newest first. */

@@ -6,12 +6,13 @@
  * because a table would share the outage.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
-import { Alarms, failing, silent, silentMs } from './alarms.ts';
+import { Alarms, failing, regionFailing, silent, silentMs } from './alarms.ts';
 import type { Alarm, Finding } from './alarms.ts';
 import { availabilityOf, together, wholeService } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';
 import { BadReport, readSentReport } from './readReport.ts';
-import type { Batch, CanaryReport, SentReport } from './report.ts';
+import { regionsMax } from './report.ts';
+import type { Batch, CanaryReport, RegionTrouble, SentReport } from './report.ts';
 import { Series, windowMs } from './series.ts';
 
 /** A day. */
@@ -92,6 +93,8 @@ export class Availability {
   readonly #canaries = new Map<string, Canary>();
   /** The number of the last batch of each. */
   readonly #reporters = new Map<string, number>();
+  /** Reported since the last look. Endpoints repeat these while they last, well within `calmMs`. */
+  readonly #regions = new Map<string, RegionTrouble>();
   readonly #alarms: Alarms;
   readonly #timer: Timer;
 
@@ -107,6 +110,8 @@ export class Availability {
   take(json: unknown): void {
     const report = readSentReport(json);
     if (report.by === 'canary') return this.#takeOfCanary(report);
+    for (const trouble of (report.by === 'endpoint' && report.regions) || [])
+      if (this.#regions.size < regionsMax) this.#regions.set(trouble.region, trouble);
     const all = report.by === 'endpoint' ? this.#served : this.#clients;
     const nowMs = this.#o.nowMs();
     for (const { ageMs, rows } of this.#newIn(report))
@@ -157,6 +162,7 @@ export class Availability {
       }
     }
     this.#alarms.look([...this.#findings(nowMs)], nowMs);
+    this.#regions.clear();
   }
 
   *#findings(nowMs: number): Iterable<Finding> {
@@ -169,6 +175,7 @@ export class Availability {
       yield* failing('canary', zone, series.lately(nowMs));
       if (this.#o.clock.nowMs() - heardMs > silentMs) yield silent(zone);
     }
+    for (const trouble of this.#regions.values()) yield regionFailing(trouble);
   }
 
   status({ withWindows = false } = {}): AvailabilityStatus {

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Kind } from './counts.ts';
-import { whyLengthMax } from './report.ts';
+import { printable } from './report.ts';
 import type { CanaryReport, Report } from './report.ts';
 import { Reporter } from './reporter.ts';
 
@@ -131,7 +131,7 @@ export class Canary {
   #count(kind: Kind, error: string | undefined): boolean {
     if (this.#isClosed) return true;
     const hasFailed = error !== undefined && !throttlings.includes(error);
-    if (hasFailed) this.#why = `a ${kind}: ${error}`.replace(/[^ -~]/g, '?').slice(0, whyLengthMax);
+    if (hasFailed) this.#why = printable(`a ${kind}: ${error}`);
     this.#reporter.count({ kind, tables: [] }, hasFailed);
     return !hasFailed;
   }

@@ -1,7 +1,7 @@
 /** Reports as they come from outside. What must hold: one that is taken is within the bounds of report.ts. */
 import { z } from 'zod/v3';
 import { wholeService } from './counts.ts';
-import { ageMsMax, batchesMax, rowsMax, tableName, whyLengthMax } from './report.ts';
+import { ageMsMax, batchesMax, regionsMax, rowsMax, tableName, whyLengthMax } from './report.ts';
 import type { Report, SentReport } from './report.ts';
 
 export class BadReport extends Error {
@@ -24,16 +24,26 @@ const batch = z.object({
   rows: z.array(z.object({ table, read: count, write: count })),
 });
 const report = z.object({ reporter: z.string().regex(/^[\w-]{1,64}$/), batches: z.array(batch) });
+// It is shown in terminals.
+const why = z
+  .string()
+  .max(whyLengthMax)
+  .regex(/^[ -~]*$/);
+const trouble = z.object({
+  region: z.string().regex(/^[\w-]{1,64}$/),
+  lagMs: whole(Number.MAX_SAFE_INTEGER),
+  why: why.optional(),
+});
 const sent = z.discriminatedUnion('by', [
-  report.extend({ by: z.enum(['endpoint', 'client']) }),
+  report.extend({
+    by: z.literal('endpoint'),
+    regions: z.array(trouble).max(regionsMax).optional(),
+  }),
+  report.extend({ by: z.literal('client') }),
   report.extend({
     by: z.literal('canary'),
     zone: z.string().max(64),
-    // It is shown in terminals.
-    why: z
-      .string()
-      .max(whyLengthMax)
-      .regex(/^[ -~]*$/),
+    why,
     isLast: z.boolean(),
   }),
 ]);

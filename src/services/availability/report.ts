@@ -13,6 +13,11 @@ export const batchesMax = 360;
 /** What could not be told for so long is dropped. */
 export const ageMsMax = 3_600_000;
 export const whyLengthMax = 200;
+export const regionsMax = 100;
+
+/** Reasons are shown in terminals. */
+export const printable = (why: string): string =>
+  why.replace(/[^ -~]/g, '?').slice(0, whyLengthMax);
 
 export interface Row extends Counts {
   /** Its name, or `wholeService`. */
@@ -42,5 +47,19 @@ export interface CanaryReport extends Report {
   readonly isLast: boolean;
 }
 
+/** Another region of a global table, which an endpoint cannot reach or keep up to date. */
+export interface RegionTrouble {
+  readonly region: string;
+  /** Of the table that is furthest behind. */
+  readonly lagMs: number;
+  /** Why it is unreachable; absent if it only lags. */
+  readonly why?: string | undefined;
+}
+
+interface EndpointReport extends Report {
+  readonly by: 'endpoint';
+  readonly regions?: readonly RegionTrouble[] | undefined;
+}
+
 /** As the control plane gets it. That of a client has come through an endpoint, which has checked it. */
-export type SentReport = (Report & { readonly by: 'endpoint' | 'client' }) | CanaryReport;
+export type SentReport = EndpointReport | (Report & { readonly by: 'client' }) | CanaryReport;

@@ -63,10 +63,18 @@ export function controlMetrics(): (status: RegionStatus) => Promise<string> {
     labelNames: ['group', 'zone'],
     registers: [registry],
   });
+  const metadataUp = new Gauge({
+    name: 'triad_metadata_up',
+    help: '1 for each metadata instance that responds to the control plane, and 0 for the others',
+    labelNames: ['node'],
+    registers: [registry],
+  });
   const showAvailability = availabilityMetrics(registry);
   return (status) => {
     if (status.availability !== undefined) showAvailability(status.availability);
     for (const { gauge, valueOf } of all) gauge.set(valueOf(status));
+    metadataUp.reset();
+    for (const { node, up } of status.metadata ?? []) metadataUp.set({ node }, Number(up));
     inOneZone.reset();
     for (const { group, majorityZone: zone } of status.groups) {
       if (zone !== undefined) inOneZone.set({ group, zone }, 1);

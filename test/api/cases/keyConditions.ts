@@ -50,7 +50,11 @@ const conditions: readonly Case[] = (
       `${condition}BETWEEN operator must have the key attribute as its first operand`,
     ],
     ['k = :k AND n.a = :n', n, 'KeyConditionExpressions cannot have conditions on nested'],
-    ['k = :k AND n = :n AND n > :n', n, 'Invalid KeyConditionExpression: KeyConditionExpressions must only contain one condition'],
+    [
+      'k = :k AND n = :n AND n > :n',
+      n,
+      'Invalid KeyConditionExpression: KeyConditionExpressions must only contain one condition',
+    ],
     [
       'k = :k AND n = :n AND a = :n',
       n,

@@ -1,5 +1,8 @@
 /** From counted requests to figures and alarms, on a clock that a test moves. */
 import { describe, expect, it } from 'vitest';
+import { Link, regionTroubles } from '../../../src/api/global/link.ts';
+import { Served } from '../../../src/api/served.ts';
+import type { Member } from '../../../src/api/table/table.ts';
 import { calmMs, silentMs } from '../../../src/services/availability/alarms.ts';
 import { Availability, tablesMax } from '../../../src/services/availability/availability.ts';
 import {
@@ -235,4 +238,52 @@ it('a canary that begins anew does not take what its last run wrote for the writ
   canaryOf('z1', async (operation) => ({ json: operation === 'GetItem' ? { Item } : {} }));
   await pass(windowMs);
   expect(changes).toEqual(['+canary z1']);
+});
+
+describe('another region of a global table', () => {
+  /** An endpoint without requests, with two tables in `west` and one in `north`. */
+  function replicating() {
+    const { availability, changes, clock, pass } = world();
+    const clocks = { clock, nowMs: () => clock.nowMs() };
+    const links = ['west', 'west', 'north'].map(
+      (region, i) => new Link(`table${i}`, { region } as Member, clocks),
+    );
+    new Served({
+      clock,
+      tables: { isKnown: () => true, all: async () => [] },
+      regionTroubles: () => regionTroubles(links, clocks),
+      send: async (report) => availability.take(JSON.parse(JSON.stringify(report))),
+    });
+    const run = async (seconds: number, west: 'well' | 'lost' | 'stuck'): Promise<void> => {
+      for (let second = 0; second < seconds; second += 1) {
+        for (const link of links) {
+          const state = link.to.region === 'west' ? west : 'well';
+          link.away = state === 'lost' ? 'connection refused\n' : undefined;
+          if (state !== 'lost') link.greetedMs = clock.nowMs();
+          if (state === 'well') link.carriedUntilMs = clock.nowMs();
+        }
+        await pass(1_000);
+      }
+    };
+    return { run, changes, shown: () => alarmLines(availability.status()).join('\n') };
+  }
+
+  it('raises one alarm while it is unreachable, but none for a restart', async () => {
+    const { run, changes, shown } = replicating();
+    await run(15, 'lost');
+    await run(30, 'well');
+    expect(changes).toEqual([]);
+    await run(300, 'lost');
+    expect(shown()).toMatch(/region west is unreachable, .* \d+ s behind: connection refused\?$/m);
+    await run(75, 'well');
+    expect(changes).toEqual(['+region west', '-region west']);
+  });
+
+  it('raises the alarm if it responds but takes no writes', async () => {
+    const { run, shown } = replicating();
+    await run(55, 'stuck');
+    expect(shown()).toBe('');
+    await run(20, 'stuck');
+    expect(shown()).toContain('the region west responds, but replication to it is');
+  });
 });

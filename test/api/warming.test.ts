@@ -1,0 +1,70 @@
+/** `WarmThroughput` follows what an on-demand table has served, on a simulated clock. */
+import { expect, it, onTestFinished } from 'vitest';
+import { SimulatedClock } from '../../bench/lessons/simulatedClock.ts';
+import { Meter } from '../../src/api/capacity/metering.ts';
+import { runWarming } from '../../src/api/capacity/warming.ts';
+import type { Context } from '../../src/api/context.ts';
+import type { Table } from '../../src/api/table/table.ts';
+import { warmOf } from '../../src/api/table/throughputLimits.ts';
+import { TableBuckets } from '../../src/services/admission/tableBuckets.ts';
+import { Tolls } from '../../src/services/admission/tolls.ts';
+import type { TollsOptions } from '../../src/services/admission/tolls.ts';
+
+function endpointWith(isHeld: boolean, settings: Partial<Table> = {}) {
+  const clock = new SimulatedClock();
+  const server = new TableBuckets({ run: 'first', nowMs: clock.nowMs });
+  const ask: TollsOptions['ask'] = (_, asked) => Promise.resolve(server.answer(asked));
+  let table = { id: 't', name: 't', status: 'ACTIVE', global: [{ id: 'i' }], ...settings } as Table;
+  const context = {
+    clock,
+    tolls: new Tolls({ clock, ask, router: 'r', isHeld, servers: ['n1'] }),
+    items: { groupsOf: () => [1] },
+    tables: {
+      all: async () => [table],
+      update: async (_: string, change: (before: Table) => Table) => (table = change(table)),
+    },
+  } as unknown as Context;
+  const ending = new AbortController();
+  void runWarming(context, ending.signal);
+  onTestFinished(() => ending.abort());
+  /** Offers so many write units each second, and half as many again to the index. */
+  const write = async (units: number, seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
+      const meter = new Meter(context, { table, kind: 'write' });
+      meter.toll({ group: 1, units }).catch(() => undefined);
+      new Meter(context, { table, index: table.global![0]!, kind: 'write' }).charge(1.5 * units);
+      await clock.pass(1_000);
+    }
+  };
+  const warm = () => ({
+    read: warmOf(table, 'read'),
+    write: warmOf(table, 'write'),
+    index: warmOf(table.global![0]!, 'write'),
+  });
+  return { write, warm };
+}
+
+it('rises to the rate that an unthrottled table and its index sustain, and stays there', async () => {
+  const { write, warm } = endpointWith(false);
+  await write(2_000, 30);
+  expect(warm()).toEqual({ read: 12_000, write: 4_000, index: 4_000 });
+  await write(5_400, 30);
+  expect(warm()).toEqual({ read: 12_000, write: 5_400, index: 8_100 });
+  await write(10, 30);
+  expect(warm()).toEqual({ read: 12_000, write: 5_400, index: 8_100 });
+});
+
+it('rises to twice the peak of a throttled table, when that is allowed and no sooner', async () => {
+  const { write, warm } = endpointWith(true);
+  await write(3_500, 29 * 60);
+  expect(warm().write).toBe(4_000);
+  await write(3_500, 2 * 60);
+  expect(warm().write / 7_000).toBeCloseTo(1, 0);
+  expect(warm().write).toBeGreaterThanOrEqual(7_000);
+});
+
+it('ignores what a provisioned table consumes', async () => {
+  const { write, warm } = endpointWith(false, { throughput: { read: 5, write: 5 } });
+  await write(5_400, 30);
+  expect(warm().write).toBe(5);
+});
