@@ -5,7 +5,7 @@
  * state before cannot be evaluated. What must hold: TLC itself judges the claim, on the steps shown alone;
  * a claim that does not stand is no violation, and is said to be doubtful and why.
  */
-import { isEndless, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { printed, records } from '../spec/arguments.ts';
@@ -77,7 +77,7 @@ export async function withEvaluatedLasso(
   } catch (error) {
     if (
       isForTlc(error) ||
-      isEndless(error) ||
+      isStackOverflow(error) ||
       error instanceof SpecError ||
       error instanceof ValueError
     )

@@ -4,7 +4,7 @@
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { statesOf } from '../engine/parting.ts';
-import { isEndless, isForTlc, LimitReached, NoValue } from '../engine/refused.ts';
+import { isStackOverflow, isForTlc, LimitReached, EvaluationError } from '../engine/refused.ts';
 import type { StateTable } from '../engine/stateTable.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { grouped } from '../report/columns.ts';
@@ -49,7 +49,10 @@ export function defaultBudgetMs({ seconds, generated, workers }: SafeResult): nu
 }
 
 const isUnsupported = (error: unknown): error is Error =>
-  isForTlc(error) || isEndless(error) || error instanceof SpecError || error instanceof ValueError;
+  isForTlc(error) ||
+  isStackOverflow(error) ||
+  error instanceof SpecError ||
+  error instanceof ValueError;
 
 /** Searches for at most `asked.timeoutMs`, and compares the result with TLC's count of states. */
 export async function compareWithTlc(
@@ -111,7 +114,7 @@ export async function compareWithTlc(
     if (!mergesStates && distinct > tlcDistinct)
       return { opinion: otherCount(`at least ${grouped(distinct)}`) };
     if (error instanceof LimitReached) return { opinion: { status: 'partial', distinct } };
-    if (!(error instanceof NoValue))
+    if (!(error instanceof EvaluationError))
       return { opinion: { status: 'unavailable', distinct, reason: error.message } };
     // Other errors are no evidence: TLC evaluates functions and sets more lazily than the engine.
     const status = error.message.startsWith('Assert:') ? 'disagreed' : 'unavailable';

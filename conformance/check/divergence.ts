@@ -12,7 +12,7 @@ import {
 } from '../engine/parting.ts';
 import { isForTlc } from '../engine/refused.ts';
 import { textOf } from '../engine/tlaValues.ts';
-import { inTurns, type Limits } from '../engine/turns.ts';
+import { runYielding, type Limits } from '../engine/turns.ts';
 import { GraphError } from '../graph/graphError.ts';
 import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
@@ -79,16 +79,18 @@ async function partingOf(
   said: TlcSaid,
   asked: TlcAsked,
 ): Promise<Parting | undefined> {
-  const assumed = await inTurns(falseAssumption(program), asked);
+  const assumed = await runYielding(falseAssumption(program), asked);
   if (assumed !== undefined)
     return { at: assumed, how: 'the engine finds this ASSUME false, TLC does not', states: [] };
   const { trace = [] } = said;
   const shown =
     said.verdict === 'ok'
       ? await inGraph(program, said, asked)
-      : await inTurns(partingAlong(program, { ...said, trace }), asked);
+      : await runYielding(partingAlong(program, { ...said, trace }), asked);
   const isSooner = said.verdict === 'ok' || explored.trace.length < trace.length;
-  return shown ?? (isSooner ? inTurns(partingAtEnd(program, explored.trace), asked) : undefined);
+  return (
+    shown ?? (isSooner ? runYielding(partingAtEnd(program, explored.trace), asked) : undefined)
+  );
 }
 
 async function inGraph(
@@ -99,7 +101,7 @@ async function inGraph(
   const { view, symmetry } = program;
   if (distinct > statesMax || (view ?? symmetry) !== undefined) return undefined;
   const { graph } = await searchWithOutput({ ...asked, mayStandStill: true });
-  return graph && inTurns(partingIn(program, graph), asked);
+  return graph && runYielding(partingIn(program, graph), asked);
 }
 
 async function told(parting: Parting, program: Program, asked: TlcAsked): Promise<string> {

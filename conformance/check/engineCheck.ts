@@ -4,8 +4,8 @@ import { linesOf, WriteDenied } from '../engine/host/dataFiles.ts';
 import type { Host } from '../engine/host/host.ts';
 import { HostedModel } from '../engine/host/hostedModel.ts';
 import { HostedSearch, SearchFailure } from '../engine/host/hostedSearch.ts';
-import { isEndless, isForTlc, LimitReached, Refused } from '../engine/refused.ts';
-import { inTurns } from '../engine/turns.ts';
+import { isStackOverflow, isForTlc, LimitReached, UnsupportedError } from '../engine/refused.ts';
+import { runYielding } from '../engine/turns.ts';
 import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
@@ -42,10 +42,11 @@ function load(o: ModelCheck, cfgText: string): Promise<HostedModel> {
 }
 
 function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: ModelCheck): void {
-  if (typeof mode === 'object') throw new Refused('dfid' in mode ? '--dfid' : '--simulate');
-  if (run) throw new Refused('--distributed');
-  if (checkpoints) throw new Refused('--recover');
-  if (allowOverrides) throw new Refused('Java overrides (--allow-overrides)');
+  if (typeof mode === 'object')
+    throw new UnsupportedError('dfid' in mode ? '--dfid' : '--simulate');
+  if (run) throw new UnsupportedError('--distributed');
+  if (checkpoints) throw new UnsupportedError('--recover');
+  if (allowOverrides) throw new UnsupportedError('Java overrides (--allow-overrides)');
 }
 
 function progressReporter({ stats }: Host, { onProgress }: ModelCheck): () => void {
@@ -65,7 +66,7 @@ async function search(model: HostedModel, o: ModelCheck, checkDeadlock: boolean)
       checkDeadlock,
       progressReporter(model.host, o),
     );
-    await inTurns(steps, { timeoutMs, memoryMb, signal });
+    await runYielding(steps, { timeoutMs, memoryMb, signal });
   } catch (error) {
     if (!(error instanceof SearchFailure)) throw error;
     const { kind, message, evidence } = error;
@@ -97,11 +98,11 @@ function undecided(error: unknown, o: ModelCheck, reason: string): Outcome {
     return { verdict: 'error', kind: error.code === 'parse' ? 'parse' : 'config', message };
   if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
   if (
-    error instanceof Refused &&
+    error instanceof UnsupportedError &&
     /^\w+, which the cfg names|the cfg gives no value/.test(error.what)
   )
     return { verdict: 'error', kind: 'config', message };
-  if (error instanceof Refused || error instanceof ValueError)
+  if (error instanceof UnsupportedError || error instanceof ValueError)
     return { verdict: 'unknown', kind: 'unsupported', message: `${reason}, and ${message}.` };
   if (!(error instanceof LimitReached || error instanceof RangeError)) throw error;
   return { verdict: 'unknown', kind: message.includes('time') ? 'timeout' : 'memory', message };
@@ -183,7 +184,7 @@ export async function withAlias(
   } catch (error) {
     if (!(
       isForTlc(error) ||
-      isEndless(error) ||
+      isStackOverflow(error) ||
       error instanceof SpecError ||
       error instanceof ValueError
     ))

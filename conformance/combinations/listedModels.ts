@@ -3,7 +3,7 @@
  * this one": that costs a search, whereas the opposite mistake would leave a combination unchecked.
  */
 import { readConstants } from '../engine/readProgram.ts';
-import { isEndless, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { parseValue, textOf } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import type { Model } from '../model/project.ts';
@@ -60,7 +60,7 @@ export function comparableModels(
 }
 
 const isUnevaluable = (error: unknown): boolean =>
-  isForTlc(error) || isEndless(error) || error instanceof ValueError;
+  isForTlc(error) || isStackOverflow(error) || error instanceof ValueError;
 
 /** The values of constant definitions under a cfg, as text. Empty if one cannot be evaluated. */
 async function valuesUnder(

@@ -8,8 +8,13 @@ import { checkModel } from '../check/checkModel.ts';
 import { falseAssumption } from '../engine/program.ts';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { readProgram } from '../engine/readProgram.ts';
-import { isEndless, LimitReached, NoValue, Refused } from '../engine/refused.ts';
-import { inTurns, type Limits } from '../engine/turns.ts';
+import {
+  isStackOverflow,
+  LimitReached,
+  EvaluationError,
+  UnsupportedError,
+} from '../engine/refused.ts';
+import { runYielding, type Limits } from '../engine/turns.ts';
 import { isConfirmed } from '../check/disagreement.ts';
 import { foundOf, type Found } from '../check/safety.ts';
 import type { ShownBehaviour } from '../report/reportPage.ts';
@@ -55,7 +60,7 @@ export async function searchModel(
     // Not `loadProgram`, which would fill the cache with hundreds of programs that run once.
     const { program } = await readProgram({ ...o.source, cfgText: formatCfg(cfg) }, o.syntax);
     reached.unchecked = [...new Set(program.behaviour.temporal)];
-    const span = await inTurns(falseAssumption(program), o);
+    const span = await runYielding(falseAssumption(program), o);
     if (span !== undefined)
       return ended({
         status: 'invalid',
@@ -75,8 +80,14 @@ export async function searchModel(
     if (error instanceof StateLimitReached)
       return { ...ended({ status: 'partial' }), isAtLimit: true };
     if (error instanceof LimitReached) return ended({ status: 'partial', reason: error.message });
-    if (error instanceof Refused) return ended({ status: 'unknown', reason: error.message });
-    if (!(error instanceof NoValue || error instanceof ValueError || isEndless(error))) throw error;
+    if (error instanceof UnsupportedError)
+      return ended({ status: 'unknown', reason: error.message });
+    if (!(
+      error instanceof EvaluationError ||
+      error instanceof ValueError ||
+      isStackOverflow(error)
+    ))
+      throw error;
     return ended(await decideWithTlc(cfg, (error as Error).message, o));
   }
 }

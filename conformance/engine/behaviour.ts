@@ -6,7 +6,7 @@ import type { Cfg } from '../spec/cfg.ts';
 import { cfgTokens } from '../tlc/cfgTokens.ts';
 import type { Declared } from './compile/compiler.ts';
 import { formOf } from './compile/setForm.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 import type { Operator, Term, TermReader } from './term.ts';
 
 /** A part of a formula, under the INSTANCEs around it, innermost last. */
@@ -132,7 +132,7 @@ class Reading {
   property(name: string, operator: Operator, bodyOf: BodyOf): void {
     const term = bodyOf(operator);
     if (speaksOf(unknownToTlc, term))
-      throw new Refused(`the temporal formula ${name}`, operator.span);
+      throw new UnsupportedError(`the temporal formula ${name}`, operator.span);
     for (const part of conjuncts({ term, instances: [] }, bodyOf)) {
       const inner = always(part);
       if (inner === undefined) {
@@ -174,12 +174,12 @@ export function readBehaviour(
 ): Behaviour {
   const bodyOf: BodyOf = (operator) => {
     if (declared.values.has(operator.id))
-      throw new Refused(`a value in the place of ${operator.name}`, operator.span);
+      throw new UnsupportedError(`a value in the place of ${operator.name}`, operator.span);
     return (declared.operators.get(operator.id) ?? operator).body;
   };
   const named = (name: string): Operator => {
     const operator = reader.named(name);
-    if (operator === undefined) throw new Refused(`${name}, which the cfg names`);
+    if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
     return operator;
   };
   const claims = (names: readonly string[]): readonly Property[] =>
@@ -198,7 +198,7 @@ export function readBehaviour(
   // TLC rejects these too. As assumptions, they could rule out every behaviour.
   const [assumed] = [...safetyIn(fairness, false), ...safetyIn(fairness, true)];
   if (assumed !== undefined)
-    throw new Refused(
+    throw new UnsupportedError(
       'liveness under a specification with a further safety formula',
       assumed.term.span,
     );
@@ -238,7 +238,8 @@ function dynamics(
 ): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'beyond'> {
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
-      if (name === undefined) throw new Refused('a cfg without SPECIFICATION, INIT and NEXT');
+      if (name === undefined)
+        throw new UnsupportedError('a cfg without SPECIFICATION, INIT and NEXT');
       return { term: bodyOf(named(name)), instances: [] };
     });
     return { initial: [initial!], next, fairness: [], beyond: [] };
@@ -262,7 +263,7 @@ function dynamics(
   }
   // Its steps stand where they were not found.
   const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
-  if (unread !== undefined) throw new Refused('such a specification', unread.term.span);
+  if (unread !== undefined) throw new UnsupportedError('such a specification', unread.term.span);
   const fairness = parts.filter((part) => isTemporal(part.term) && !isStep(always(part) ?? part));
   return { initial, next, fairness, beyond };
 }

@@ -2,7 +2,7 @@
 // another. Invariants: a state is new if and only if it is the first of its class.
 
 import type { Program } from './program.ts';
-import { NoValue, Refused } from './refused.ts';
+import { EvaluationError, UnsupportedError } from './refused.ts';
 import { StateTable } from './stateTable.ts';
 import { asFunction, fromPairs } from './value/functions.ts';
 import { elements } from './value/sets.ts';
@@ -18,11 +18,11 @@ function permutationOf(value: Value): Permutation {
   const pairs = domain.keys.map((key, i) => [key, values[i]!] as const);
   const other = pairs.flat().find((each) => !(each instanceof Atom && each.isModel));
   if (other !== undefined)
-    throw new NoValue(`a SYMMETRY of ${show(other)}, which is no model value`);
+    throw new EvaluationError(`a SYMMETRY of ${show(other)}, which is no model value`);
   // What else TLC takes makes no classes: which states it keeps depends on how it sorts them.
   const isPermutation = pairs.length > 0 && domain.keys.every((key) => values.includes(key));
   if (isPermutation) return new Map(pairs.filter(([from, to]) => from !== to));
-  throw new Refused(`a SYMMETRY with ${show(value)}, which is no permutation`);
+  throw new UnsupportedError(`a SYMMETRY with ${show(value)}, which is no permutation`);
 }
 
 const after = (first: Permutation, second: Permutation): Permutation => {
@@ -51,7 +51,7 @@ function groupOf(given: readonly Permutation[]): readonly Permutation[] {
     for (const each of group.values()) {
       for (const made of makers.map((by) => after(each, by))) group.set(keyOf(made), made);
       if (group.size > permutationsMax)
-        throw new Refused(`a SYMMETRY of more than ${permutationsMax} permutations`);
+        throw new UnsupportedError(`a SYMMETRY of more than ${permutationsMax} permutations`);
     }
   }
   return [...group.values()];
@@ -109,13 +109,13 @@ export function classesOf({
   symmetry,
 }: Program): (() => boolean) | undefined {
   if (view !== undefined) {
-    if (symmetry !== undefined) throw new Refused('a VIEW and a SYMMETRY together');
+    if (symmetry !== undefined) throw new UnsupportedError('a VIEW and a SYMMETRY together');
     const seen = new StateTable(1);
     return () => seen.add([view()]) >= 0;
   }
   if (symmetry === undefined) return undefined;
   const given = elements(symmetry()).map(permutationOf);
-  if (given.length === 0) throw new NoValue('a SYMMETRY without any permutation');
+  if (given.length === 0) throw new EvaluationError('a SYMMETRY without any permutation');
   // TLC takes each operand for a set of one element then, warns, and goes on without.
   if (given.length <= (behaviour.symmetryOperands ?? 0)) return undefined;
   const symmetric = new Symmetric(variables.length, groupOf(given));

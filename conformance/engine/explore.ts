@@ -4,9 +4,9 @@
 import { Int32List } from '../value/int32List.ts';
 import { classesOf } from './classes.ts';
 import { withPlace, type Program } from './program.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 import { StateTable, type Numbered } from './stateTable.ts';
-import { inTurns, type Limits } from './turns.ts';
+import { runYielding, type Limits } from './turns.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 
@@ -272,11 +272,11 @@ class Search {
 
 function searchOf(program: Program, o: ExploreOptions): Generator<void, Explored> {
   const [beyond] = program.behaviour.beyond;
-  if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
+  if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
   return new Search(program, o).run(o);
 }
 
-/** Throws `Refused` where the cfg wants more than a search: quotients, a condition at its end. */
+/** Throws `UnsupportedError` where the cfg wants more than a search: quotients, a condition at its end. */
 export function explore(program: Program, o: ExploreOptions): Explored {
   const search = searchOf(program, o);
   for (;;) {
@@ -287,4 +287,4 @@ export function explore(program: Program, o: ExploreOptions): Explored {
 
 /** The same for a thread that others need too. */
 export const exploreInTurns = (program: Program, o: ExploreOptions & Limits): Promise<Explored> =>
-  inTurns(searchOf(program, o), o);
+  runYielding(searchOf(program, o), o);

@@ -2,7 +2,7 @@
 // evaluation error.
 
 import type { ArgumentFilter } from './actionSteps.ts';
-import { isEndless, NoValue, Refused } from './refused.ts';
+import { isStackOverflow, EvaluationError, UnsupportedError } from './refused.ts';
 import { asSet, elements, isIn } from './value/sets.ts';
 import { Composite, emptySet, equal, setOf, type Value } from './value/value.ts';
 
@@ -11,7 +11,7 @@ export function valueIfAny<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
   } catch (error) {
-    if (error instanceof NoValue) return undefined;
+    if (error instanceof EvaluationError) return undefined;
     throw error;
   }
 }
@@ -22,7 +22,7 @@ export function isSame(value: Value, recorded: Value): boolean {
   } catch (error) {
     // If the spec's own value is at fault, such as an infinite set, hashing it throws again.
     if (value instanceof Composite) value.hashOf();
-    if (error instanceof NoValue || error instanceof Refused) return false;
+    if (error instanceof EvaluationError || error instanceof UnsupportedError) return false;
     throw error;
   }
 }
@@ -32,7 +32,12 @@ export function ifEvaluable<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
   } catch (error) {
-    if (error instanceof NoValue || error instanceof Refused || isEndless(error)) return undefined;
+    if (
+      error instanceof EvaluationError ||
+      error instanceof UnsupportedError ||
+      isStackOverflow(error)
+    )
+      return undefined;
     throw error;
   }
 }

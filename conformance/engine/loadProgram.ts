@@ -38,7 +38,7 @@ interface Kept {
   readonly compiled: Uint8Array;
 }
 
-/** Throws `Refused` for what the engine does not know. */
+/** Throws `UnsupportedError` for what the engine does not know. */
 export async function loadProgram(o: ModelSource): Promise<Program> {
   const content = await contentKey(o);
   const engine = [hashRooms('engine', 'sources'), process.version, process.arch];

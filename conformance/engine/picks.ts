@@ -11,7 +11,7 @@ import { levelOf } from '../spec/syntax.ts';
 import { accepts, builtin, parameter, leafRoute, type Action } from './actionSteps.ts';
 import { exactly } from './filters.ts';
 import type { Program } from './program.ts';
-import { NoValue } from './refused.ts';
+import { EvaluationError } from './refused.ts';
 import { TermReader, type Operator, type Parameter, type Term } from './term.ts';
 import { asFunction } from './value/functions.ts';
 import type { Value } from './value/value.ts';
@@ -198,7 +198,7 @@ export class Picks {
     try {
       this.#run('candidates', action, { args, now }, take);
     } catch (error) {
-      if (!(error instanceof NoValue)) throw error;
+      if (!(error instanceof EvaluationError)) throw error;
       this.#run('guardedCandidates', action, { args, now }, take);
     }
     return found;

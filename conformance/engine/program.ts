@@ -6,7 +6,7 @@ import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
 import type { ProbeListener } from './compile/probes.ts';
 import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
-import { isEndless, LimitReached, NoValue } from './refused.ts';
+import { isStackOverflow, LimitReached, EvaluationError } from './refused.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import { within } from './value/budget.ts';
@@ -191,10 +191,12 @@ function placed(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
   const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
   if (error instanceof LimitReached) return new LimitReached(`${place}: ${error.message}`);
-  if (!(isEndless(error) || error instanceof NoValue)) return error;
+  if (!(isStackOverflow(error) || error instanceof EvaluationError)) return error;
   const what =
-    error instanceof NoValue ? error.message : 'an operator that calls itself without an end';
-  return new NoValue(`${place} has no value: ${what}`);
+    error instanceof EvaluationError
+      ? error.message
+      : 'an operator that calls itself without an end';
+  return new EvaluationError(`${place} has no value: ${what}`);
 }
 
 function judges(
@@ -313,16 +315,16 @@ const againMs = 300;
 /** Adds a position to an error that the spec caused while `now` was expanded. */
 export function withPlace(error: unknown, program: Program, now: readonly Value[]): unknown {
   // More than an array or a map can hold.
-  if (error instanceof RangeError && !isEndless(error))
+  if (error instanceof RangeError && !isStackOverflow(error))
     return new LimitReached(`the search has no more room: ${error.message}`, { cause: error });
-  const isOfSpec = error instanceof NoValue || error instanceof LimitReached;
-  if (!isOfSpec && !isEndless(error)) return error;
+  const isOfSpec = error instanceof EvaluationError || error instanceof LimitReached;
+  if (!isOfSpec && !isStackOverflow(error)) return error;
   const span = locateError(program, (noting) => expandAgain(noting, now));
   const what = isOfSpec ? error.message : 'an operator that calls itself without an end';
   const place = span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
   return error instanceof LimitReached
     ? new LimitReached(`${what}${place}`, { cause: error })
-    : new NoValue(what, place, { cause: error });
+    : new EvaluationError(what, place, { cause: error });
 }
 
 /** Repeats a failed evaluation with the tracking program, so that a search pays nothing until it fails. */

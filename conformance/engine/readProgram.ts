@@ -8,7 +8,7 @@ import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/spe
 import { Lasso } from './lasso.ts';
 import type { ModelSource } from './loadProgram.ts';
 import { started, startProgram, type Program, type CompiledSpec } from './program.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 import type { Instead } from './term.ts';
 import { parseValue } from './tlaValues.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
@@ -20,7 +20,7 @@ export async function orderRules(o: ModelSource): Promise<OrderRules> {
   return { words: o.stringOrder ?? specOrder(o, o.cfgText, jar), isDomainFirst: jar.rolling };
 }
 
-/** Evaluates constants under the cfg. Throws `Refused` or `NoValue` if it cannot. */
+/** Evaluates constants under the cfg. Throws `UnsupportedError` or `EvaluationError` if it cannot. */
 export async function readConstants(
   o: ModelSource,
   syntax: SpecSyntax,
@@ -32,7 +32,7 @@ export async function readConstants(
   return () => new Map(constants.map((name, i) => [name, made[`constant${i}`]!() as Value]));
 }
 
-/** Returns whether every PROPERTY of the cfg holds of a lasso. Throws `Refused` and `NoValue` where it cannot tell. */
+/** Returns whether every PROPERTY of the cfg holds of a lasso. Throws `UnsupportedError` and `EvaluationError` where it cannot tell. */
 export async function readProperties(
   o: ModelSource,
   syntax: SpecSyntax,
@@ -57,7 +57,7 @@ export function assumedIn(
     const text = texts(span.module) ?? '';
     if (!text.includes('AXIOM')) return true;
     // The places of a variant are not those of its text.
-    if (isVariant) throw new Refused(`a changed spec with an AXIOM in ${span.module}`);
+    if (isVariant) throw new UnsupportedError(`a changed spec with an AXIOM in ${span.module}`);
     return text.split('\n')[span.line - 1]?.startsWith('AXIOM', span.column - 1) !== true;
   });
 }
@@ -73,7 +73,7 @@ export interface ReadProgram {
   readonly withActions: (o: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
 }
 
-/** Throws `Refused` for what the engine does not know. `instead` makes it the spec that `o` names. */
+/** Throws `UnsupportedError` for what the engine does not know. `instead` makes it the spec that `o` names. */
 export async function readProgram(
   o: ModelSource,
   syntax: SpecSyntax,

@@ -1,8 +1,9 @@
-// What the engine does not do: it says so by name and place, and whoever asked turns to TLC.
+// The engine's errors. Their `name` strings are visible to users of `createOracle`, and are therefore fixed.
 
 import type { Span } from '../spec/syntax.ts';
 
-export class Refused extends Error {
+/** A construct that the engine does not implement. */
+export class UnsupportedError extends Error {
   override readonly name = 'Refused';
 
   constructor(
@@ -14,11 +15,11 @@ export class Refused extends Error {
   }
 }
 
-/** A value that is told may be a set of a million. */
+/** A value in a message may be a set of a million elements. */
 const textMax = 400;
 
 /** An expression that has no value: TLC stops there too, and explains it. */
-export class NoValue extends Error {
+export class EvaluationError extends Error {
   override readonly name = 'NoValue';
 
   constructor(what: string, place = '', o?: ErrorOptions) {
@@ -27,20 +28,22 @@ export class NoValue extends Error {
 }
 
 /** The condition of an `Assert` is false. */
-export class AssertFailed extends NoValue {}
+export class AssertFailed extends EvaluationError {}
 
 /** The expression may be defined, but the engine cannot compute it. */
-export class NotComputable extends NoValue {}
+export class NotComputable extends EvaluationError {}
 
 /** A search that would take more time or memory than it was given. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';
 }
 
-/** Whoever asked turns to TLC. */
+/** Whether the caller should fall back to TLC. */
 export const isForTlc = (error: unknown): boolean =>
-  error instanceof Refused || error instanceof NoValue || error instanceof LimitReached;
+  error instanceof UnsupportedError ||
+  error instanceof EvaluationError ||
+  error instanceof LimitReached;
 
-/** Of an operator that calls itself without an end. */
-export const isEndless = (error: unknown): boolean =>
+/** Caused by an operator that recurses without end. */
+export const isStackOverflow = (error: unknown): boolean =>
   error instanceof RangeError && /call stack/i.test(error.message);

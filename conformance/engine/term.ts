@@ -3,7 +3,7 @@
 
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from '../spec/syntax.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 
 export interface Parameter {
   readonly id: string;
@@ -91,7 +91,7 @@ export class TermReader {
     const params = said.params.map((each) => this.#parameter(each));
     const read = (): Term => {
       const element = said.instance ?? said.body;
-      if (element === undefined) throw new Refused(`${name}, which has no body`, span);
+      if (element === undefined) throw new UnsupportedError(`${name}, which has no body`, span);
       return this.term(element);
     };
     const operator: Operator = {
@@ -142,25 +142,25 @@ export class TermReader {
       case 'OpArgNode':
         return this.#argument(element, span);
       default:
-        throw new Refused(`${element.name} of SANY`, span);
+        throw new UnsupportedError(`${element.name} of SANY`, span);
     }
   }
 
   #only(element: XmlElement, name: string, span: Span): XmlElement {
     const found = child(element, name)?.children[0];
-    if (found === undefined) throw new Refused(`${element.name} without ${name}`, span);
+    if (found === undefined) throw new UnsupportedError(`${element.name} without ${name}`, span);
     return found;
   }
 
   #integer(element: XmlElement, span: Span): number {
     const value = Number(childText(element, 'IntValue'));
     if (value === (value | 0)) return value;
-    throw new Refused(`the number ${value}, which has more than 32 bits`, span);
+    throw new UnsupportedError(`the number ${value}, which has more than 32 bits`, span);
   }
 
   #defined(reference: XmlElement | undefined, span: Span): Definition {
     const found = reference && this.syntax.definition(childText(reference, 'UID'));
-    if (found === undefined) throw new Refused('a name without a definition', span);
+    if (found === undefined) throw new UnsupportedError('a name without a definition', span);
     return found;
   }
 
@@ -191,14 +191,14 @@ export class TermReader {
     if (kind === 'operator')
       return { kind: 'call', operator: this.operator(definition), args, span };
     if (kind === 'builtin') return { kind, name, args, span };
-    if (kind === 'other') throw new Refused(name, span);
+    if (kind === 'other') throw new UnsupportedError(name, span);
     return { kind, id, name, args, span };
   }
 
   /** A call of one part of an operator's body: see spec/requirements.ts. */
   #callWithBody({ children: [call, part] }: XmlElement, span: Span): Term {
     const whole = this.term(call!);
-    if (whole.kind !== 'call') throw new Refused('such a call', span);
+    if (whole.kind !== 'call') throw new UnsupportedError('such a call', span);
     const operator = { ...whole.operator, id: `lambda ${++this.#lambdas}`, body: this.term(part!) };
     return { ...whole, operator, span };
   }

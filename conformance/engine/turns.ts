@@ -1,5 +1,5 @@
-// A long search in a thread that others need too: it stops now and then, and ends with `LimitReached` where it is told
-// to, or takes too much.
+// Runs a long search in a thread that has other work too. It yields to the event loop now and then, and
+// ends when it is aborted or exceeds its limits.
 
 import { setImmediate } from 'node:timers/promises';
 import { budgetOf, within, type Allowance } from './value/budget.ts';
@@ -10,7 +10,7 @@ export interface Limits extends Allowance {
 
 const turnMs = 50;
 
-export async function inTurns<T>(search: Generator<void, T>, limits: Limits): Promise<T> {
+export async function runYielding<T>(search: Generator<void, T>, limits: Limits): Promise<T> {
   const budget = budgetOf(limits);
   for (;;) {
     const { done, value } = within(budget, () => turnOf(search));

@@ -10,7 +10,7 @@ import { SpecError } from '../spec/specError.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import type { Program } from './program.ts';
 import { readProgram } from './readProgram.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 import type { Instead } from './term.ts';
 
 export interface Piece {
@@ -178,7 +178,7 @@ class ReadTogether {
     const instead = this.#instead.get(index);
     const variant = this.#variants[index];
     if (instead === undefined || variant === undefined)
-      throw new Refused('a change of more than one definition');
+      throw new UnsupportedError('a change of more than one definition');
     const modules = [
       ...(this.#o.modules ?? []),
       { name: moduleName(variant), text: variant.after },
@@ -198,7 +198,7 @@ export class Variants {
     this.#variants = variants;
   }
 
-  /** Throws `Refused` for a variant that SANY refuses, and for one that changes more than a definition. */
+  /** Throws `UnsupportedError` for a variant that SANY refuses, and for one that changes more than a definition. */
   async program(index: number, cfgText: string): Promise<Program> {
     const run = Math.floor(index / togetherMax);
     const start = run * togetherMax;

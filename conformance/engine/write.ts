@@ -18,7 +18,7 @@ import { composed, enabled, Steps } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
 import { parseValue } from './tlaValues.ts';
 import { runtime } from './runtime.ts';
-import { Refused } from './refused.ts';
+import { UnsupportedError } from './refused.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { TermReader, type Instead, type Operator, type Term } from './term.ts';
@@ -36,7 +36,7 @@ function definedIn(reader: TermReader, module: string, name: string): readonly D
   );
   // Several: a LET of that module uses the name too.
   if (found.filter(({ span }) => span.module === module).length === 1) return found;
-  throw new Refused(`the cfg's override of ${name} in module ${module}`);
+  throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
 }
 
 export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
@@ -46,7 +46,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const given = new Map<string, Value>();
   const operators = new Map<string, Operator>();
   for (const { name, kind, value, at, module } of cfg.constants) {
-    if (at !== undefined) throw new Refused(`the cfg's ${name} for one case`);
+    if (at !== undefined) throw new UnsupportedError(`the cfg's ${name} for one case`);
     const by = kind === '<-' ? reader.named(value) : undefined;
     // TLC ignores what the spec does not declare.
     const targets =
@@ -57,7 +57,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
       given.delete(id);
       if (by !== undefined) operators.set(id, by);
       else if (kind === '=') given.set(id, parseValue(value));
-      else throw new Refused(`${value}, which the cfg names`);
+      else throw new UnsupportedError(`${value}, which the cfg names`);
     }
   }
   return {
@@ -114,10 +114,11 @@ export class Writer {
     const searching = { ...outermost, isNext, isSearching: true };
     c.code.functionNamed(name, [], () => {
       const [part, ...others] = parts;
-      if (part === undefined) throw new Refused('a specification without an initial predicate');
+      if (part === undefined)
+        throw new UnsupportedError('a specification without an initial predicate');
       if (others.length === 0) return steps[how](part.term, this.#within(part, searching));
       if (parts.some(({ instances }) => instances.length > 0))
-        throw new Refused('initial predicates of several modules');
+        throw new UnsupportedError('initial predicates of several modules');
       const args = parts.map(({ term }) => term);
       const all: Term = { kind: 'builtin', name: '$ConjList', args, span: part.term.span };
       steps[how](all, searching);
@@ -250,7 +251,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   c.hasLasso = true;
   const args = cfg.properties.map((name): Term => {
     const operator = reader.named(name);
-    if (operator === undefined) throw new Refused(`${name}, which the cfg names`);
+    if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
     return { kind: 'call', operator, args: [], span: operator.span };
   });
   c.code.outside('var lasso;');
@@ -265,7 +266,8 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
 export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   const operator = reader.named(cfg.alias ?? '');
-  if (operator?.params.length !== 0) throw new Refused(`${cfg.alias}, which the cfg names`);
+  if (operator?.params.length !== 0)
+    throw new UnsupportedError(`${cfg.alias}, which the cfg names`);
   c.hasHost = true;
   writer.returning('alias', () => c.calls.call(operator, [], outermost));
   return { ...writer.finish(['alias']), variables };
@@ -335,7 +337,8 @@ export function writeProgram(
   const behaviour = readBehaviour(reader, cfg, c.declared, o.hasHost);
   // An oracle cannot fall back to TLC, so it treats such a value as TLA+ defines it.
   const typed = typedModelValue(cfg);
-  if (typed !== undefined && o.actions?.length) throw new Refused(`${typed}, which the cfg names`);
+  if (typed !== undefined && o.actions?.length)
+    throw new UnsupportedError(`${typed}, which the cfg names`);
   c.hasHost = o.hasHost;
   c.isInTlcOrder = o.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
   if (isNoting) c.places = [];

@@ -1,7 +1,7 @@
 // Translates a spec and a candidate inductive invariant into SMT queries.
 
 import { isTemporal, readBehaviour, type Behaviour, type Part } from '../engine/behaviour.ts';
-import { isEndless, Refused } from '../engine/refused.ts';
+import { isStackOverflow, UnsupportedError } from '../engine/refused.ts';
 import { TermReader } from '../engine/term.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
@@ -24,9 +24,9 @@ function translating<T>(run: () => T): T {
   try {
     return run();
   } catch (error) {
-    if (error instanceof Refused)
+    if (error instanceof UnsupportedError)
       throw new Untranslatable(`unsupported: ${error.what}`, undefined, error.span);
-    if (isEndless(error))
+    if (isStackOverflow(error))
       throw new Untranslatable('a definition is recursive or nested too deeply');
     throw error;
   } finally {

@@ -8,11 +8,11 @@ import { locateError, type Program } from '../engine/program.ts';
 import { orderRules, readProgram, type ReadProgram } from '../engine/readProgram.ts';
 import {
   AssertFailed,
-  isEndless,
+  isStackOverflow,
   LimitReached,
   NotComputable,
-  NoValue,
-  Refused,
+  EvaluationError,
+  UnsupportedError,
 } from '../engine/refused.ts';
 import type { Value } from '../engine/value/value.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
@@ -87,7 +87,7 @@ export class EngineSystem implements TransitionSystem {
     this.#compile([...table.expected]);
   }
 
-  /** Throws `Refused` for what the engine does not support. */
+  /** Throws `UnsupportedError` for what the engine does not support. */
   static async load(source: ModelSource, table: ActionTable): Promise<EngineSystem> {
     const syntax = await loadSyntax(source, await contentKey(source));
     // The rest of the cfg concerns model checking, not which steps are possible.
@@ -160,7 +160,7 @@ export class EngineSystem implements TransitionSystem {
         for (const [i, value] of values.entries())
           if (value !== undefined) args.set(action.params[i]!, value);
         found.push({ action: action.name, args, state: [...program.next] });
-        if (found.length === transitionsMax) throw new Refused('more steps');
+        if (found.length === transitionsMax) throw new UnsupportedError('more steps');
       };
       ifEvaluable(() => program.act(indexes.get(action)!, state, filters, add));
       return found;
@@ -217,13 +217,14 @@ export class EngineSystem implements TransitionSystem {
       });
       return states;
     } catch (error) {
-      if (!(error instanceof NoValue) && !isEndless(error)) throw error;
+      if (!(error instanceof EvaluationError) && !isStackOverflow(error)) throw error;
       const span = locateError(program, (tracking) => search(tracking, () => undefined));
       const place = span?.line ? `${span.module}.tla:${span.line}:${span.column}: ` : '';
       // TLC has a deeper stack, so an overflow does not prove that the spec is wrong.
-      if (!(error instanceof NoValue)) throw new NotComputable(`${place}unbounded recursion`);
+      if (!(error instanceof EvaluationError))
+        throw new NotComputable(`${place}unbounded recursion`);
       const message = place + error.message;
-      if (action === 'Init') throw new NoValue(message);
+      if (action === 'Init') throw new EvaluationError(message);
       if (!(error instanceof AssertFailed) || place === '') throw new ActionError(message);
       throw new FailedAssertion(message, { action, ...conjunctAt(this.text, span!) }, now);
     }

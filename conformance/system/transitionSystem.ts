@@ -4,7 +4,7 @@
 
 import type { ArgumentFilter } from '../engine/actionSteps.ts';
 import type { PartialState, State } from '../engine/program.ts';
-import { NoValue } from '../engine/refused.ts';
+import { EvaluationError } from '../engine/refused.ts';
 import type { Value } from '../engine/value/value.ts';
 
 export type { PartialState, State };
@@ -61,7 +61,7 @@ export interface TransitionSystem {
 }
 
 /** An action cannot be evaluated in a state. This is an error in the spec, never a false guard. */
-export class ActionError extends NoValue {}
+export class ActionError extends EvaluationError {}
 
 /** Unlike other evaluation errors, a failed `Assert` rejects a run. */
 export class FailedAssertion extends ActionError {

@@ -7,9 +7,9 @@ import { fromTla } from '../engine/fromTla.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { Oracle, type Refusal } from '../engine/oracle.ts';
 import { falseAssumption, type Program } from '../engine/program.ts';
-import { Refused } from '../engine/refused.ts';
+import { UnsupportedError } from '../engine/refused.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
-import { inTurns } from '../engine/turns.ts';
+import { runYielding } from '../engine/turns.ts';
 import { withinLate } from '../engine/value/budget.ts';
 import { equal, type Value } from '../engine/value/value.ts';
 import { modelFiles } from '../model/bindingFiles.ts';
@@ -82,7 +82,7 @@ const explainingMs = 5_000;
 
 /** No step is checked under constants that the spec excludes. */
 async function refuseConstants(program: Program, { name }: { readonly name: string }) {
-  const at = await inTurns(falseAssumption(program), limits);
+  const at = await runYielding(falseAssumption(program), limits);
   if (at === undefined) return;
   const message = `an ASSUME of the spec is false: ${at.module}.tla:${at.line}`;
   throw new UsageError(
@@ -113,7 +113,7 @@ export async function createOracle<S>(
   const program = await loadProgram({ module, libraryPaths, cfgText, isOracle: true });
   const { restriction } = program.behaviour;
   if (restriction !== undefined)
-    throw new Refused('a safety conjunct besides [][Next]_vars in an oracle', restriction);
+    throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
   await refuseConstants(program, files);
   const oracle = new Oracle(program);
   const views = new StepViews(program.variables, files.name);

@@ -1,7 +1,7 @@
 // Accepts or rejects recorded runs with the engine, without a JVM. Runs that it cannot decide go to TLC.
 
-import { isEndless, isForTlc, LimitReached } from '../engine/refused.ts';
-import { inTurns, type Limits } from '../engine/turns.ts';
+import { isStackOverflow, isForTlc, LimitReached } from '../engine/refused.ts';
+import { runYielding, type Limits } from '../engine/turns.ts';
 import { causesOf } from '../recording/causes.ts';
 import { SpecError } from '../spec/specError.ts';
 import { ValueError } from '../value/valueError.ts';
@@ -37,7 +37,10 @@ const memoryMbMin = 16;
 const corruptedStepsMax = 20_000;
 
 export const isUndecided = (error: unknown): error is Error =>
-  isForTlc(error) || error instanceof SpecError || error instanceof ValueError || isEndless(error);
+  isForTlc(error) ||
+  error instanceof SpecError ||
+  error instanceof ValueError ||
+  isStackOverflow(error);
 
 async function orUndecided<T>(work: Promise<T>): Promise<T | Error> {
   try {
@@ -172,7 +175,7 @@ export class EngineValidator {
         interleaving,
       });
     }
-    const result = await inTurns(search(), this.#limits);
+    const result = await runYielding(search(), this.#limits);
     if (result.verdict === 'unknown')
       throw new LimitReached(`no order was found in ${stepsMax} steps`);
     return result;

@@ -2,7 +2,7 @@
 // not run again, and a diagnosis that runs out of time returns what it has found so far.
 
 import { ifEvaluable } from '../engine/filters.ts';
-import { isEndless, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import { elements } from '../engine/value/sets.ts';
@@ -54,7 +54,7 @@ function collected(known: Rejection, findings: Findings): Rejection {
     });
     return rejection;
   } catch (error) {
-    if (!isForTlc(error) && !isEndless(error)) throw error;
+    if (!isForTlc(error) && !isStackOverflow(error)) throw error;
     return { ...rejection, incomplete: (error as Error).message };
   }
 }

@@ -3,7 +3,7 @@
 import { falseAssumption } from '../engine/program.ts';
 import { valueIfAny } from '../engine/filters.ts';
 import { fromTla } from '../engine/fromTla.ts';
-import { inTurns, type Limits } from '../engine/turns.ts';
+import { runYielding, type Limits } from '../engine/turns.ts';
 import type { Value } from '../engine/value/value.ts';
 import { variableBit } from '../engine/variableBit.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
@@ -119,7 +119,7 @@ export class RunModel {
     };
   }
 
-  /** Throws `Refused` for what the engine does not support. */
+  /** Throws `UnsupportedError` for what the engine does not support. */
   static async load(plan: TracePlan, constants: Values, o: TlcLimits & Limits): Promise<RunModel> {
     const { cfg, actions, required: requirements } = plan.model;
     const table = new ValueTable();
@@ -132,7 +132,7 @@ export class RunModel {
     const cfgText = formatCfg({ ...cfg, constants: [...ofCfg, ...ofRun] });
     const source = { ...o, cfgText, stringOrder: plan.strings.orderWith(constants), requirements };
     const system = await EngineSystem.load(source, recordableTable(actions, plan.used));
-    const wrong = await inTurns(falseAssumption(system.program), o);
+    const wrong = await runYielding(falseAssumption(system.program), o);
     if (wrong === undefined) return new RunModel(system, plan);
     throw new UsageError(
       'spec',

@@ -9,6 +9,7 @@ import type { BoundModel } from '../model/bindingFiles.ts';
 import type { GraphSystem } from '../system/graphSystem.ts';
 import { GraphMatch, runOf, seenSteps, type SeenStep } from '../validate/graphTrace.ts';
 import { falseGuardLine } from '../validate/rejection.ts';
+import type { TraceRules } from '../validate/tracePlan.ts';
 import { diagnoseRuns, rulesOf } from '../validate/validateTraces.ts';
 import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
@@ -25,7 +26,7 @@ export async function traceFailure(
   if (steps.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
   const rules = rulesOf(bound.binding);
   for (const [at, step] of steps.entries()) {
-    const problem = unknownIn(step, system, ['stutter', ...Object.keys(rules.composed)]);
+    const problem = unknownIn(step, system, { stutter: [], ...rules.composed });
     if (problem !== undefined)
       throw new ConformanceError(`step ${at + 1} of the trace: ${problem}`);
   }
@@ -53,17 +54,22 @@ export async function traceFailure(
 function unknownIn(
   { action, args = {}, state = {} }: SeenStep,
   system: GraphSystem,
-  otherActions: readonly string[],
+  composed: TraceRules['composed'],
 ): string | undefined {
   const { variables, parameterNames } = system;
   const unknown = Object.keys(state).filter((name) => !variables.includes(name));
   if (unknown.length > 0)
     return `the spec has no variable ${unknown.join(', ')}; it has ${variables.join(', ')}`;
-  if (action !== undefined && Object.hasOwn(parameterNames, action)) {
-    const others = Object.keys(args).filter((name) => !parameterNames[action]!.includes(name));
+  if (action !== undefined) {
+    const isAction = Object.hasOwn(parameterNames, action);
+    if (!isAction && !Object.hasOwn(composed, action))
+      return `the spec has no action ${action}; it has ${Object.keys(parameterNames).join(', ')}`;
+    const params = (isAction ? [action] : composed[action]!).flatMap(
+      (each) => parameterNames[each],
+    );
+    const others = Object.keys(args).filter((name) => !params.includes(name));
     if (others.length > 0) return `${action} has no parameter ${others.join(', ')}`;
-  } else if (action !== undefined && !otherActions.includes(action))
-    return `the spec has no action ${action}; it has ${Object.keys(parameterNames).join(', ')}`;
+  }
   try {
     for (const value of [...Object.values(args), ...Object.values(state)]) system.valueOf(value);
     return undefined;

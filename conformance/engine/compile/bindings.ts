@@ -1,6 +1,6 @@
 // Operators that bind names: quantifiers, comprehensions, functions.
 
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Binder, Parameter, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import { withNames, type Named, type Scope } from './scope.ts';
@@ -60,7 +60,7 @@ export const inAnyOrder: ItemsOf = (_c, _set, js) => `elements(${js})`;
 export const inTlcOrder: ItemsOf = (c, set, js) => {
   if (c.hasHost) return `sortedElements(asSet(${js}).made(), tlcOrder)`;
   if (formOf(set, c.declared) !== 'unsorted') return `sortedElements(${js}, tlcOrder)`;
-  throw new Refused('the order of such a union, under a VIEW or a SYMMETRY', set.span);
+  throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY', set.span);
 };
 
 /** One loop for each name, or for each tuple; all sets are evaluated before. */
@@ -73,7 +73,7 @@ function loopsOf(
   return binders.flatMap((binder): readonly Loop[] => {
     const { domain, params, isTuple } = binder;
     if (domain === undefined)
-      throw new Refused(`a quantifier without a set, of ${params[0]?.name}`);
+      throw new UnsupportedError(`a quantifier without a set, of ${params[0]?.name}`);
     const set = c.code.name(itemsOf(c, domain, c.value(domain, scope)));
     return isTuple
       ? [{ param: undefined, binder, set }]
@@ -164,7 +164,7 @@ const quantifier =
       const isUnsorted = loops.map(({ set }) => `isSortDeferred(${set})`).join(' || ');
       code.block('catch (error)', () =>
         code.add(
-          `if (${isRetry} || !(error instanceof NoValue) || !(${isUnsorted})) throw error;\nfailed = -1;`,
+          `if (${isRetry} || !(error instanceof EvaluationError) || !(${isUnsorted})) throw error;\nfailed = -1;`,
         ),
       );
     });
@@ -182,7 +182,7 @@ const setOfAll: Write = (c, { binders, args }, scope) => {
 
 const subsetOf: Write = (c, { binders, args }, scope) => {
   const domain = binders[0]?.domain;
-  if (domain !== undefined && isEndless(c, domain)) {
+  if (domain !== undefined && isStackOverflow(c, domain)) {
     const test = asFunction(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
     return `restricted(${c.value(domain, scope)}, ${test})`;
   }
@@ -202,7 +202,7 @@ const subsetOf: Write = (c, { binders, args }, scope) => {
 const choose: Write = (c, term, scope) => {
   const { binders, args } = term;
   const [binder] = binders;
-  if (binder?.domain === undefined) throw new Refused('an unbounded CHOOSE');
+  if (binder?.domain === undefined) throw new UnsupportedError('an unbounded CHOOSE');
   const end = c.places === undefined ? endChosen(c, term) : undefined;
   const value = c.value(binder.domain, scope);
   const set = end === undefined ? value : c.code.name(value);
@@ -232,7 +232,7 @@ function asFunction(
 /** What a function of these names is defined over. */
 export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope): string {
   const sets = binders.flatMap(({ params, isTuple, domain }) => {
-    if (domain === undefined) throw new Refused('a function without a domain');
+    if (domain === undefined) throw new UnsupportedError('a function without a domain');
     const set = c.code.name(c.value(domain, scope));
     return isTuple ? [set] : params.map(() => set);
   });
@@ -240,7 +240,7 @@ export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope):
 }
 
 /** Functions over such a set are known by their rule; not where a cfg puts another one in its place. */
-const isEndless = ({ declared }: Compiler, domain: Term): boolean =>
+const isStackOverflow = ({ declared }: Compiler, domain: Term): boolean =>
   (domain.kind === 'builtin' && domain.name === 'STRING') ||
   (domain.kind === 'call' &&
     isEndlessSet(domain.operator) &&
@@ -249,7 +249,7 @@ const isEndless = ({ declared }: Compiler, domain: Term): boolean =>
 
 const fcnConstructor: Write = (c, term, scope) => {
   const { binders, args } = term;
-  if (binders.some(({ domain }) => domain !== undefined && isEndless(c, domain)))
+  if (binders.some(({ domain }) => domain !== undefined && isStackOverflow(c, domain)))
     return recursive(c, term, scope);
   const { code } = c;
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));

@@ -1,6 +1,6 @@
 // TLA+'s own operators.
 
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
@@ -80,7 +80,7 @@ export function either(
 const pairOf = (term: Term | undefined): readonly [Term, Term] => {
   if (term?.kind === 'builtin' && term.name === '$Pair' && term.args.length === 2)
     return [term.args[0]!, term.args[1]!];
-  throw new Refused('a pair of SANY', term?.span);
+  throw new UnsupportedError('a pair of SANY', term?.span);
 };
 
 function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
@@ -97,7 +97,7 @@ function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
 function record(c: Compiler, pairs: readonly Term[], scope: Scope): readonly [Domain, string] {
   const fields = pairs.map((each) => {
     const [name, value] = pairOf(each);
-    if (name.kind !== 'string') throw new Refused('a field without a name', name.span);
+    if (name.kind !== 'string') throw new UnsupportedError('a field without a name', name.span);
     return [string(name.value), c.value(value, scope)] as const;
   });
   const { domain } = setOf(fields.map(([name]) => name));
@@ -139,7 +139,7 @@ function changedAt(
 
 /** Whether two states agree on an expression: on each part of a tuple, perhaps under a name. */
 const unchanged: Write = (c, [term], scope) => {
-  if (scope.isNext) throw new Refused('UNCHANGED of the next state', term!.span);
+  if (scope.isNext) throw new UnsupportedError('UNCHANGED of the next state', term!.span);
   const parts = c.places === undefined ? tupleOf(c, term!, scope) : undefined;
   const all = parts === undefined || parts.length === 0 ? [term!] : parts;
   const isOwn = scope.given === undefined && c.places === undefined;
@@ -173,7 +173,7 @@ function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undef
 
 /** The operand of a temporal operator as a function. No value of the current state is reused in it. */
 function inEachState(c: Compiler, operand: Term, scope: Scope): string {
-  if (!c.hasLasso) throw new Refused('a temporal formula', operand.span);
+  if (!c.hasLasso) throw new UnsupportedError('a temporal formula', operand.span);
   return c.later(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
 }
 
@@ -223,7 +223,7 @@ export const builtins: Readonly<Record<string, Write>> = {
   UNCHANGED: unchanged,
   ENABLED: (c, [action], scope) => c.enabled(action!, scope),
   "'": (c, [a], scope) => {
-    if (scope.isNext) throw new Refused('a prime within a prime', a!.span);
+    if (scope.isNext) throw new UnsupportedError('a prime within a prime', a!.span);
     return c.value(a!, { ...scope, isNext: true });
   },
   $SetEnumerate: (c, args, scope) =>

@@ -1,7 +1,7 @@
 // Operators and their arguments. Invariants: an argument that may never be asked for is not evaluated before it is;
 // an operator that needs nothing from around it becomes one function, however often it is called.
 
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import { levelOf, speaksOfNext } from './analysis.ts';
@@ -72,7 +72,8 @@ export class Calls {
 
   parameter(term: Extract<Term, { id: string; args: readonly Term[] }>, scope: Scope): string {
     const named = scope.names.get(term.id);
-    if (named === undefined) throw new Refused(`${term.name}, which has no value here`, term.span);
+    if (named === undefined)
+      throw new UnsupportedError(`${term.name}, which has no value here`, term.span);
     return this.#named(named, term.args, scope);
   }
 
@@ -86,14 +87,14 @@ export class Calls {
     }
     if (named.isStale === true || (named.isNext !== scope.isNext && !named.isRigid)) {
       if (named.of === undefined || named.kind === 'function')
-        throw new Refused('a primed name whose value was found before');
+        throw new UnsupportedError('a primed name whose value was found before');
       return this.#c.value(named.of.term, { ...named.of.scope, isNext: scope.isNext });
     }
     if (named.kind === 'value') return named.js;
     if (named.kind === 'lazy') return `${named.js}()`;
     if (named.kind === 'short') return this.#short(named);
     if (this.primesState(named.operator, args, scope))
-      throw new Refused(
+      throw new UnsupportedError(
         `${named.operator.name}, which calls itself and primes`,
         named.operator.span,
       );
@@ -114,7 +115,10 @@ export class Calls {
   /** Writes its body at the call: the arguments are read in `scope`, the body in `inside`. */
   inline(operator: Operator, args: readonly Term[], scope: Scope, inside: Scope): string {
     if (++this.#inlined > inlineMax)
-      throw new Refused(`${operator.name}, which calls itself with operators`, operator.span);
+      throw new UnsupportedError(
+        `${operator.name}, which calls itself with operators`,
+        operator.span,
+      );
     try {
       return this.#c.value(operator.body, this.entered(operator, args, scope, inside));
     } finally {
@@ -127,7 +131,7 @@ export class Calls {
     const { code } = this.#c;
     const names = operator.params.map((param, i): [string, Named] => {
       const arg = args[i];
-      if (arg === undefined) throw new Refused(`${operator.name} without its arguments`);
+      if (arg === undefined) throw new UnsupportedError(`${operator.name} without its arguments`);
       if (param.arity > 0) return [param.id, this.#operatorGiven(arg, scope)];
       // What speaks of the next state may be what gives it a value.
       const isOpen = inside.isSearching && speaksOfNext(this.#c.level(arg, scope), scope);
@@ -138,7 +142,7 @@ export class Calls {
   }
 
   #operatorGiven(arg: Term, scope: Scope): Named {
-    if (arg.kind !== 'operator') throw new Refused('such an argument', arg.span);
+    if (arg.kind !== 'operator') throw new UnsupportedError('such an argument', arg.span);
     return { kind: 'operator', operator: arg.operator, scope };
   }
 
@@ -258,7 +262,8 @@ export class Calls {
     const found = { isNext: scope.isNext, isRigid: true };
     const params = operator.params.map(() => code.fresh('a'));
     const names = operator.params.map(({ id, arity, name }, i): [string, Named] => {
-      if (arity > 0) throw new Refused(`${operator.name}, which takes ${name}`, operator.span);
+      if (arity > 0)
+        throw new UnsupportedError(`${operator.name}, which takes ${name}`, operator.span);
       const kind = this.#c.analysis.isStrict(operator, i) ? 'value' : 'lazy';
       return [id, { kind, js: params[i]!, ...found }];
     });

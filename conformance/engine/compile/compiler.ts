@@ -1,7 +1,7 @@
 // From terms to JavaScript that has their values. Invariants: what TLC would not evaluate is not evaluated, since it
 // may have no value; what needs no state is evaluated once.
 
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Term } from '../term.ts';
 import { Atom, string, type Domain, type Value } from '../value/value.ts';
@@ -182,7 +182,7 @@ export class Compiler {
       case 'parameter':
         return this.calls.parameter(term, scope);
       case 'at':
-        if (scope.at === undefined) throw new Refused('@ outside of EXCEPT', term.span);
+        if (scope.at === undefined) throw new UnsupportedError('@ outside of EXCEPT', term.span);
         return scope.at;
       case 'call':
         if (!this.hasHost && !this.isOverridden(term.operator))
@@ -194,16 +194,16 @@ export class Compiler {
         return this.value(term.body, this.given(term, scope));
       case 'builtin': {
         const write = builtins[term.name];
-        if (write === undefined) throw new Refused(term.name, term.span);
+        if (write === undefined) throw new UnsupportedError(term.name, term.span);
         return write(this, term.args, scope, term);
       }
       case 'binding': {
         const write = bindings[term.name];
-        if (write === undefined) throw new Refused(term.name.replace('$', ''), term.span);
+        if (write === undefined) throw new UnsupportedError(term.name.replace('$', ''), term.span);
         return write(this, term, scope);
       }
       default:
-        throw new Refused('an operator where a value should be', term.span);
+        throw new UnsupportedError('an operator where a value should be', term.span);
     }
   }
 
@@ -230,12 +230,12 @@ export class Compiler {
 
   /** Given by whoever writes steps, which need this. */
   enabled: (action: Term, scope: Scope) => string = (action) => {
-    throw new Refused('ENABLED', action.span);
+    throw new UnsupportedError('ENABLED', action.span);
   };
 
   /** Set together with `enabled`. */
   composed: (actions: readonly Term[], scope: Scope) => string = ([first]) => {
-    throw new Refused('\\cdot', first?.span);
+    throw new UnsupportedError('\\cdot', first?.span);
   };
 
   /** Set by whoever knows the spec: is this declaration one of a VARIABLE? */
@@ -248,7 +248,7 @@ export class Compiler {
     const by = scope.given?.terms.get(term.id);
     if (by !== undefined) return this.value(by, { ...scope.given!.scope, isNext: scope.isNext });
     const index = this.declared.variables.get(term.id);
-    if (index === undefined) throw new Refused(`the variable ${term.name}`);
+    if (index === undefined) throw new UnsupportedError(`the variable ${term.name}`);
     return scope.isNext ? `(n${index} ?? lacks(${index}))` : `s${index}`;
   }
 
@@ -267,7 +267,10 @@ export class Compiler {
     if (operator !== undefined) return this.calls.call(operator, term.args, scope);
     const value = this.declared.values.get(term.id);
     if (value !== undefined) return this.literal(value);
-    throw new Refused(`the constant ${term.name}, to which the cfg gives no value`, term.span);
+    throw new UnsupportedError(
+      `the constant ${term.name}, to which the cfg gives no value`,
+      term.span,
+    );
   }
 
   /** An expression for a function without parameters that has the value when it is called. */

@@ -5,7 +5,7 @@ import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
 import { placeholderArity } from '../../tlc/placeholders.ts';
 import { hostOperators, isVolatileName } from '../host/operators.ts';
 import { string } from '../value/value.ts';
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import { type Scope, withNames, type Named } from './scope.ts';
@@ -126,7 +126,7 @@ export const isVolatile = (operator: Operator): boolean =>
 
 export function refusePlaceholder(operator: Operator, at: Span): void {
   if (isJavaOnly(operator))
-    throw new Refused(`${ownName(operator.name)} of module ${operator.module}`, at);
+    throw new UnsupportedError(`${ownName(operator.name)} of module ${operator.module}`, at);
 }
 
 function hostCall(
@@ -173,7 +173,8 @@ export function standardOperator(
 }
 
 function sortedSequence(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {
-  if (less?.kind !== 'operator') throw new Refused('such an argument of SortSeq', less?.span);
+  if (less?.kind !== 'operator')
+    throw new UnsupportedError('such an argument of SortSeq', less?.span);
   return `insertionSorted(${c.value(sequence!, scope)}, ${lambda(c, less.operator, scope, 'truth')})`;
 }
 

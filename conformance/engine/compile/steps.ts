@@ -2,7 +2,7 @@
 // variable takes the value of the first conjunct that says `x' = e` or `x' \in S`, and later ones are tests; what is
 // true in two ways gives two steps.
 
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import { string } from '../value/value.ts';
 import { domainOf, each, eachInTlcOrder, inAnyOrder, inTlcOrder, takenAll } from './bindings.ts';
@@ -56,7 +56,7 @@ const nextValues = (c: Compiler): string =>
 /** Names an array of the next states, perhaps partial, that `A \cdot B` allows. */
 export function composed(c: Compiler, [first, second]: readonly Term[], scope: Scope): string {
   if (!c.hasHost || scope.isNext || (scope.given !== undefined && !isRenaming(c, scope.given)))
-    throw new Refused('\\cdot', first!.span);
+    throw new UnsupportedError('\\cdot', first!.span);
   const { code, declared } = c;
   const [middles, ends, before] = [code.name('[]'), code.name('[]'), code.name('leave(false)')];
   const given = code.name(`${before}.slice(${declared.variables.size})`);

@@ -1,7 +1,7 @@
 // Compiles a temporal formula to code that builds a `Formula` and adds its predicates to `atoms`.
 
 import { isTemporal } from '../behaviour.ts';
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
 import { each } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
@@ -49,7 +49,7 @@ function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope
   if (c.declared.values.has(term.operator.id))
     return `{ kind: 'atom', atom: ${atom(c, term, scope)} }`;
   if (c.analysis.isRecursive(operator))
-    throw new Refused('a recursive temporal formula', term.span);
+    throw new UnsupportedError('a recursive temporal formula', term.span);
   const names = term.args.map((body, i): [string, Named] => {
     const argument = { ...operator, id: `argument ${c.idOf(body)}`, params: [], body };
     return [
@@ -68,7 +68,7 @@ function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope
 function quantified(c: Compiler, term: Extract<Term, { kind: 'binding' }>, scope: Scope): string {
   const combine = { $BoundedForall: and, $BoundedExists: or }[term.name];
   if (!combine || term.binders.some(({ domain }) => domain && c.level(domain, scope).readsState))
-    throw new Refused('such a quantifier in a temporal formula', term.span);
+    throw new UnsupportedError('such a quantifier in a temporal formula', term.span);
   const parts = c.code.name('[]');
   each(c, term.binders, scope, (inside) =>
     c.code.add(`${parts}.push(${temporalFormula(c, term.args[0]!, inside)});`),
@@ -94,6 +94,6 @@ export function temporalFormula(c: Compiler, term: Term, scope: Scope): string {
     return `{ kind: '${term.name === '$WF' ? 'weak' : 'strong'}', enabled: ${enabled}, taken: ${atom(c, step, scope)} }`;
   }
   if (term.kind !== 'builtin' || !(term.name in connectives))
-    throw new Refused('such a temporal formula', term.span);
+    throw new UnsupportedError('such a temporal formula', term.span);
   return connectives[term.name]!(...term.args.map((part) => temporalFormula(c, part, scope)));
 }

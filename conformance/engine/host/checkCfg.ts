@@ -1,7 +1,7 @@
 import type { Cfg } from '../../spec/cfg.ts';
 import { checkCfg as checkNames } from '../../spec/checkCfg.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
-import { Refused } from '../refused.ts';
+import { UnsupportedError } from '../refused.ts';
 
 /** Where the engine decides alone, it must not check a different model from the one that TLC would. */
 export function checkCfg(cfg: Cfg, syntax: SpecSyntax): void {
@@ -9,6 +9,8 @@ export function checkCfg(cfg: Cfg, syntax: SpecSyntax): void {
   const inRoot = cfg.constants.filter(({ module }) => module === undefined);
   for (const { name, value } of inRoot.filter(({ kind }) => kind === '<-')) {
     if (value !== name && inRoot.some((other) => other.name === value))
-      throw new Refused(`what ${name} <- ${value} means when the cfg also replaces ${value}`);
+      throw new UnsupportedError(
+        `what ${name} <- ${value} means when the cfg also replaces ${value}`,
+      );
   }
 }

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { NoValue, Refused } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../refused.ts';
 
 export interface FileAccess {
   /** Where relative paths are looked up, in order. New files go into the first. */
@@ -24,7 +24,7 @@ function withFile<T>(verb: string, path: string, use: () => T): T {
       throw new Error('not a regular file');
     return use();
   } catch (error) {
-    throw new NoValue(`cannot ${verb} ${path}: ${(error as Error).message}`);
+    throw new EvaluationError(`cannot ${verb} ${path}: ${(error as Error).message}`);
   }
 }
 
@@ -56,7 +56,7 @@ export class DataFiles {
     const text = this.read(name);
     if (text !== undefined) return text;
     const tried = new Set(this.access.folders.map((folder) => resolve(folder, name)));
-    throw new NoValue(`cannot read ${[...tried].join(' or ')}: no such file`);
+    throw new EvaluationError(`cannot read ${[...tried].join(' or ')}: no such file`);
   }
 
   /** Unlike `read`, this follows the spec's own writes. */
@@ -75,7 +75,7 @@ export class DataFiles {
     const path = resolve(this.access.folders[0], name);
     // The compiled spec keeps values that it derived from the old content.
     if (this.texts.has(this.#locate(name)))
-      throw new Refused(`how to write ${name} after the spec has read it`);
+      throw new UnsupportedError(`how to write ${name} after the spec has read it`);
     withFile('write', path, () => {
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, text, { flag });

@@ -2,7 +2,7 @@
 // environment, files, registers, and the progress of the search. It can never start a program.
 
 import { compositionProperty } from '../../tlc/features.ts';
-import { NoValue, Refused } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../refused.ts';
 import { fromPairs } from '../value/functions.ts';
 import { truth } from '../value/given.ts';
 import { MetOrder, type OrderRules } from '../value/tlcOrder.ts';
@@ -41,7 +41,11 @@ class OpaqueRecord extends Fcn {
 }
 
 const partialRecord = (name: string, fields: Readonly<Record<string, Value>>): Fcn =>
-  new OpaqueRecord(name, recordOf(fields), (key) => new Refused(`the field ${key} of ${name}`));
+  new OpaqueRecord(
+    name,
+    recordOf(fields),
+    (key) => new UnsupportedError(`the field ${key} of ${name}`),
+  );
 
 export class Host {
   readonly files: DataFiles;
@@ -73,7 +77,7 @@ export class Host {
     this.environment = new OpaqueRecord(
       'IOEnv',
       fromPairs(variables),
-      (key) => new NoValue(`the environment variable ${key} is not set`),
+      (key) => new EvaluationError(`the environment variable ${key} is not set`),
     );
     this.#config = partialRecord('TLCGet("config")', {
       mode: string('bfs'),
@@ -109,7 +113,7 @@ export class Host {
   get(key: Value, isPrimed: boolean): Value {
     if (isRegister(key)) {
       const value = this.registers.get(key);
-      if (value === undefined) throw new NoValue(`TLCGet(${show(key)}) before its TLCSet`);
+      if (value === undefined) throw new EvaluationError(`TLCGet(${show(key)}) before its TLCSet`);
       return value;
     }
     const name = key instanceof Atom ? key.text : '';
@@ -120,13 +124,13 @@ export class Host {
     const stats: Record<string, number> = { ...this.stats, duration };
     if (name === 'stats') return partialRecord('TLCGet("stats")', { ...stats, worker: 0 });
     if (Object.hasOwn(stats, name)) return stats[name]!;
-    throw new Refused(`TLCGet(${show(key)})`);
+    throw new UnsupportedError(`TLCGet(${show(key)})`);
   }
 
   set(key: Value, value: Value): true {
     if (isRegister(key)) this.registers.set(key, value);
     else if (key === string('exit')) this.hasExited ||= truth(value);
-    else throw new Refused(`TLCSet(${show(key)})`);
+    else throw new UnsupportedError(`TLCSet(${show(key)})`);
     return true;
   }
 }

@@ -8,7 +8,7 @@ import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { ModelSource } from '../loadProgram.ts';
 import { started, type Program, type State } from '../program.ts';
 import { orderRules, readProgram } from '../readProgram.ts';
-import { isForTlc, NoValue } from '../refused.ts';
+import { isForTlc, EvaluationError } from '../refused.ts';
 import { parseValue, textOf } from '../tlaValues.ts';
 import { budgetOf, within } from '../value/budget.ts';
 import { asFunction } from '../value/functions.ts';
@@ -76,13 +76,13 @@ export class HostedModel {
       try {
         made['setStep']!(state, states[i + 1] ?? state);
         const record = asFunction(made['alias']!() as Value);
-        if (!isRecord(record.domain)) throw new NoValue('its value is not a record');
+        if (!isRecord(record.domain)) throw new EvaluationError('its value is not a record');
         const fields = record.domain.set
           .ordered(this.host.order)
           .map((key) => [(key as Atom).text, textOf(record.apply(key))] as const);
         return { ...steps[i], state: Object.fromEntries(fields), unaliased: steps[i]!.state };
       } catch (error) {
-        if (!(error instanceof NoValue)) throw error;
+        if (!(error instanceof EvaluationError)) throw error;
         onError(`in state ${i + 1}: ${error.message}`);
         return steps[i]!;
       }

@@ -5,7 +5,7 @@ import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
 import { classesOf } from '../classes.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
-import { isEndless, NoValue, Refused } from '../refused.ts';
+import { isStackOverflow, EvaluationError, UnsupportedError } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo } from '../temporal/findLasso.ts';
 import { TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
@@ -109,9 +109,9 @@ export class HostedSearch {
           trace: [],
         });
     const [beyond] = behaviour.beyond;
-    if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
+    if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
     if (symmetry === undefined) return;
-    if (this.#temporal) throw new Refused('temporal properties under a SYMMETRY');
+    if (this.#temporal) throw new UnsupportedError('temporal properties under a SYMMETRY');
     this.#isFirstOfClass = this.#evaluate('nothing', classesOf);
   }
 
@@ -143,8 +143,9 @@ export class HostedSearch {
       this.#focus(outer);
       return value;
     } catch (error) {
-      if (!(error instanceof NoValue) && !isEndless(error)) throw error;
-      const message = error instanceof NoValue ? error.message : 'the recursion is too deep';
+      if (!(error instanceof EvaluationError) && !isStackOverflow(error)) throw error;
+      const message =
+        error instanceof EvaluationError ? error.message : 'the recursion is too deep';
       const hasSuccessor = subject === 'successor' || subject === 'step';
       this.#host.isMuted = true;
       const span = locateError(this.#program, (noting) => {

@@ -1,6 +1,6 @@
 // Conversions between JSON and TLA+ values, with the rules of TLC's Json module.
 
-import { NoValue } from '../refused.ts';
+import { EvaluationError } from '../refused.ts';
 import { spend } from '../value/budget.ts';
 import { asFunction, fromPairs } from '../value/functions.ts';
 import { sortedElements } from '../value/sets.ts';
@@ -56,7 +56,7 @@ export function toJson(value: Value, order: TlcOrder): string {
 
 export function toJsonArray(value: Value, order: TlcOrder): string {
   if (typeof value === 'object' && !(value instanceof Atom)) return toJson(value, order);
-  throw new NoValue(`ToJsonArray of ${tlcText(value, order)}`);
+  throw new EvaluationError(`ToJsonArray of ${tlcText(value, order)}`);
 }
 
 /** The keys of a sequence start at 0. */

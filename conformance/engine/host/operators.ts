@@ -1,6 +1,6 @@
 // The operators that need a host, by module and name. They follow the Java code of TLC 1.8 and the CommunityModules.
 
-import { NoValue, Refused } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../refused.ts';
 import { apply, asFunction, asSequence, fromPairs } from '../value/functions.ts';
 import { truth } from '../value/given.ts';
 import { Atom, model, show, string, tuple, type Value } from '../value/value.ts';
@@ -14,7 +14,7 @@ type HostOperator = (host: Host, ...operands: Value[]) => Value;
 
 function text(value: Value): string {
   if (value instanceof Atom && !value.isModel) return value.text;
-  throw new NoValue(`${show(value)} is not a string`);
+  throw new EvaluationError(`${show(value)} is not a string`);
 }
 
 function parsed(host: Host, json: string, place: string): Value {
@@ -29,7 +29,7 @@ function parsed(host: Host, json: string, place: string): Value {
     return fromJson(json, { intern: (each) => host.intern(each), onTruncated });
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new NoValue(`cannot read ${place}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
+    throw new EvaluationError(`cannot read ${place}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
   }
 }
 
@@ -45,7 +45,7 @@ function readJsonLines(host: Host, name: string): Value {
 /** Java takes the delimiter as a regular expression. Only those that match one fixed text are supported. */
 function literalDelimiter(pattern: string): string {
   if (!/^(?:[^\\.|*+?^$()[\]{}]|\\[\Wt])+$/.test(pattern))
-    throw new Refused(
+    throw new UnsupportedError(
       `the regular expression ${JSON.stringify(pattern)} as a delimiter of CSVRead`,
     );
   return pattern.replace(/\\(.)/g, (_, char: string) => (char === 't' ? '\t' : char));
@@ -56,7 +56,7 @@ function readCsv(host: Host, columns: Value, pattern: string, name: string): Val
   const rows = linesOf(host.files.read(name) ?? '').map((line, row) => {
     const cells = line.split(delimiter);
     if (cells.length < names.length)
-      throw new NoValue(
+      throw new EvaluationError(
         `cannot read ${name}:${row + 1}: expected ${names.length} columns, found ${cells.length}`,
       );
     return fromPairs(names.map((column, i) => [column, host.intern(cells[i]!)]));
@@ -70,9 +70,9 @@ function formatted(host: Host, template: string, values: readonly Value[]): stri
     /%(?:(\d+)\$)?(.?)/g,
     (whole, position: string | undefined, kind: string) => {
       if (kind === '%' || kind === 'n') return kind === 'n' ? '\n' : '%';
-      if (kind !== 's') throw new Refused(`the format ${whole} of CSVWrite`);
+      if (kind !== 's') throw new UnsupportedError(`the format ${whole} of CSVWrite`);
       const value = values[position === undefined ? next++ : Number(position) - 1];
-      if (value === undefined) throw new NoValue(`CSVWrite has no value for ${whole}`);
+      if (value === undefined) throw new EvaluationError(`CSVWrite has no value for ${whole}`);
       return tlcText(value, host.order);
     },
   );
@@ -88,12 +88,12 @@ const constant: Readonly<Record<string, HostOperator>> = {
   'IOUtils.atoi': (_, digits) => {
     const number = /^[+-]?\d+$/.test(text(digits)) ? Number(text(digits)) : NaN;
     if (number === (number | 0)) return number | 0;
-    throw new NoValue(`atoi: ${show(digits)} is not a 32-bit integer`);
+    throw new EvaluationError(`atoi: ${show(digits)} is not a 32-bit integer`);
   },
   'IOUtils.Deserialize': (host, file, options) => {
     const option = (name: string): string => text(apply(options, string(name)));
     if (option('format') !== 'TXT' || !/^utf-?8$/i.test(option('charset')))
-      throw new Refused('Deserialize of anything but TXT in UTF-8');
+      throw new UnsupportedError('Deserialize of anything but TXT in UTF-8');
     const content = host.files.read(text(file));
     const stderr = string(content === undefined ? `no such file: ${text(file)}` : '');
     return recordOf({

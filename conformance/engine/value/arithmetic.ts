@@ -1,6 +1,6 @@
 // Integers as TLC has them: of 32 bits, and no others.
 
-import { NotComputable, NoValue } from '../refused.ts';
+import { NotComputable, EvaluationError } from '../refused.ts';
 import { show, type Value } from './value.ts';
 
 function kept(result: number): number {
@@ -12,7 +12,7 @@ function tooLarge(result: number): never {
 }
 
 function noIntegers(...values: readonly Value[]): never {
-  throw new NoValue(`${values.map(show).join(' and ')} where integers should be`);
+  throw new EvaluationError(`${values.map(show).join(' and ')} where integers should be`);
 }
 
 export const plus = (a: Value, b: Value): number =>
@@ -25,19 +25,19 @@ export const negative = (a: Value): number => (typeof a === 'number' ? kept(-a) 
 
 export function power(a: Value, b: Value): number {
   if (typeof a !== 'number' || typeof b !== 'number') return noIntegers(a, b);
-  if (b < 0 || (a === 0 && b === 0)) throw new NoValue(`${a}^${b}`);
+  if (b < 0 || (a === 0 && b === 0)) throw new EvaluationError(`${a}^${b}`);
   return kept(a ** b);
 }
 
 export function divided(a: Value, b: Value): number {
   if (typeof a !== 'number' || typeof b !== 'number') return noIntegers(a, b);
-  if (b === 0) throw new NoValue(`${a} \\div 0`);
+  if (b === 0) throw new EvaluationError(`${a} \\div 0`);
   return kept(Math.floor(a / b));
 }
 
 export function remainder(a: Value, b: Value): number {
   if (typeof a !== 'number' || typeof b !== 'number') return noIntegers(a, b);
-  if (b <= 0) throw new NoValue(`${a} % ${b}`);
+  if (b <= 0) throw new EvaluationError(`${a} % ${b}`);
   return kept(((a % b) + b) % b);
 }
 

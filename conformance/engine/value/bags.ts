@@ -1,6 +1,6 @@
 // The operators of module Bags whose Java code differs from their definitions when a count is not positive.
 
-import { NoValue } from '../refused.ts';
+import { EvaluationError } from '../refused.ts';
 import { above, atMost, plus } from './arithmetic.ts';
 import { asFunction, joined } from './functions.ts';
 import { Fcn, FcnLike, show, type Value } from './value.ts';
@@ -11,14 +11,14 @@ export const isBag = (value: Value): boolean =>
 
 function asBag(value: Value): Fcn {
   if (isBag(value)) return asFunction(value);
-  throw new NoValue(`${show(value)} is not a bag`);
+  throw new EvaluationError(`${show(value)} is not a bag`);
 }
 
 export function copiesIn(element: Value, bag: Value): number {
   const { domain, values } = asFunction(bag);
   const count = values[domain.at(element)] ?? 0;
   if (typeof count === 'number') return count;
-  throw new NoValue(`${show(bag)} is not a bag`);
+  throw new EvaluationError(`${show(bag)} is not a bag`);
 }
 
 export const bagHas = (element: Value, bag: Value): boolean => above(copiesIn(element, bag), 0);

@@ -1,6 +1,6 @@
 // Operators that take an operator, as loops: their recursive definitions overflow the stack on a long log.
 
-import { NoValue } from '../refused.ts';
+import { EvaluationError } from '../refused.ts';
 import { spend } from './budget.ts';
 import { apply, asFunction, asSequence, domainSet } from './functions.ts';
 import { truth } from './given.ts';
@@ -18,7 +18,7 @@ function ordered(set: Value, order: TlcOrder): readonly Value[] {
 
 function integer(value: Value): number {
   if (typeof value === 'number') return value;
-  throw new NoValue(`${show(value)} is not an integer`);
+  throw new EvaluationError(`${show(value)} is not an integer`);
 }
 
 export const setToSequence = (set: Value, order: TlcOrder): Value => tuple(ordered(set, order));
@@ -69,7 +69,7 @@ const indexSearch =
     const { values } = asSequence(sequence);
     const [low, high] = [integer(from), integer(to)];
     if (low <= high && (low < 1 || high > values.length))
-      throw new NoValue(
+      throw new EvaluationError(
         `the range ${low}..${high} is outside a sequence of ${values.length} elements`,
       );
     for (let i = step > 0 ? low : high; i >= low && i <= high; i += step) {
@@ -118,7 +118,7 @@ export function causalOrder(log: Value, clockOf: Unary, nodeOf: Unary, domainOf:
       queue.done++;
     }
     if (sorted.length === before)
-      throw new NoValue(
+      throw new EvaluationError(
         `CausalOrder: after ${before} events, the vector clocks form a cycle or refer to a missing event`,
       );
   }

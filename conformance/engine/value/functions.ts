@@ -1,6 +1,6 @@
 // What TLA+ does with functions, sequences and records.
 
-import { NoValue, Refused } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../refused.ts';
 import { spend } from './budget.ts';
 import { mix } from './hash.ts';
 import { keysMax, knownPlace, notePlace } from './keyPlaces.ts';
@@ -37,7 +37,7 @@ export function asFunction(value: Value): Fcn {
 
 function madeFunction(value: Value): Fcn {
   if (value instanceof FcnLike) return value.made();
-  throw new NoValue(`${kindOf(value)} ${show(value)} where a function should be`);
+  throw new EvaluationError(`${kindOf(value)} ${show(value)} where a function should be`);
 }
 
 /** Short, and without what is rare, so that V8 puts it where it is called. */
@@ -73,7 +73,7 @@ function applied(value: Value, argument: Value): Value {
   const at = isMade(value) ? placeOf(value, argument) : -1;
   if (at >= 0) return (value as Fcn).values[at]!;
   if (value instanceof FcnLike) return value.apply(argument);
-  throw new NoValue(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
+  throw new EvaluationError(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
 }
 
 export const domainSet = (value: Value): SetLike => {
@@ -96,7 +96,7 @@ export function changed(value: Fcn, at: number, to: Value): Fcn {
 /** Of EXCEPT at what is no argument. TLC stops there or not, by how the tuple or the record was made. */
 export function outside({ domain }: Fcn, key: Value): void {
   if (isModel(key) && (domain.isSequence || isRecord(domain)))
-    throw new Refused(`EXCEPT of a tuple or a record at the model value ${show(key)}`);
+    throw new UnsupportedError(`EXCEPT of a tuple or a record at the model value ${show(key)}`);
 }
 
 /** Known by its rule: over an infinite set, or by itself. Each value is found once. */
@@ -119,7 +119,7 @@ export class Rule extends FcnLike {
     const known = this.known.get(hash)?.find(([each]) => equal(each, argument));
     if (known !== undefined) return known[1];
     if (!this.over.has(argument))
-      throw new NoValue(`a function applied to ${show(argument)}, outside its domain`);
+      throw new EvaluationError(`a function applied to ${show(argument)}, outside its domain`);
     const value = this.rule(argument, this);
     const alike = this.known.get(hash);
     if (alike === undefined) this.known.set(hash, [[argument, value]]);
@@ -142,7 +142,7 @@ export function asSequence(value: Value): Fcn {
 }
 
 function noSequence(value: Value): never {
-  throw new NoValue(`${show(value)} where a sequence should be`);
+  throw new EvaluationError(`${show(value)} where a sequence should be`);
 }
 
 /** Strings are sequences to some operators of TLC. */
@@ -177,7 +177,7 @@ export function concat(a: Value, b: Value): Value {
 export function head(value: Value): Value {
   const first = asSequence(value).values[0];
   if (first !== undefined) return first;
-  throw new NoValue('Head of the empty sequence');
+  throw new EvaluationError('Head of the empty sequence');
 }
 
 export function tail(value: Value): Value {
@@ -185,17 +185,17 @@ export function tail(value: Value): Value {
   if (text !== undefined && text !== '') return string(text.slice(1));
   const { values } = asSequence(value);
   if (values.length > 0) return tuple(values.slice(1));
-  throw new NoValue('Tail of the empty sequence');
+  throw new EvaluationError('Tail of the empty sequence');
 }
 
 export function subSequence(value: Value, from: Value, to: Value): Value {
   const text = textOf(value);
   const { values } = text === undefined ? asSequence(value) : { values: [...text].map(string) };
   if (typeof from !== 'number' || typeof to !== 'number')
-    throw new NoValue(`SubSeq from ${show(from)} to ${show(to)}`);
+    throw new EvaluationError(`SubSeq from ${show(from)} to ${show(to)}`);
   if (from > to) return text === undefined ? emptyTuple : string('');
   if (from < 1 || to > values.length)
-    throw new NoValue(`SubSeq from ${from} to ${to} of ${values.length} elements`);
+    throw new EvaluationError(`SubSeq from ${from} to ${to} of ${values.length} elements`);
   if (text !== undefined) return string(text.slice(from - 1, to));
   return to - from + 1 === values.length ? asSequence(value) : tuple(values.slice(from - 1, to));
 }

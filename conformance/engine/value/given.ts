@@ -1,6 +1,12 @@
 // The rest of what compiled specs call: what belongs to no one kind of value.
 
-import { AssertFailed, isEndless, NotComputable, NoValue, Refused } from '../refused.ts';
+import {
+  AssertFailed,
+  isStackOverflow,
+  NotComputable,
+  EvaluationError,
+  UnsupportedError,
+} from '../refused.ts';
 import { asFunction, fromPairs, Rule } from './functions.ts';
 import { spend } from './budget.ts';
 import { asSet, elements } from './sets.ts';
@@ -24,7 +30,7 @@ export function truth(value: Value): boolean {
 }
 
 function noTruth(value: Value): never {
-  throw new NoValue(`${kindOf(value)} ${show(value)} where TRUE or FALSE should be`);
+  throw new EvaluationError(`${kindOf(value)} ${show(value)} where TRUE or FALSE should be`);
 }
 
 /** False where there is no value. */
@@ -32,7 +38,7 @@ export function attempted(find: () => boolean): boolean {
   try {
     return find();
   } catch (error) {
-    if (error instanceof NoValue || isEndless(error)) return false;
+    if (error instanceof EvaluationError || isStackOverflow(error)) return false;
     throw error;
   }
 }
@@ -53,11 +59,11 @@ export function further(
 export const differ = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
 
 export function refuse({ text }: Atom): never {
-  throw new Refused(text);
+  throw new UnsupportedError(text);
 }
 
 export function noCase(): never {
-  throw new NoValue('a CASE of which no condition holds');
+  throw new EvaluationError('a CASE of which no condition holds');
 }
 
 export function lacks(variable: number): never {
@@ -73,7 +79,7 @@ export function asserted(holds: boolean, message: () => Value): true {
 export function parts(value: Value, count: number): readonly Value[] {
   const { values, domain } = asFunction(value);
   if (domain.isSequence && values.length === count) return values;
-  throw new NoValue(`${show(value)} where a tuple of ${count} should be`);
+  throw new EvaluationError(`${show(value)} where a tuple of ${count} should be`);
 }
 
 export function choose(from: Value, holds: (each: Value) => boolean, order: TlcOrder): Value {
@@ -84,10 +90,10 @@ export function choose(from: Value, holds: (each: Value) => boolean, order: TlcO
   for (let i = 0; i < items.length; i++) {
     if (!holds(items[i]!)) continue;
     if (isGuessed && items.slice(i + 1).some((each) => holds(each)))
-      throw new Refused('the order in which CHOOSE tries strings that no module names');
+      throw new UnsupportedError('the order in which CHOOSE tries strings that no module names');
     return items[i]!;
   }
-  throw new NoValue(`a CHOOSE of which no element of ${show(set)} is one`);
+  throw new EvaluationError(`a CHOOSE of which no element of ${show(set)} is one`);
 }
 
 /** The least or the greatest of integers; undefined of any other set. */
@@ -107,7 +113,7 @@ export const onePair = (key: Value, value: Value): Fcn => fromPairs([[key, value
 export const same = (value: Value): Value => value;
 /** TLC writes what has parts in an order of its own. */
 export function shown(value: Value): Value {
-  if (value instanceof Composite) throw new Refused('ToString of a set or a function');
+  if (value instanceof Composite) throw new UnsupportedError('ToString of a set or a function');
   return string(show(value));
 }
 
@@ -125,4 +131,4 @@ export function permutations(value: Value): SetLike {
   return setOf(made);
 }
 
-export { Atom, Fcn, NoValue, Rule, SetValue, spend };
+export { Atom, Fcn, EvaluationError, Rule, SetValue, spend };

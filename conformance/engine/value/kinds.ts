@@ -1,7 +1,7 @@
 // What all values have in common: a kind, a hash, a text, and whether they equal another. Invariants: TLC stops where
 // it compares what cannot be equal, and so does this.
 
-import { NoValue } from '../refused.ts';
+import { EvaluationError } from '../refused.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 
@@ -53,7 +53,7 @@ export const isModel = (value: Value): boolean =>
   typeof value === 'object' && value.form === 0 && value.isModel;
 
 function incomparable(a: Value, b: Value): never {
-  throw new NoValue(`${kindOf(a)} ${show(a)} compared with ${kindOf(b)} ${show(b)}`);
+  throw new EvaluationError(`${kindOf(a)} ${show(a)} compared with ${kindOf(b)} ${show(b)}`);
 }
 
 /** Of values that are not identical. */

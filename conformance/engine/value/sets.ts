@@ -1,7 +1,7 @@
 // What TLA+ does with sets. Invariants: those known by a test alone are asked, and made only where that is
 // unavoidable: `x \in [S -> SUBSET T]` makes nothing.
 
-import { NotComputable, NoValue, Refused } from '../refused.ts';
+import { NotComputable, EvaluationError, UnsupportedError } from '../refused.ts';
 import { spend } from './budget.ts';
 import { begin } from './kinds.ts';
 import {
@@ -30,7 +30,7 @@ export function asSet(value: Value): SetLike {
 }
 
 function noSet(value: Value): never {
-  throw new NoValue(`${kindOf(value)} ${show(value)} where a set should be`);
+  throw new EvaluationError(`${kindOf(value)} ${show(value)} where a set should be`);
 }
 
 /** Elements in any order, each once. */
@@ -90,7 +90,7 @@ class Interval extends Described {
 
 export function interval(from: Value, to: Value): SetLike {
   if (typeof from !== 'number' || typeof to !== 'number')
-    throw new NoValue(`${show(from)}..${show(to)}, which are no integers`);
+    throw new EvaluationError(`${show(from)}..${show(to)}, which are no integers`);
   return from > to ? emptySet : new Interval(from, to);
 }
 
@@ -107,7 +107,7 @@ class Endless extends Described {
     const known = this.test(value);
     if (known !== undefined) return known;
     if (value instanceof Atom && value.isModel) return false;
-    throw new NoValue(`is ${kindOf(value)} ${show(value)} in ${this.called}?`);
+    throw new EvaluationError(`is ${kindOf(value)} ${show(value)} in ${this.called}?`);
   }
 
   override isFinite(): boolean {
@@ -253,10 +253,11 @@ const isListed = (set: SetLike): boolean =>
 /** As TLC goes through them, which of some unions takes one side after the other. */
 export function sortedElements(set: Value, order: TlcOrder): readonly Value[] {
   if (set instanceof Union && !isListed(set))
-    throw new Refused('the order of such a union, under a VIEW or a SYMMETRY');
+    throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY');
   const { guesses } = order;
   const items = asSet(set).made().ordered(order);
-  if (order.guesses > guesses) throw new Refused('the order of strings that no module names');
+  if (order.guesses > guesses)
+    throw new UnsupportedError('the order of strings that no module names');
   return items;
 }
 
@@ -287,7 +288,7 @@ export function isFinite(value: Value): boolean {
   const set = asSet(value);
   if (set.isFinite()) return true;
   if (isInfinite(set)) return false;
-  throw new Refused('IsFiniteSet of a set that is built from an infinite one');
+  throw new UnsupportedError('IsFiniteSet of a set that is built from an infinite one');
 }
 
 function together(a: SetValue, b: SetValue): SetValue {

@@ -3,7 +3,7 @@
 // equal places. Those of ValueTable stay for as long as their table does; of these most are gone as soon as the next
 // state is found.
 
-import { NotComputable, NoValue, Refused } from '../refused.ts';
+import { NotComputable, EvaluationError, UnsupportedError } from '../refused.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 import {
@@ -312,7 +312,7 @@ function otherDomain(a: Domain, b: Domain): false {
   comparable(ours, theirs);
   // TLC stops there or not, by how the tuple or the record was made.
   if ((isModel(ours) && b.isSequence) || (isModel(theirs) && (a.isSequence || isRecord(a))))
-    throw new Refused('a function of model values compared with a tuple or a record');
+    throw new UnsupportedError('a function of model values compared with a tuple or a record');
   return false;
 }
 
@@ -350,7 +350,7 @@ export class Fcn extends FcnLike {
   apply(argument: Value): Value {
     const at = this.domain.at(argument);
     if (at >= 0) return this.values[at]!;
-    throw new NoValue(`${show(this)} applied to ${show(argument)}, outside its domain`);
+    throw new EvaluationError(`${show(this)} applied to ${show(argument)}, outside its domain`);
   }
 
   made(): Fcn {

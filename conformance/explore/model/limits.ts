@@ -1,6 +1,6 @@
 // Every evaluation is limited, because it blocks the page or the server while it runs.
 
-import { isEndless, isForTlc, LimitReached } from '../../engine/refused.ts';
+import { isStackOverflow, isForTlc, LimitReached } from '../../engine/refused.ts';
 import { withinLate, type Allowance } from '../../engine/value/budget.ts';
 import { ValueError } from '../../value/valueError.ts';
 
@@ -12,7 +12,7 @@ export const limited = <T>(work: () => T): T => withinLate(allowance, work);
 /** Describes an evaluation error of the spec, and rethrows any other. */
 export function evaluationError(error: unknown): string {
   if (error instanceof LimitReached) return limitMessage;
-  if (isEndless(error)) return 'the recursion is too deep';
+  if (isStackOverflow(error)) return 'the recursion is too deep';
   if (isForTlc(error) || error instanceof ValueError) return (error as Error).message;
   throw error;
 }

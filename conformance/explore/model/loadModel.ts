@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { checkCfg } from '../../engine/host/checkCfg.ts';
 import { assumedIn, orderRules } from '../../engine/readProgram.ts';
-import { Refused } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/refused.ts';
 import { textOf } from '../../engine/tlaValues.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { readNext } from '../../spec/actions.ts';
@@ -96,7 +96,7 @@ function checkUsable(model: Model): void {
   try {
     limited(() => model.eachState(undefined, () => false));
   } catch (error) {
-    if (error instanceof Refused) throw error;
+    if (error instanceof UnsupportedError) throw error;
   }
 }
 
@@ -155,7 +155,7 @@ export async function loadExplorerModel(files: ModelFiles): Promise<LoadedModel>
   try {
     return await load(files);
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
+    if (!(error instanceof UnsupportedError)) throw error;
     const message = `cannot explore ${basename(files.module)}: ${error.message}`;
     const next = 'Override that definition in the cfg, or use bisim check, which runs TLC.';
     throw new UsageError('unsupported', message, next, error);

@@ -4,7 +4,7 @@
 import { tlcText } from '../../engine/host/tlcText.ts';
 import { decodeLiterals, type PlainLiterals } from '../../engine/literals.ts';
 import type { PartialState, State } from '../../engine/program.ts';
-import { Refused } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/refused.ts';
 import { runtime } from '../../engine/runtime.ts';
 import { spend } from '../../engine/value/budget.ts';
 import { attempted, truth } from '../../engine/value/given.ts';
@@ -89,7 +89,7 @@ export function instantiate({ data, order, factory }: Compiled, next: Value[] = 
     if (name === 'TLC.PrintT') return true;
     if (name === 'TLC.ToString') return string(tlcText(first, tlcOrder));
     const [module, operator] = name.split('.');
-    throw new Refused(`${operator} of module ${module}`);
+    throw new UnsupportedError(`${operator} of module ${module}`);
   };
   return factory(runtime, literals, objects, next, tlcOrder, { call, ascending });
 }

@@ -1,6 +1,6 @@
 // A breadth-first search that works in short slices. It reports `exhausted` only if it skipped nothing.
 
-import { LimitReached, NoValue } from '../../engine/refused.ts';
+import { LimitReached, EvaluationError } from '../../engine/refused.ts';
 import { StateTable } from '../../engine/stateTable.ts';
 import { budgetOf, within } from '../../engine/value/budget.ts';
 import { truth } from '../../engine/value/given.ts';
@@ -63,7 +63,7 @@ export class Search {
       });
     } catch (error) {
       const message = evaluationError(error);
-      if (error instanceof NoValue && this.options.goal === undefined)
+      if (error instanceof EvaluationError && this.options.goal === undefined)
         return this.#found(`The spec cannot be evaluated here: ${message}.`);
       return { status: 'limit', note: `The search stopped: ${message}.` };
     }

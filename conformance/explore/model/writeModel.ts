@@ -12,7 +12,7 @@ import {
 } from '../../engine/compile/probes.ts';
 import { outermost, type Scope } from '../../engine/compile/scope.ts';
 import { encodeLiterals } from '../../engine/literals.ts';
-import { Refused } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/refused.ts';
 import { factoryText } from '../../engine/runtime.ts';
 import type { Term, TermReader } from '../../engine/term.ts';
 import { string } from '../../engine/value/value.ts';
@@ -181,7 +181,7 @@ function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
   try {
     return readBehaviour(reader, rest, writer.c.declared, true);
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
+    if (!(error instanceof UnsupportedError)) throw error;
     // This reading does not look for safety inside temporal properties, and accepts more specs.
     return readBehaviour(reader, rest, writer.c.declared);
   }
@@ -216,7 +216,7 @@ function writeDisjuncts(
   };
 }
 
-/** Throws `Refused` for what the engine does not support. */
+/** Throws `UnsupportedError` for what the engine does not support. */
 export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Source<ModelData> {
   const unit = new UnitWriter(syntax, cfg);
   const expressions: ExpressionEntry[] = [];
@@ -224,14 +224,15 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
     try {
       expressions.push(unit.expression(definition));
     } catch (error) {
-      if (!(error instanceof Refused)) throw error;
+      if (!(error instanceof UnsupportedError)) throw error;
       // The compiler has registered functions that it did not finish, so start again.
       const definitions = parts.definitions.filter((each) => each !== definition);
       return writeModel(syntax, cfg, { ...parts, definitions });
     }
   }
   const { initial, next, ...behaviour } = behaviourOf(unit, cfg);
-  if (next === undefined) throw new Refused('a specification without a next-state relation');
+  if (next === undefined)
+    throw new UnsupportedError('a specification without a next-state relation');
   unit.writer.search('init', initial, true, 'completions');
   unit.writer.search('step', [next], false);
   unit.exported.push('init', 'step');

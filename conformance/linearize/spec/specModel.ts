@@ -1,6 +1,11 @@
 /** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
 import { basename } from 'node:path';
-import { isEndless, LimitReached, NoValue, Refused } from '../../engine/refused.ts';
+import {
+  isStackOverflow,
+  LimitReached,
+  EvaluationError,
+  UnsupportedError,
+} from '../../engine/refused.ts';
 import { budgetOf, within, withinLate } from '../../engine/value/budget.ts';
 import { operationsOf, type Columns } from '../../history/columns.ts';
 import type { DerivedModel } from '../../history/linearizeFiles.ts';
@@ -103,7 +108,7 @@ async function compile(
       ...ops.flatMap((op) => namesMatching(op, operators)),
     ]);
   } catch (cause) {
-    if (!(cause instanceof Refused)) throw cause;
+    if (!(cause instanceof UnsupportedError)) throw cause;
     throw new UsageError(
       'unsupported-spec',
       cause.message,
@@ -117,7 +122,7 @@ const actionsIn = (rules: readonly Rule[]): string[] =>
   rules.flatMap(({ calls }) => calls.map(({ action }) => action));
 
 const isEvaluationError = (error: unknown): error is Error =>
-  error instanceof NoValue || error instanceof Refused || isEndless(error);
+  error instanceof EvaluationError || error instanceof UnsupportedError || isStackOverflow(error);
 
 /** Runs the spec within limits, and turns its failures into errors that cannot become a violation. */
 function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {

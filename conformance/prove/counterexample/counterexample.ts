@@ -1,6 +1,6 @@
 // Turns a solver's model into a counterexample for the report.
 
-import { NoValue } from '../../engine/refused.ts';
+import { EvaluationError } from '../../engine/refused.ts';
 import { orderRules } from '../../engine/readProgram.ts';
 import { textOf } from '../../engine/tlaValues.ts';
 import { budgetOf, within } from '../../engine/value/budget.ts';
@@ -75,7 +75,7 @@ function culpritAt(span: Span, textAt: TextAt): Culprit {
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof NoValue) return `it cannot evaluate ${error.message}`;
+  if (error instanceof EvaluationError) return `it cannot evaluate ${error.message}`;
   if (error instanceof ValueError)
     return `its integers have 32 bits, and it cannot represent the model (${error.message})`;
   if (error instanceof Unconfirmed || isEngineError(error)) return error.message;

@@ -6,7 +6,12 @@ import type { Declared } from '../../engine/compile/compiler.ts';
 import { isStandard } from '../../engine/compile/standard.ts';
 import { fromTla } from '../../engine/fromTla.ts';
 import { started } from '../../engine/program.ts';
-import { isForTlc, NotComputable, NoValue, Refused } from '../../engine/refused.ts';
+import {
+  isForTlc,
+  NotComputable,
+  EvaluationError,
+  UnsupportedError,
+} from '../../engine/refused.ts';
 import { TermReader, type Operator, type Term } from '../../engine/term.ts';
 import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
 import type { Value } from '../../engine/value/value.ts';
@@ -29,8 +34,8 @@ export const termOf = ({ term, instances }: Part): Term =>
 export const isEngineError = (error: unknown): error is Error =>
   isForTlc(error) || error instanceof RangeError;
 
-export const isUndefined = (error: unknown): error is NoValue =>
-  error instanceof NoValue && !(error instanceof NotComputable);
+export const isUndefined = (error: unknown): error is EvaluationError =>
+  error instanceof EvaluationError && !(error instanceof NotComputable);
 
 /** Returns undefined if the engine cannot finish the work. */
 export function attempt<T>(work: () => T): T | undefined {
@@ -79,7 +84,7 @@ export class Evaluator {
 
   named(name: string): Term {
     const operator = this.reader.named(name);
-    if (operator === undefined) throw new Refused(name);
+    if (operator === undefined) throw new UnsupportedError(name);
     return { kind: 'call', operator, args: [], span: operator.span };
   }
 

@@ -1,6 +1,6 @@
 // Prints the terms that lemmas are made of as TLA+, on one line.
 
-import { Refused } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/refused.ts';
 import type { Parameter, Term } from '../../engine/term.ts';
 import { formatString } from '../../value/format.ts';
 
@@ -115,7 +115,7 @@ class Printer {
         return `(IF ${at(0)} THEN ${at(1)} ELSE ${at(2)})`;
       default:
         if (!/^\w+$/.test(name) || name === 'UNCHANGED' || name === 'ENABLED')
-          throw new Refused(`${name} in a lemma`);
+          throw new UnsupportedError(`${name} in a lemma`);
         return args.length === 0 ? name : `${name}(${list()})`;
     }
   }
@@ -124,7 +124,7 @@ class Printer {
     const inner = this.binding(binders.flatMap(({ params }) => params));
     const bounds = binders
       .map(({ params, isTuple, domain }) => {
-        if (domain === undefined) throw new Refused('an unbounded quantifier in a lemma');
+        if (domain === undefined) throw new UnsupportedError('an unbounded quantifier in a lemma');
         const names = params.map(({ id }) => inner.names.get(id)).join(', ');
         return `${isTuple ? `<<${names}>>` : names} \\in ${inner.text(domain, level.relation)}`;
       })
@@ -135,11 +135,11 @@ class Printer {
     if (name === '$SubsetOf') return [`{${bounds} : ${body}}`, level.closed];
     if (name === '$SetOfAll')
       return [`{${inner.text(args[0]!, level.relation)} : ${bounds}}`, level.closed];
-    throw new Refused(`${name} in a lemma`);
+    throw new UnsupportedError(`${name} in a lemma`);
   }
 }
 
-/** Bound and `free` variables avoid the `taken` names. Throws `Refused` for other constructs. */
+/** Bound and `free` variables avoid the `taken` names. Throws `UnsupportedError` for other constructs. */
 export const printTerm = (
   term: Term,
   taken: ReadonlySet<string>,

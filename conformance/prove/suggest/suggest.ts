@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { orderRules } from '../../engine/readProgram.ts';
 import { LimitReached } from '../../engine/refused.ts';
-import { inTurns } from '../../engine/turns.ts';
+import { runYielding } from '../../engine/turns.ts';
 import { failedObligations, obligationTitle, proofSummary } from '../../report/proofText.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Suggestion } from '../../report/schemas/suggestion.ts';
@@ -99,7 +99,7 @@ class Rounds {
     const { signal, onSearch } = this.tools;
     onSearch?.('searching for lemmas');
     const start = performance.now();
-    const result = await inTurns(work, {
+    const result = await runYielding(work, {
       timeoutMs: this.#timeoutMs,
       memoryMb: defaultLimits.memoryMb,
       signal,

@@ -1,7 +1,7 @@
 // Builds terms that can be written at the end of the root module.
 
 import { builtin, parameter } from '../../engine/actionSteps.ts';
-import { Refused } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/refused.ts';
 import type { Parameter, Term } from '../../engine/term.ts';
 import { spend } from '../../engine/value/budget.ts';
 import { attempt, noSpan, type Evaluator } from '../counterexample/evaluator.ts';
@@ -130,7 +130,7 @@ export class Terms {
     if (term.kind === 'call' && this.#isNameable(scoped, term)) return { ...term, args: args() };
     const body = this.unfold(scoped);
     const resolved = 'id' in term ? names.get(term.id) : body && this.#resolve(body);
-    if (resolved === undefined) throw new Refused('this expression in a lemma');
+    if (resolved === undefined) throw new UnsupportedError('this expression in a lemma');
     return resolved;
   }
 

@@ -1,6 +1,6 @@
 /** Fits a graph or traces to an adapter: completes the arguments, and learns how to decode states. */
 import type { Picks } from '../../engine/picks.ts';
-import { isEndless, isForTlc } from '../../engine/refused.ts';
+import { isStackOverflow, isForTlc } from '../../engine/refused.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { withPicked } from '../../spec/parameterNames.ts';
@@ -44,7 +44,7 @@ export async function prepare(given: ReplayTarget, o: Options): Promise<Prepared
 
 /** Turns an error of the engine into advice. */
 export function explained(error: unknown): unknown {
-  if (!isForTlc(error) && !isEndless(error)) return error;
+  if (!isForTlc(error) && !isStackOverflow(error)) return error;
   const message = `the arguments that an action picks with \\E cannot be evaluated: ${(error as Error).message}`;
   return new UsageError('exec-picks', message, choosesAdvice, error);
 }

@@ -1,7 +1,7 @@
 /** One run of guided walks, from a model and a binding to an answer: walk, then shrink a failure or run the negative controls. */
 import { isRunning } from '../../binding/loadBinding.ts';
 import { model as modelValue } from '../../engine/value/value.ts';
-import { LimitReached, NoValue, Refused } from '../../engine/refused.ts';
+import { LimitReached, EvaluationError, UnsupportedError } from '../../engine/refused.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { ReplayOptions } from '../pure/subject.ts';
@@ -44,11 +44,11 @@ export async function guidedWalks(
 }
 
 function explained(error: unknown): unknown {
-  if (error instanceof Refused) {
+  if (error instanceof UnsupportedError) {
     const next = 'Use --mode simulate, in which TLC generates the behaviours.';
     return new UsageError('engine', `guided walks are not possible: ${error.message}`, next, error);
   }
-  if (error instanceof NoValue) {
+  if (error instanceof EvaluationError) {
     const what = `the spec cannot be evaluated: ${error.message}`;
     return new UsageError('model-fails', what, 'Correct the spec.', error);
   }

@@ -6,7 +6,7 @@ import { type ArgumentFilter, leafRoute } from '../../engine/actionSteps.ts';
 import { exactly } from '../../engine/filters.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
 import { withPlace, type Program } from '../../engine/program.ts';
-import { isForTlc, LimitReached, Refused } from '../../engine/refused.ts';
+import { isForTlc, LimitReached, UnsupportedError } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
@@ -100,7 +100,7 @@ function walkedCfg({ cfgText, prepared: { cfg } }: GuidedModel): string {
     : formatCfg(rest satisfies Cfg);
 }
 
-/** Throws `Refused` for a spec that the engine does not support. */
+/** Throws `UnsupportedError` for a spec that the engine does not support. */
 export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel> {
   const { source, bound, prepared } = model;
   const syntax = await loadSyntax(source, await contentKey(source));
@@ -111,7 +111,7 @@ export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel
   const cfgText = walkedCfg(model);
   const program = await loadProgram({ ...source, cfgText, actions, reportsGuards: true });
   const [beyond] = program.behaviour.beyond;
-  if (beyond !== undefined) throw new Refused(`${beyond}, which the cfg names`);
+  if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
   return new SteppedModel(program, model);
 }
 

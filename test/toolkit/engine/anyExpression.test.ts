@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import { NoValue } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/refused.ts';
 import { equal, show } from '../../../conformance/engine/value/value.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -27,7 +27,7 @@ async function byEngine(module: string, count: number): Promise<readonly (Value 
     try {
       program.step([at, 0], () => void (value = program.next[1]));
     } catch (error) {
-      if (!(error instanceof NoValue)) throw error;
+      if (!(error instanceof EvaluationError)) throw error;
     }
     return value;
   });

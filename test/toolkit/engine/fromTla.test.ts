@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
-import { NoValue } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/refused.ts';
 import { hashOf, show } from '../../../conformance/engine/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { anyValue } from '../value/valueArbitrary.ts';
@@ -12,7 +12,8 @@ const read = (value: TlaValue): ReturnType<typeof fromTla> | undefined => {
     return fromTla(value);
   } catch (error) {
     // Sets of what cannot be compared, large numbers.
-    if (error instanceof NoValue || (error as Error).name === 'ValueError') return undefined;
+    if (error instanceof EvaluationError || (error as Error).name === 'ValueError')
+      return undefined;
     throw error;
   }
 };

@@ -1,7 +1,7 @@
 /** A field is found in its own record, however many names and shapes there are. */
 import { describe, expect, it } from 'vitest';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
-import { NoValue } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/refused.ts';
 import { apply, field } from '../../../conformance/engine/value/functions.ts';
 import { string } from '../../../conformance/engine/value/value.ts';
 
@@ -16,7 +16,7 @@ describe('the places of keys', () => {
       expect([field(record, own), apply(record, own)]).toEqual([i, i]);
       expect(field(records[earlier]!, string('shared'))).toBe(-1 - earlier);
       expect(field(records[earlier]!, string(`own${earlier}`))).toBe(earlier);
-      expect(() => field(records[(i + 1) % count]!, own)).toThrow(NoValue);
+      expect(() => field(records[(i + 1) % count]!, own)).toThrow(EvaluationError);
     }
   });
 });

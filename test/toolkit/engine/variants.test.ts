@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import { Refused } from '../../../conformance/engine/refused.ts';
+import { UnsupportedError } from '../../../conformance/engine/refused.ts';
 import { Variants, type Variant } from '../../../conformance/engine/variants.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';
@@ -84,8 +84,8 @@ describe.skipIf(!hasJava)('variants of a spec', () => {
       variantOf('Counter', 'VARIABLES count, door', 'VARIABLES door, count'),
       variantOf('Counter', 'count < 4', 'count < 2'),
     ]);
-    await expect(variants.program(0, cfgText)).rejects.toThrow(Refused);
-    await expect(variants.program(1, cfgText)).rejects.toThrow(Refused);
+    await expect(variants.program(0, cfgText)).rejects.toThrow(UnsupportedError);
+    await expect(variants.program(1, cfgText)).rejects.toThrow(UnsupportedError);
     const kept = explore(await variants.program(2, cfgText), { checkDeadlock: false });
     expect([kept.verdict, kept.property, kept.trace.length]).toEqual(['violated', 'SmallInv', 3]);
   });

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { partingIn } from '../../../conformance/engine/parting.ts';
-import { inTurns } from '../../../conformance/engine/turns.ts';
+import { runYielding } from '../../../conformance/engine/turns.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import { partingText, type TlcSaid } from '../../../conformance/check/divergence.ts';
 import { searchWithOutput } from '../../../conformance/check/tlcSearch.ts';
@@ -93,7 +93,7 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
       ['Bound = 5 Small = 3', 11, 'the engine finds SmallInv false, TLC does not'],
       ['Bound = 5', undefined, undefined],
     ])('with %s', async (constants, line, how) => {
-      const parting = await inTurns(partingIn(await programOf(constants), graph), limits);
+      const parting = await runYielding(partingIn(await programOf(constants), graph), limits);
       expect([parting?.at?.line, parting?.how]).toEqual([line, how]);
     });
   });

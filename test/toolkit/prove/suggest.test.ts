@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { orderRules } from '../../../conformance/engine/readProgram.ts';
-import { inTurns } from '../../../conformance/engine/turns.ts';
+import { runYielding } from '../../../conformance/engine/turns.ts';
 import { prove } from '../../../conformance/prove/prove.ts';
 import type { ProofRequest } from '../../../conformance/prove/request.ts';
 import { openSolver, type Solver } from '../../../conformance/prove/solver/solver.ts';
@@ -110,20 +110,20 @@ describe.skipIf(!hasJava)('suggest', () => {
 
   it('finds the lemma that an action property needs', async () => {
     const search = await searchFor('Behind');
-    await inTurns(search.prepare(), limits);
-    expect(await inTurns(search.conjecture(), limits)).toMatchObject([{ text: 'x >= y' }]);
+    await runYielding(search.prepare(), limits);
+    expect(await runYielding(search.conjecture(), limits)).toMatchObject([{ text: 'x >= y' }]);
   });
 
   it('replaces a lemma that only suits the cfg, however often it is refuted', async () => {
     const search = await searchFor('Bounded', parseCfg('INIT Init NEXT Follow CONSTANT Max = 1'));
-    await inTurns(search.prepare(), limits);
-    const lemmas = await inTurns(search.conjecture(), limits);
+    await runYielding(search.prepare(), limits);
+    const lemmas = await runYielding(search.conjecture(), limits);
     expect(lemmas.map(({ text }) => text)).toContain('x <= 1');
     const steps = ['0', '1', '2'].map((x) => ({ args: [], state: { x, y: '0' } }));
     const found = { title: '', confirmed: true, constants: { Max: '2' }, overrides: {}, steps };
     for (let i = 0; i < 2; i++)
-      await inTurns(search.learn({ ...found, reachability: 'reachable' }, lemmas), limits);
-    const revised = await inTurns(search.conjecture(), limits);
+      await runYielding(search.learn({ ...found, reachability: 'reachable' }, lemmas), limits);
+    const revised = await runYielding(search.conjecture(), limits);
     expect(revised.map(({ text }) => text)).toContain('x <= Max');
   });
 

@@ -3,7 +3,7 @@ import { afterAll } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import type { Program } from '../../../conformance/engine/program.ts';
 import { readProgram } from '../../../conformance/engine/readProgram.ts';
-import { NoValue } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/refused.ts';
 import { openSolver, type Answer } from '../../../conformance/prove/solver/solver.ts';
 import { translate } from '../../../conformance/smt/translate.ts';
 import { Untranslatable, type Translation } from '../../../conformance/smt/translation.ts';
@@ -46,7 +46,7 @@ export function unlessUndefined<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
   } catch (error) {
-    if (error instanceof NoValue) return undefined;
+    if (error instanceof EvaluationError) return undefined;
     throw error;
   }
 }
