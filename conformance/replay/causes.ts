@@ -1,7 +1,6 @@
 /**
- * Failures grouped by what seems to cause them: one bug fails in many states, in both directions, and
- * is to be read once. What must hold: each failure is in one group, and the first of each is one of
- * its shortest.
+ * Groups failures by their likely cause, because one bug fails in many states and in both directions.
+ * Each failure is in one group, and the first of a group is one of its shortest.
  */
 interface Grouped {
   readonly kind: string;
@@ -16,7 +15,7 @@ export interface Cause<F extends Grouped> {
   readonly failures: readonly F[];
 }
 
-/** What the code throws names its own cause; else an action that leads elsewhere is one. */
+/** An exception's message identifies its cause. Otherwise each action counts as one cause. */
 function causeOf({ kind, summary, action }: Grouped): string {
   if (kind === 'threw') return summary;
   const isStep = kind === 'missing' || kind === 'forbidden';
@@ -39,7 +38,7 @@ export function byCause<F extends Grouped>(failures: readonly F[]): Cause<F>[] {
   }));
 }
 
-/** The same failures, the first of each cause before all others: where not all can be looked into. */
+/** Orders the first failure of each cause before all others, since only a few are shrunk. */
 export function causesFirst<F extends Grouped>(failures: readonly F[]): F[] {
   const firsts = byCause(failures).map(({ first }) => first);
   return [...firsts, ...failures.filter((each) => !firsts.includes(each))];

@@ -10,6 +10,7 @@ import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
 import type { Path } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { HistoryEvent } from '../history/operation.ts';
+import { UsageError } from '../sources/usageError.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import type { Nodes } from './compare.ts';
 import type { EdgeCoverage } from './coverage.ts';
@@ -142,4 +143,17 @@ export function modelOptions(
 export function driverFor(graph: StateGraph, binding: CodeBinding, options: DriverOptions): Driver {
   if (!isRunning(binding)) return new PureDriver(graph, binding, options);
   return new (adapterOf(binding) ? AdapterDriver : RunningDriver)(graph, binding, options);
+}
+
+export const refines = (binding: CodeBinding): boolean =>
+  isRunning(binding) && binding.refines === true;
+
+/** A behaviour does not say what else the model allows, so correct code that leaves it would fail. */
+export function refuseSimulationIfRefining(binding: CodeBinding): void {
+  if (!refines(binding)) return;
+  throw new UsageError(
+    'refines-simulation',
+    `${binding.name} refines its spec, so it need not follow simulated behaviours`,
+    'Use a model that can be enumerated, or guided mode with a TypeScript binding.',
+  );
 }

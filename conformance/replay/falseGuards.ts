@@ -2,13 +2,13 @@
 // validated as a run of one event, so the diagnosis is that of `validate`, by the engine or by TLC.
 
 import type { SpecFiles } from '../model/specFiles.ts';
-import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
 import { falseGuardLine } from '../validate/rejection.ts';
 import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
+import type { Failure } from './failure.ts';
 
 interface GuardOptions {
   readonly jar?: string;
@@ -18,23 +18,23 @@ interface GuardOptions {
 
 const explainedMax = 3;
 
-/** The report, whose forbidden steps name the guard that is false. Its verdict is unchanged. */
+/** The same failures, of which the forbidden steps name the guard that is false. */
 export async function withFalseGuards(
-  report: ReplayReport,
+  failures: readonly Failure[],
   files: SpecFiles,
   { jar, cache, signal }: GuardOptions,
-): Promise<ReplayReport> {
-  const forbidden = report.failures
+): Promise<readonly Failure[]> {
+  const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
     .slice(0, explainedMax);
-  if (forbidden.length === 0 || signal.aborted) return report;
+  if (forbidden.length === 0 || signal.aborted) return failures;
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
   const diagnosed = await diagnoseRuns(
     { files },
     forbidden.map(({ run }) => run),
     options,
   );
-  const failures = report.failures.map((failure) => {
+  return failures.map((failure) => {
     const guard =
       diagnosed[forbidden.findIndex((each) => each.failure === failure)]?.rejection?.falseGuard;
     if (guard === undefined) return failure;
@@ -44,11 +44,10 @@ export async function withFalseGuards(
       text: `${failure.text}\n${falseGuardLine(guard)}`,
     };
   });
-  return { ...report, failures };
 }
 
 /** Empty unless the code took a step for which the model has no edge. */
-function runOf({ kind, action, args = [], state, enabled }: ReplayFailure): Run[] {
+function runOf({ kind, action, args = [], state, enabled }: Failure): Run[] {
   if (kind !== 'forbidden' || action === undefined || !state || !enabled) return [];
   const table = new ValueTable();
   const parsed = (texts: readonly (readonly [string, string])[]) =>

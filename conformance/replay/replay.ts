@@ -83,9 +83,7 @@ export async function replay(given: ReplayTarget, request: ReplayRequest): Promi
   const run = mergeResults(shards, target, request);
   if (spec === undefined) return run;
   const found = run.failures.map(({ failure }) => failure);
-  const explained = (
-    await withFalseGuards({ failures: found } as never, spec.files, { ...spec, signal })
-  ).failures as unknown as typeof found;
+  const explained = await withFalseGuards(found, spec.files, { ...spec, signal });
   return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
 }
 

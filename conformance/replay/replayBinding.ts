@@ -16,7 +16,7 @@ import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { relativeTo, replayReport } from './replayReport.ts';
-import { refuseSimulationIfRefining } from './strategies.ts';
+import { refuseSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { guidedModel } from './guided/guidedModel.ts';

@@ -107,7 +107,7 @@ export class RowReader {
     return true;
   }
 
-  /** Whether `row` has, in the columns of the view, what stands in `states` from `offset` on. */
+  /** Whether the visible columns of `row` equal those of the state at `offset` in `states`. */
   equal(row: Int32Array, states: Int32Array, offset: number): boolean {
     const { columns } = this;
     for (let i = 0; i < columns.length; i += 1) {

@@ -9,7 +9,13 @@ import type { Path } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { EdgeCoverage } from './coverage.ts';
-import { type CodeBinding, driverFor, type Probe } from './driver.ts';
+import {
+  type CodeBinding,
+  driverFor,
+  type Probe,
+  refines,
+  refuseSimulationIfRefining,
+} from './driver.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
 import { guidedWalks } from './guided/guidedWalks.ts';
 import { checkHistories } from './histories.ts';
@@ -194,9 +200,6 @@ export const controlStrategy: Strategy = {
   run: async (context) => ({ ...emptyResult, knownBad: await runNegativeControls(context) }),
 };
 
-export const refines = (binding: CodeBinding): boolean =>
-  isRunning(binding) && binding.refines === true;
-
 export function strategiesFor(binding: CodeBinding, settings: ReplaySettings): Strategy[] {
   const kind = isRunning(binding) ? 'running' : 'pure';
   return strategies.filter(({ modes, defaultFor }) =>
@@ -240,14 +243,4 @@ function neverTaken({ binding, coverage }: ReplayContext): ShardResult {
     .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
     .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);
   return { ...emptyResult, warning };
-}
-
-/** A behaviour does not say what else the model allows, so correct code that leaves it would fail. */
-export function refuseSimulationIfRefining(binding: CodeBinding): void {
-  if (!refines(binding)) return;
-  throw new UsageError(
-    'refines-simulation',
-    `${binding.name} refines its spec, so it need not follow simulated behaviours`,
-    'Use a model that can be enumerated, or guided mode with a TypeScript binding.',
-  );
 }

@@ -1,7 +1,6 @@
 /**
- * The checks shown something wrong, whatever the project holds: TLC a spec whose invariant,
- * action property and liveness fail, the history checker a stale read. What must hold: a
- * verdict `ok` on any of them fails the run.
+ * Negative controls that do not depend on the project: TLC must reject a spec whose invariant, action
+ * property and liveness fail, and the history checker a stale read. Otherwise the run fails.
  */
 import { Cache } from '../sources/cache.ts';
 import { kv } from '../history/models/kv.ts';
@@ -11,7 +10,7 @@ import { hashParts } from '../sources/contentHash.ts';
 import { runTlc } from '../tlc/run.ts';
 import { graphReader } from '../model/surroundings.ts';
 import type { TaskResult } from './task.ts';
-import type { NegativeControl } from '../replay/negativeControls.ts';
+import { type NegativeControl, negativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { nothing } from './task.ts';
 import { writeFileSync } from 'node:fs';
@@ -90,6 +89,5 @@ function staleRead(): NegativeControl {
     status: 'ok',
   };
   const stale = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
-  const rejected = checkLinearizable([put, stale], kv).verdict === 'violation';
-  return { check: 'history', what: 'a stale read', rejected };
+  return negativeControl('a stale read', checkLinearizable([put, stale], kv), 'history');
 }

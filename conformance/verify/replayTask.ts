@@ -1,5 +1,5 @@
 /** Calls `replay` for a model of `verify`, and converts the result to plain data for the report. */
-import { isRunning, type AnyRunningBinding } from '../binding/loadBinding.ts';
+import type { AnyRunningBinding } from '../binding/loadBinding.ts';
 import { modelBehaviours, projectModel } from '../check/modelGraph.ts';
 import type { Model } from '../model/project.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
@@ -49,7 +49,7 @@ export async function replayModel(
   const { model, context, tools, adapter } = work;
   const { name } = model;
   const [files, { cache, jar }] = projectModel(work);
-  const isPure = !isRunning(adapter) && model.binding?.isRunning === false;
+  const isPure = adapter === undefined && model.binding?.isRunning === false;
   const run = await replay(target, {
     settings: replaySettings({ seed: context.seed, steps: model.row.steps, ...given }),
     ...(adapter ? { binding: adapter } : { path: model.binding!.path }),

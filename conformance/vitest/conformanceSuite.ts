@@ -1,7 +1,6 @@
 /**
- * A suite of tests from a binding: one test an action, or one a tour, with what TLC says of the model,
- * the coverage, and known-bad cases beside them. What must hold: no suite is empty; where nothing could
- * be explored, one test says why, as skipped without Java and a recorded graph, as failed otherwise.
+ * A Vitest suite for a binding: the model's own check, its traces and its replay. No suite is empty.
+ * If the model cannot be explored, one test says why: skipped without Java, and failed otherwise.
  */
 import { dirname, relative } from 'node:path';
 import { describe, it } from 'vitest';

@@ -10,7 +10,7 @@ import type { SpecFiles } from '../model/specFiles.ts';
 import { taskError } from '../model/taskError.ts';
 import { byCause } from '../replay/causes.ts';
 import { EdgeCoverage, labelText } from '../replay/coverage.ts';
-import type { CodeBinding } from '../replay/driver.ts';
+import { type CodeBinding, refines } from '../replay/driver.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
 import { corruptedGraphs } from '../replay/negativeControls.ts';
@@ -19,7 +19,7 @@ import type { CoverageGap, ReplayRequest, ReplayRun, ReplayTarget } from '../rep
 import { closeBinding } from '../replay/running/instance.ts';
 import type { ReplayPart } from '../replay/shards/runShard.ts';
 import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
-import { controlStrategy, refines, strategiesFor, tourStrategy } from '../replay/strategies.ts';
+import { controlStrategy, strategiesFor, tourStrategy } from '../replay/strategies.ts';
 import { toursOf } from '../replay/tours.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';

@@ -8,8 +8,7 @@ import type { ReplayContext } from '../strategies.ts';
 import { RunningDriver } from '../running/runningDriver.ts';
 import { OverlapRunner } from './overlapRun.ts';
 import { noGap, type OverlapCase, Plan } from './plan.ts';
-import { Policy } from './policy.ts';
-import { SocketWatch } from './socketWatch.ts';
+import { Policy, SocketWatch } from './policy.ts';
 
 /** Waiting for a call that blocks is slow, so each combination of actions gets only a few chances. */
 const waitsMax = 2;

@@ -15,8 +15,7 @@ import type { RunningDriver } from '../running/runningDriver.ts';
 import { type Answer, explainingOrders, isContested, modelOrders, type Order } from './orders.ts';
 import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
 import type { OverlapCase } from './plan.ts';
-import type { Policy } from './policy.ts';
-import type { SocketWatch } from './socketWatch.ts';
+import type { Policy, SocketWatch } from './policy.ts';
 import { type BegunCall, beginTogether, isTaken, type PlannedCall } from './together.ts';
 
 /**

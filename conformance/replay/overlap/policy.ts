@@ -2,6 +2,7 @@
  * Which calls may overlap. Most bindings are written for one call at a time, so the defaults avoid
  * the overlaps that would expose a race in the binding rather than in the code.
  */
+import { type AsyncHook, createHook } from 'node:async_hooks';
 import { BindingError } from '../../binding/binding.ts';
 import type { Nodes } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
@@ -73,5 +74,25 @@ export class Policy<S> {
     const { labels, values } = this.driver.graph;
     const [first] = labels[label]!.args;
     return first === undefined ? -1 : values.intern(first);
+  }
+}
+
+const socketResource = /^(TCP|UDP|HTTPCLIENT|HTTP2)/;
+
+/** Detects sockets, over which a failure may not repeat. */
+export class SocketWatch {
+  seen = false;
+  private readonly hook: AsyncHook = createHook({
+    init: (_id, type) => {
+      this.seen ||= socketResource.test(type);
+    },
+  });
+
+  start(): void {
+    this.hook.enable();
+  }
+
+  stop(): void {
+    this.hook.disable();
   }
 }

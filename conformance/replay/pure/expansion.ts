@@ -1,7 +1,7 @@
 /**
  * One code state at one node: everything the code can do there, against every edge the node has.
  *
- * Must hold: each result is an edge with that label (else `forbidden`), each edge is a result (else
+ * Invariants: each result is an edge with that label (else `forbidden`), each edge is a result (else
  * `missing`), and the state is as it was. Scratch arrays are reused: this is the hot loop.
  */
 import { serialize } from 'node:v8';
@@ -12,7 +12,7 @@ import { Thrown, type Visit } from '../actionInvoker.ts';
 import { seal } from './seal.ts';
 import type { Place, Subject } from './subject.ts';
 
-/** Told of each result that is an edge. */
+/** Called for each result that matches an edge. */
 type OnMatch<S> = (edge: number, result: S, choice: unknown) => void;
 
 /** A label is called twice at one node in so many, to see that it does the same again. */

@@ -2,8 +2,8 @@
  * Replay where the code's state holds more than the model's: pairs of a node and a code state, from
  * the initial ones on. One code state a node would miss bugs that depend on the path (measured).
  *
- * Must hold: a code state is expanded once at each node it can be at; equal keys are equal states.
- * States with private fields have no such key: several that look alike are expanded, and the rest is told.
+ * Invariants: a code state is expanded once at each node it can be at; equal keys are equal states.
+ * States with private fields have no such key: several that look alike are expanded, with a warning.
  */
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';

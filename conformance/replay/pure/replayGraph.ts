@@ -73,7 +73,7 @@ function explore<S>(subject: Subject<S>): Explored {
   const { binding, options, coverage, log } = subject;
   const byPairs = binding.decode === undefined || options.pairs === true;
   const explored: Explored = byPairs ? exploreOfPairs(subject) : { pairs: replayNodes(subject) };
-  // One shard may have no edge: whoever adds them up looks at the whole.
+  // One shard may have no edge: `mergeResults` checks the whole run.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
     noteEmpty(subject, onlyIgnored);

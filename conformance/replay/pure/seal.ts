@@ -1,6 +1,6 @@
 /**
  * Code states that cannot be changed by the actions that get them: an action that writes to its
- * input throws at once, instead of spoiling the states after it.
+ * input throws at once, instead of corrupting the states after it.
  */
 
 class SealError extends Error {

@@ -1,9 +1,9 @@
 /**
- * How long an answer may take. What must hold: a call that never answers ends in NoAnswer, and one
- * that answers after that is not taken for the answer to anything else.
+ * The time limit of a call. A call that never answers is rejected with `NoAnswer`, and a late answer
+ * is ignored.
  *
- * Time is counted in ticks of one timer for all calls under way: a timer a call would cost more than
- * the call, and a process that was kept from running sees few ticks, so its subjects are not blamed.
+ * One timer counts ticks for all open calls. A timer per call would cost more than the call, and a
+ * process that was descheduled sees few ticks, so its code is not blamed.
  */
 // Not the globals, which a subject may replace with fake timers.
 import { clearInterval, setInterval } from 'node:timers';

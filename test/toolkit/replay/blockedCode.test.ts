@@ -62,7 +62,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
   it.each([
     ['verify', 'action', []],
     ['verify', 'load', []],
-    ['mutate', 'view', ['test/register.ts', ...cfg, '--no-code', '--max', '1']],
+    ['mutate', 'view', ['test/register.ts', ...cfg, '--spec', '--max', '1']],
   ] as const)('does not keep Ctrl-C from ending %s, in its %s', async (command, where, args) => {
     const marker = join(toy.root, 'blocked');
     rmSync(marker, { force: true });

@@ -80,7 +80,7 @@ describe.skipIf(!hasJava)('toConform', () => {
     });
     const message = await messageOf(expect(deaf).toConform({ model, mode: 'tours' }));
     expect(message).toMatch(
-      /^missing: the model's ReadVote reaches a state that the code's does not/,
+      /^missing: the model can do ReadVote here, .*\npath \(1 step\)[^]*Prepare\("rm2"\)/,
     );
     await expect(deaf).not.toConform({ model });
   });
