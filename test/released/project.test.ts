@@ -7,7 +7,9 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { readResultFile } from '../../conformance/explore/results/readResultFile.ts';
+import { unpackSteps } from '../../conformance/explore/results/savedSteps.ts';
 import { decodeGraph } from '../../conformance/index.ts';
 import { readRecording } from '../../conformance/check/recordedGraph.ts';
 import { findJava } from '../../conformance/tlc/java.ts';
@@ -32,4 +34,36 @@ it('reads a graph that was saved then', () => {
   const path = join(here, 'graph/MCScrub-Flip.graph');
   const { nodeCount, edgeCount } = decodeGraph(readRecording(path, readFileSync(path)).graph);
   expect([nodeCount, edgeCount]).toEqual([10_698, 40_652]);
+});
+
+// Release 8e5fea97 saved these for a version of the project's lock that serves its line backwards.
+describe('saved failures and scenarios', () => {
+  const project = join(here, 'project');
+  function scenarioIn(name: string) {
+    const read = readResultFile(join(here, 'failures', name), project);
+    if ('itf' in read) throw new Error(`${name} was read as an ITF trace`);
+    return { ...read.scenarios[0]!, directory: read.directory };
+  }
+
+  it.each(['stored.json', 'replay.json'])('opens %s with its model and its states', (name) => {
+    const { directory, model, steps } = scenarioIn(name);
+    expect([directory, model.binding]).toEqual([project, 'test/lockBinding.ts']);
+    expect(unpackSteps(steps).at(-1)).toMatchObject({
+      action: 'Grant',
+      state: { holder: '"bob"', line: '<<"ann">>' },
+    });
+  });
+
+  it('opens a scenario whose steps leave the states to the spec', () => {
+    const { model, steps, watches } = scenarioIn('burst.scenario.json');
+    expect([model.constants, watches]).toEqual([{ BucketCap: '4' }, ['bucket', 'spent']]);
+    expect(unpackSteps(steps)[1]).toEqual({ action: 'Ask', args: [{ name: 'r', value: '"r1"' }] });
+  });
+
+  it.skipIf(!hasJava)('replays a saved path, which the correct lock follows', async () => {
+    const trace = join(here, 'failures/lock.itf.json');
+    const args = [cli, 'replay', 'test/lockBinding.ts', '--trace', trace, '--json'];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project });
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'ok', mode: 'trace' });
+  });
 });

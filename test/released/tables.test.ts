@@ -1,0 +1,102 @@
+/**
+ * `tables.tar.gz` is a region that release 8e5fea97 wrote and stopped. Its table has a local and a global
+ * index, a stream and continuous backups. The orders a to d were put, a transaction paid a and b, and a
+ * backup was taken. Then the table was split and scrubbed, and d was deleted.
+ */
+import { DynamoDB } from '@aws-sdk/client-dynamodb';
+import type { AttributeValue } from '@aws-sdk/client-dynamodb';
+import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
+import { execa } from 'execa';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { besides } from '../../src/services/local/besides.ts';
+import { readRegion } from '../../src/services/region/regionConfig.ts';
+import { clientConfig } from '../api/officialClient.ts';
+import { endpointProcess, main } from '../process/endpointProcess.ts';
+import type { EndpointProcess } from '../process/endpointProcess.ts';
+import { processRegion } from '../process/processRegion.ts';
+import type { ProcessRegion } from '../process/processRegion.ts';
+
+const TableName = 'orders';
+const patience = { timeout: 120_000, interval: 250 };
+
+async function unpack(folder: string): Promise<void> {
+  await execa('tar', ['-xzf', join(import.meta.dirname, 'tables.tar.gz'), '-C', folder]);
+  const config = join(folder, 'region.json');
+  writeFileSync(config, JSON.stringify(await besides(await readRegion(config))));
+}
+
+type Item = Record<string, AttributeValue>;
+const order = (id: string, state: string): Item => ({ id: { S: id }, line: { S: '1' }, state: { S: state } });
+const states = (items: readonly Item[] = []): string[] =>
+  items.map((item) => `${item['id']?.S} ${item['state']?.S}`).sort();
+
+it('restores the archive from its snapshots, and its marks prove that it is complete', async () => {
+  const [from, data] = ['from', 'data'].map((name) => mkdtempSync(join(tmpdir(), `triad-${name}-`))) as [string, string];
+  onTestFinished(() => [from, data].forEach((folder) => rmSync(folder, { recursive: true })));
+  await unpack(from);
+  const objects = readdirSync(join(from, 'archive'), { recursive: true }).join(' ');
+  expect(objects).toMatch(/complete-/);
+  expect(objects).toMatch(/\.snapshot-/);
+  const args = [main, 'restore', '--from', from, '--data', data, '--to', 'latest'];
+  const { stdout, stderr } = await execa(process.execPath, args);
+  expect(stdout).toMatch(/^Restored \d+ groups/m);
+  expect(stderr).not.toContain('cannot prove');
+});
+
+describe('the running region', { timeout: 300_000 }, () => {
+  let region: ProcessRegion;
+  let endpoint: EndpointProcess;
+  let db: DynamoDB;
+  const scan = async (input: object = {}): Promise<string[]> => states((await db.scan({ TableName, ...input })).Items);
+
+  beforeAll(async () => {
+    region = await processRegion({ groups: 1, prepare: unpack });
+    endpoint = await endpointProcess(region);
+    db = new DynamoDB({ ...clientConfig(endpoint.url), maxAttempts: 5 });
+    await vi.waitFor(() => scan({ ConsistentRead: true }), patience);
+  }, 300_000);
+  afterAll(async () => {
+    await endpoint.kill();
+    await region.close();
+  });
+
+  it.each([undefined, 'local', 'byState'])('has its items in the index %s', async (IndexName) => {
+    expect(await scan({ IndexName })).toEqual(['a paid', 'b paid', 'c open']);
+  });
+
+  it('has replicas, snapshots and log segments that agree', async () => {
+    const { stdout } = await execa(process.execPath, [main, 'scrub', '--data', region.folder, '--json']);
+    const { groups } = JSON.parse(stdout) as { groups: { verdict: string }[] };
+    expect(new Set(groups.map(({ verdict }) => verdict))).toEqual(new Set(['equal']));
+  });
+
+  // Stream records expire, so only a new one can be expected.
+  it('continues its transactions, its global index and its stream', async () => {
+    const puts = ['a', 'c'].map((id) => ({ Put: { TableName, Item: order(id, 'sent') } }));
+    await db.transactWriteItems({ TransactItems: puts });
+    const { LatestStreamArn: StreamArn } = (await db.describeTable({ TableName })).Table!;
+    const streams = new DynamoDBStreams(clientConfig(endpoint.url));
+    await vi.waitFor(async () => {
+      expect(await scan({ IndexName: 'byState' })).toEqual(['a sent', 'b paid', 'c sent']);
+      const overwritten: Item[] = [];
+      for (const { ShardId } of (await streams.describeStream({ StreamArn })).StreamDescription!.Shards!) {
+        const { ShardIterator } = await streams.getShardIterator({ StreamArn, ShardId, ShardIteratorType: 'TRIM_HORIZON' });
+        for (const { dynamodb } of (await streams.getRecords({ ShardIterator })).Records!)
+          if (dynamodb!.NewImage?.['state']?.S === 'sent') overwritten.push(dynamodb!.OldImage as Item);
+      }
+      expect(states(overwritten)).toEqual(['a paid', 'c open']);
+    }, patience);
+  });
+
+  it('restores its table backup', async () => {
+    const [backup] = (await db.listBackups({ TableName })).BackupSummaries!;
+    await db.restoreTableFromBackup({ BackupArn: backup!.BackupArn, TargetTableName: 'restored' });
+    await vi.waitFor(async () => {
+      const restored = await scan({ TableName: 'restored', ConsistentRead: true });
+      expect(restored).toEqual(['a paid', 'b paid', 'c open', 'd open']);
+    }, patience);
+  });
+});
