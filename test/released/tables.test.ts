@@ -29,12 +29,18 @@ async function unpack(folder: string): Promise<void> {
 }
 
 type Item = Record<string, AttributeValue>;
-const order = (id: string, state: string): Item => ({ id: { S: id }, line: { S: '1' }, state: { S: state } });
+const order = (id: string, state: string): Item => ({
+  id: { S: id },
+  line: { S: '1' },
+  state: { S: state },
+});
 const states = (items: readonly Item[] = []): string[] =>
   items.map((item) => `${item['id']?.S} ${item['state']?.S}`).sort();
 
 it('restores the archive from its snapshots, and its marks prove that it is complete', async () => {
-  const [from, data] = ['from', 'data'].map((name) => mkdtempSync(join(tmpdir(), `triad-${name}-`))) as [string, string];
+  const [from, data] = ['from', 'data'].map((name) =>
+    mkdtempSync(join(tmpdir(), `triad-${name}-`)),
+  ) as [string, string];
   onTestFinished(() => [from, data].forEach((folder) => rmSync(folder, { recursive: true })));
   await unpack(from);
   const objects = readdirSync(join(from, 'archive'), { recursive: true }).join(' ');
@@ -50,7 +56,8 @@ describe('the running region', { timeout: 300_000 }, () => {
   let region: ProcessRegion;
   let endpoint: EndpointProcess;
   let db: DynamoDB;
-  const scan = async (input: object = {}): Promise<string[]> => states((await db.scan({ TableName, ...input })).Items);
+  const scan = async (input: object = {}): Promise<string[]> =>
+    states((await db.scan({ TableName, ...input })).Items);
 
   beforeAll(async () => {
     region = await processRegion({ groups: 1, prepare: unpack });
@@ -68,7 +75,13 @@ describe('the running region', { timeout: 300_000 }, () => {
   });
 
   it('has replicas, snapshots and log segments that agree', async () => {
-    const { stdout } = await execa(process.execPath, [main, 'scrub', '--data', region.folder, '--json']);
+    const { stdout } = await execa(process.execPath, [
+      main,
+      'scrub',
+      '--data',
+      region.folder,
+      '--json',
+    ]);
     const { groups } = JSON.parse(stdout) as { groups: { verdict: string }[] };
     expect(new Set(groups.map(({ verdict }) => verdict))).toEqual(new Set(['equal']));
   });
@@ -82,10 +95,16 @@ describe('the running region', { timeout: 300_000 }, () => {
     await vi.waitFor(async () => {
       expect(await scan({ IndexName: 'byState' })).toEqual(['a sent', 'b paid', 'c sent']);
       const overwritten: Item[] = [];
-      for (const { ShardId } of (await streams.describeStream({ StreamArn })).StreamDescription!.Shards!) {
-        const { ShardIterator } = await streams.getShardIterator({ StreamArn, ShardId, ShardIteratorType: 'TRIM_HORIZON' });
+      for (const { ShardId } of (await streams.describeStream({ StreamArn })).StreamDescription!
+        .Shards!) {
+        const { ShardIterator } = await streams.getShardIterator({
+          StreamArn,
+          ShardId,
+          ShardIteratorType: 'TRIM_HORIZON',
+        });
         for (const { dynamodb } of (await streams.getRecords({ ShardIterator })).Records!)
-          if (dynamodb!.NewImage?.['state']?.S === 'sent') overwritten.push(dynamodb!.OldImage as Item);
+          if (dynamodb!.NewImage?.['state']?.S === 'sent')
+            overwritten.push(dynamodb!.OldImage as Item);
       }
       expect(states(overwritten)).toEqual(['a paid', 'c open']);
     }, patience);

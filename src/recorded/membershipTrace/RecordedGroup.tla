@@ -127,8 +127,9 @@ Refuse(r, request, slot, answer) ==
   /\ slot = Len(log[r])
   /\ Expect(r, request, slot, FALSE, answer)
 
-\* Replies leave in slot order.  A leader that has just ended its epoch still
-\* acknowledges writes, but no longer has the lease that a refusal needs.
+\* Replies leave in slot order.  A refusal may still be sent after a change of
+\* members was proposed, because it was decided before.  A leader that has ended
+\* its epoch still acknowledges writes, but no longer has the lease.
 Reply(r, request, status, answer) ==
   /\ alive[r]
   /\ \E w \in Replies(r) :
@@ -140,7 +141,7 @@ Reply(r, request, status, answer) ==
                    ELSE IF w.bal = ballot[r] THEN "failed" ELSE "unknown"
        /\ answer = IF status = "unknown" THEN Absent ELSE w.answer
        /\ status = "ok" => w.slot \in LoggedAt(r, request)
-       /\ status = "failed" => Serving(r)
+       /\ status = "failed" => Settled(r) /\ HasLease(r)
        /\ msgs' = msgs \ {w}
        /\ UNCHANGED protocolVars
 

@@ -403,8 +403,9 @@ class Lowering {
   #copy(step: RawStep, known: Known): void {
     const { r, args } = step;
     const [start, epoch] = [Number(args['start']), Number(args['from'])];
-    const [q = r, source] =
-      [...this.#replicas].find(([, each]) => each.base === start && each.epoch >= epoch) ?? [];
+    // The source is not recorded, and may have entered a later epoch since it answered.
+    const candidates = [...this.#replicas].filter(([, q]) => q.base === start && q.epoch >= epoch);
+    const [q = r, source] = candidates.sort(([, a], [, b]) => a.epoch - b.epoch)[0] ?? [];
     if (source !== undefined) known.log = source.log.slice(0, start);
     this.#emit('Copy', { r, q }, this.#changed(step, known));
   }
