@@ -16,10 +16,11 @@ import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
-import { readStates } from '../spec/stepNames.ts';
+import { stateFormula, readStates } from '../spec/stepNames.ts';
+import { askTlc, type AskOptions } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
-import { type AskOptions, askTlc, behavioursAlong, type Walk } from './tlcQuery.ts';
+import { behavioursAlong, type Walk } from './tlcQuery.ts';
 
 /** Longer ones are believed: TLC would take long to read them. */
 const stepsMax = 1_000;
@@ -164,9 +165,8 @@ async function stateAfter(
   const rows = readStates([{ state }], variables);
   const spec = await specOf(o);
   if (rows === undefined || spec === undefined) return undefined;
-  const init = variables.map((name, at) => `${name} = ${rows.states[0]![at]}`);
   const definitions = [
-    `BisimInit == ${init.join(' /\\ ')}`,
+    `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
     `BisimSeen == ${invariant} \\/ (${variables.map(printed).join(' /\\ ')} /\\ FALSE)`,
   ];
   const asked = { init: 'BisimInit', next: spec.next.name, invariants: ['BisimSeen'] };

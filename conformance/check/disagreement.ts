@@ -3,12 +3,13 @@
 
 import { loadProgram } from '../engine/loadProgram.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
+import { askTlc, type AskOptions } from '../spec/tlcQuery.ts';
 import { cfgText } from '../tlc/cfgText.ts';
-import { askTlc, behavioursAlong, type AskOptions } from './tlcQuery.ts';
 import { specOf } from './counterexample.ts';
+import type { EngineResult, Disagreement, SafeResult } from './crossCheck.ts';
 import { partingText, type TlcAsked } from './divergence.ts';
 import { foundOf, type Found } from './safety.ts';
-import type { EngineResult, Disagreement, SafeResult } from './crossCheck.ts';
+import { behavioursAlong } from './tlcQuery.ts';
 
 const explainingMsMax = 120_000;
 

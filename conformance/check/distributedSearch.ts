@@ -1,23 +1,18 @@
 /**
- * A search by TLC's server and its workers, with what that server leaves out made good. What must
- * hold: ASSUMEs, the cfg and the initial states are checked here first, since the server passes
- * over some of it (measured on 2.18); PROPERTIES, which it never checks, are refused; its
- * counterexample, of which it shows the end alone, is found again here.
+ * A search by TLC's server and its workers. The server of 2.18 skips some checks of ASSUMEs, the cfg and
+ * the initial states, so a local run does those first. It never checks PROPERTIES, so they are refused.
  */
-import { basename } from 'node:path';
 import { UsageError } from '../sources/usageError.ts';
-import { addedValues } from '../spec/addedValues.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
-import { parseCfg, type Cfg, formatCfg } from '../spec/cfg.ts';
+import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
-import { modelValuesOf } from '../spec/instances.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
+import { readStates, stateFormula } from '../spec/stepNames.ts';
+import { askTlc } from '../spec/tlcQuery.ts';
 import { runDistributed, type Distribution } from '../tlc/distributed.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
-import { ValueTable } from '../value/table.ts';
-import { ValueError } from '../value/valueError.ts';
 
 /** The way to a violation is searched for as long as the search itself took, but not less. */
 const wholeMsMin = 60_000;
@@ -55,20 +50,13 @@ function refuseProperties({ properties }: Cfg): void {
   );
 }
 
-/**
- * Finds a whole counterexample to what a distributed search found. TLC's server shows its last two
- * states alone, without a word of what is violated (measured on 2.18): the same model is searched
- * once more here, from its start. Where that takes too long, the end is run again, which names what
- * is violated. What must hold: what comes back is TLC's own word; what is missing is said.
- */
-
-const moduleName = 'BisimRetrace';
-const constraint = 'BisimFollow';
-const start = 'BisimStart';
-/** A few states: anything longer is stuck. */
+/** Following a few states takes longer only if TLC is stuck. */
 const endMsMax = 600_000;
 
-/** `wholeMsMax`: how long the way to the states shown may be searched for. */
+/**
+ * The server shows only the last two states of a counterexample, and not what is violated. The model is
+ * therefore searched again locally for `wholeMsMax`; failing that, TLC follows the states shown.
+ */
 export async function retrace(
   found: TlcResult,
   cfg: Cfg,
@@ -77,17 +65,24 @@ export async function retrace(
   const { wholeMsMax, ...search } = o;
   const here = { ...search, workers: 1, coverage: false };
   const whole = await runTlc({ ...here, timeoutMs: wholeMsMax });
-  if (whole.verdict === 'violation') return told(found, whole, '');
-  const follow = following(found.trace ?? []);
-  if (follow === undefined || o.signal?.aborted) return without(found);
+  if (whole.verdict === 'violation') return merged(found, whole, '');
+  const variables = Object.keys(found.trace?.[0]?.state ?? {});
+  const { states = [], models = [] } = readStates(found.trace ?? [], variables) ?? {};
+  if (states[0] === undefined || o.signal?.aborted) return without(found);
+  const definitions = [
+    `BisimInit == ${stateFormula(variables, states[0])}`,
+    `BisimFollow ==\n     ${states.map((state) => stateFormula(variables, state, "'")).join('\n  \\/ ')}`,
+  ];
   const { specification: _s, ...rest } = cfg;
-  const next = await nextOf(cfg, o);
-  const end = await runTlc(await optionsOf(follow, { ...rest, init: start, next }, here));
+  const actionConstraints = [...cfg.actionConstraints, 'BisimFollow'];
+  const sections = { ...rest, init: 'BisimInit', next: await nextOf(cfg, o), actionConstraints };
+  const limits = { timeoutMs: endMsMax, memoryMb: o.memoryMb, deadlock: o.deadlock ?? true };
+  const end = await askTlc({ definitions, models }, sections, { ...o, cfg }, limits);
   if (end.verdict !== 'violation') return without(found);
-  return told(found, { ...end, trace: headless(end.trace) }, lost);
+  return merged(found, { ...end, trace: headless(end.trace) }, lost);
 }
 
-/** The first state shown is no initial one: nothing may call it that. */
+/** The first state shown is not an initial state, and must not be labelled as one. */
 function headless(trace: TlcResult['trace']): readonly TlcTraceStep[] {
   const [first, ...rest] = trace ?? [];
   return first === undefined
@@ -103,7 +98,7 @@ function without(found: TlcResult): TlcResult {
   return { ...found, message, trace: headless(found.trace) };
 }
 
-function told(found: TlcResult, again: TlcResult, remark: string): TlcResult {
+function merged(found: TlcResult, again: TlcResult, remark: string): TlcResult {
   const { verdict, kind, property, message = '', location, trace, lasso } = again;
   const parts = { kind, property, location, trace, lasso };
   const given = Object.entries(parts).filter(([, value]) => value !== undefined);
@@ -117,58 +112,4 @@ async function nextOf(cfg: Cfg, o: TlcOptions): Promise<string> {
   const syntax = await loadSyntax(o, await contentKey(o));
   const text = await readSources({ ...o, names: syntax.modules });
   return behaviourSpec(syntax, text, cfg).next.name;
-}
-
-interface Following {
-  readonly start: string;
-  /** True of a step to one of the states. */
-  readonly expression: string;
-  readonly modelValues: ReadonlySet<string>;
-}
-
-function following(trace: readonly TlcTraceStep[]): Following | undefined {
-  const table = new ValueTable();
-  const modelValues = new Set<string>();
-  try {
-    const equal = ({ state }: TlcTraceStep, prime: string): string => {
-      const parts = Object.entries(state).map(([name, text]) => {
-        const id = table.parse(text);
-        modelValuesOf(table.value(id), modelValues);
-        return `${name}${prime} = ${table.format(id)}`;
-      });
-      return `(${parts.join(' /\\ ')})`;
-    };
-    const [first] = trace;
-    if (first === undefined) return undefined;
-    const expression = trace.map((step) => equal(step, "'")).join('\n  \\/ ');
-    return { start: equal(first, ''), expression, modelValues };
-  } catch (error) {
-    if (error instanceof ValueError) return undefined;
-    throw error;
-  }
-}
-
-async function optionsOf(follow: Following, cfg: Cfg, o: TlcOptions): Promise<TlcOptions> {
-  const { expression, modelValues } = follow;
-  const { lines, constants } = await addedValues(modelValues, cfg, o);
-  const text = [
-    `---- MODULE ${moduleName} ----`,
-    `EXTENDS ${basename(o.module, '.tla')}, TLC`,
-    ...lines,
-    `${start} == ${follow.start}`,
-    `${constraint} ==\n     ${expression}`,
-    '====',
-    '',
-  ].join('\n');
-  return {
-    ...o,
-    timeoutMs: endMsMax,
-    modules: [...(o.modules ?? []), { name: moduleName, text }],
-    root: moduleName,
-    cfg: formatCfg({
-      ...cfg,
-      constants,
-      actionConstraints: [...cfg.actionConstraints, constraint],
-    }),
-  };
 }

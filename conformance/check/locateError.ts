@@ -1,20 +1,15 @@
 /**
- * What TLC leaves out of an error, asked of it once more: where in the spec an invariant could not be
- * evaluated, which it tells of initial states alone, and in which initial state, which it tells of
- * random walks alone (measured on 2.18). What must hold: the verdict and the reason are those of the
- * first run; where the second says nothing more, nothing is changed.
+ * Adds what TLC omits from an evaluation error, by running it once more. TLC 2.18 reports the location
+ * in an invariant only for initial states, and the failing initial state only in simulations. The
+ * verdict and the reason remain those of the first run.
  */
-import { basename } from 'node:path';
-import { addedValues } from '../spec/addedValues.ts';
-import { modelValuesOf } from '../spec/instances.ts';
-import { formatCfg, type Cfg } from '../spec/cfg.ts';
-import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import type { Cfg } from '../spec/cfg.ts';
+import { readStates, stateFormula } from '../spec/stepNames.ts';
+import { askTlc, ownBehaviours } from '../spec/tlcQuery.ts';
+import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
-import { ValueError } from '../value/valueError.ts';
-import { ValueTable } from '../value/table.ts';
 
-const moduleName = 'BisimWhere';
-/** One state, or those of Init once more: who waits longer would rather have the error as it is. */
+/** A user who waits longer would rather have the error as it is. */
 const askMsMax = 60_000;
 
 export async function locateEvaluationError(
@@ -35,56 +30,20 @@ export async function locateEvaluationError(
     return trace?.length === 1 ? { ...found, trace } : found;
   }
   if (found.location !== undefined) return found;
-  const there = await startingAt(last, cfg, plain);
-  const again = there === undefined ? undefined : await runTlc(there);
-  if (again?.kind !== found.kind || again.location === undefined) return found;
+  const variables = Object.keys(last.state);
+  const rows = readStates([last], variables);
+  if (rows === undefined) return found;
+  const definitions = [
+    `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
+    `BisimNext == UNCHANGED <<${variables.join(', ')}>>`,
+  ];
+  const sections = { ...ownBehaviours, invariants: cfg.invariants };
+  const again = await askTlc({ definitions, models: rows.models }, sections, { ...o, cfg }, { timeoutMs });
+  if (again.kind !== found.kind || again.location === undefined) return found;
   return { ...found, location: again.location, message: fuller(found.message, again.message) };
 }
 
 /** A depth-first search says that an invariant failed, and not why. */
 function fuller(first = '', second = ''): string {
   return /^Evaluating [^\n]+ failed\.$/.test(first) ? `${first}\n${second}` : first;
-}
-
-/** The spec with this state as its only one. */
-async function startingAt(
-  step: TlcTraceStep,
-  cfg: Cfg,
-  o: TlcOptions,
-): Promise<TlcOptions | undefined> {
-  const table = new ValueTable();
-  const modelValues = new Set<string>();
-  const variables = Object.entries(step.state);
-  try {
-    const values = variables.map(([name, text]) => {
-      const id = table.parse(text);
-      modelValuesOf(table.value(id), modelValues);
-      return `  /\\ ${name} = ${table.format(id)}`;
-    });
-    const { lines, constants } = await addedValues(modelValues, cfg, o);
-    const text = [
-      `---- MODULE ${moduleName} ----`,
-      `EXTENDS ${basename(o.module, '.tla')}, TLC`,
-      ...lines,
-      `${moduleName}Init ==\n${values.join('\n')}`,
-      `${moduleName}Next ==\n${variables.map(([name]) => `  /\\ ${name}' = ${name}`).join('\n')}`,
-      '====',
-      '',
-    ].join('\n');
-    const only = {
-      init: `${moduleName}Init`,
-      next: `${moduleName}Next`,
-      invariants: cfg.invariants,
-      properties: [],
-      constraints: [],
-      actionConstraints: [],
-      checkDeadlock: false,
-      constants,
-    };
-    const modules = [...(o.modules ?? []), { name: moduleName, text }];
-    return { ...o, mode: 'check', modules, root: moduleName, cfg: formatCfg(only) };
-  } catch (error) {
-    if (error instanceof ValueError) return undefined;
-    throw error;
-  }
 }

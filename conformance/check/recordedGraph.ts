@@ -1,19 +1,18 @@
 /**
- * Recorded graphs: specs/<room>/recorded/<model>.graph, so that replay runs where there is no
- * Java. What must hold: a recording names the hash of the spec and cfg it was made from, and
- * carries the facts of the run of TLC that made it.
+ * Recorded graphs, in recorded/<model>.graph beside the spec, let replay run where there is no Java. A
+ * recording has the hash of its spec and cfg, and the result of the run of TLC that made it.
  */
-import { rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { encodeGraph, recordingHeader } from '../graph/saved/savedGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';
-import { UsageError } from '../sources/usageError.ts';
-import type { ModelCheckResult } from './modelGraph.ts';
+import { encodeGraph, recordingHeader } from '../graph/saved/savedGraph.ts';
 import type { Model } from '../model/project.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { writeAtomically } from '../sources/writeAtomically.ts';
+import type { ModelCheckResult } from './modelGraph.ts';
 
-/** Models beyond this are not recorded: recordings stand in the repository. */
+/** Models beyond this are not recorded: recordings are committed. */
 export const recordedStatesMax = 50_000;
 
 const magic = Buffer.from('bisimr1\n');
@@ -50,7 +49,7 @@ export function readRecording(path: string, bytes: Buffer): Recording {
   try {
     const header = headerSchema.parse(JSON.parse(bytes.toString('utf8', magic.length, end)));
     const graph = bytes.subarray(end + 1);
-    // Only the graph has a checksum, and not everybody who believes the facts decodes it.
+    // Only the graph has a checksum, and some callers use the facts without decoding it.
     if (recordingHeader(graph).hash !== header.hash) throw new Error('it has two hashes');
     return { ...header, graph };
   } catch (cause) {
@@ -64,7 +63,7 @@ function damaged(path: string, cause?: unknown): UsageError {
   return new UsageError('bad-recording', `${path} is no recording of a graph`, next, cause);
 }
 
-/** Writes the recording aside and renames it; the seconds are left out, so that equal graphs are equal files. */
+/** The seconds are left out, so that equal graphs are equal files. */
 export async function writeRecording(
   model: Model,
   facts: ModelCheckResult,
@@ -78,12 +77,6 @@ export async function writeRecording(
     encodeGraph(graph, { hash: model.hash }),
   ]);
   makeFolder(dirname(path));
-  const aside = `${path}.${process.pid}.part`;
-  try {
-    await writeFile(aside, bytes);
-    await rename(aside, path);
-  } finally {
-    await rm(aside, { force: true });
-  }
+  await writeAtomically(path, bytes);
   return path;
 }

@@ -1,43 +1,19 @@
-/**
- * Behaviours that TLC showed as a spec of their own, about which TLC can be asked again. What must hold: no
- * step is possible that was not shown, so that what TLC says of this spec it says of those behaviours.
- */
-import { basename } from 'node:path';
-import { addedValues } from '../spec/addedValues.ts';
 import type { BehaviourSpec } from '../spec/behaviourSpec.ts';
-import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import { position, readStates } from '../spec/stepNames.ts';
+import type { Query } from '../spec/tlcQuery.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { runTlc, type TlcOptions } from '../tlc/run.ts';
-
-export type AskOptions = Pick<
-  TlcOptions,
-  'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal'
-> & {
-  readonly cfg: Cfg;
-};
-
-/** Definitions that stand on top of the spec. */
-export interface Question {
-  readonly definitions: readonly string[];
-  /** Model values that the definitions name. */
-  readonly models: ReadonlySet<string>;
-}
-
-const moduleName = 'BisimQuestion';
-const askMs = 120_000;
-const askMb = 1_024;
 
 export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;
 
 /**
- * As `BisimSpec`: whatever takes only the steps of these walks, in any order, may stop anywhere, and has
- * the fairness given. `BisimOwn` holds where the steps are the spec's. Undefined: a state cannot be read.
+ * Defines `BisimSpec`, which takes only the steps of these walks, in any order, may stop anywhere, and has
+ * the fairness given; so what TLC says of it is true of the walks. `BisimOwn` holds where the steps are
+ * the spec's. Undefined: a state cannot be read.
  */
 export function behavioursAlong(
   walks: readonly Walk[],
   { init, next, fairness }: Partial<BehaviourSpec> = {},
-): Question | undefined {
+): Query | undefined {
   const variables = Object.keys(walks[0]?.trace?.[0]?.state ?? {});
   const graph = new Steps(variables);
   const isRead = walks.every((walk) => graph.add(walk));
@@ -89,32 +65,4 @@ class Steps {
     this.numbers.set(row, number);
     return number;
   }
-}
-
-/** One short run of TLC; `asked` names what the cfg has beside the constants. */
-export async function askTlc(
-  { definitions, models }: Question,
-  asked: Partial<Cfg>,
-  o: AskOptions,
-): Promise<TlcResult> {
-  const { lines, constants } = await addedValues(models, o.cfg, o);
-  const text = [
-    `---- MODULE ${moduleName} ----`,
-    `EXTENDS ${basename(o.module, '.tla')}, TLC`,
-    ...lines,
-    ...definitions,
-    '====',
-    '',
-  ].join('\n');
-  const none = { invariants: [], properties: [], constraints: [], actionConstraints: [] };
-  return runTlc({
-    ...o,
-    modules: [...(o.modules ?? []), { name: moduleName, text }],
-    root: moduleName,
-    cfg: formatCfg({ ...none, ...asked, constants }),
-    timeoutMs: askMs,
-    memoryMb: askMb,
-    deadlock: false,
-    tiny: true,
-  });
 }

@@ -2,10 +2,11 @@
  * A spec with its PlusCal algorithm translated afresh, beside copies of the modules it extends. What must
  * hold: the user's file changes only where they ask for that, and then whole or not at all.
  */
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { defaultLine, hasAlgorithm } from '../sources/pluscal.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { writeAtomically } from '../sources/writeAtomically.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import { makeStage } from '../tlc/stage.ts';
@@ -40,7 +41,7 @@ export async function translated(
   const stage = await makeStage({ module });
   try {
     const text = await translate(stage, name, o);
-    if (o.write && text !== before) await replace(module, text);
+    if (o.write && text !== before) await writeAtomically(module, text);
     const files: SpecFiles[] = [];
     for (const [number, each] of all.entries()) {
       const folder = join(stage.folder, `cfg-${number}`);
@@ -67,15 +68,5 @@ function lacksDefault(cfg: string, translation: string): boolean {
 /** As the translator itself does; in a cfg of two bytes a character the line would be noise. */
 async function appendLine(path: string, line: string): Promise<void> {
   const text = await readFile(path);
-  if (!text.includes(0)) await replace(path, `${text.toString('utf8').trimEnd()}\n${line}`);
-}
-
-async function replace(path: string, text: string): Promise<void> {
-  const aside = `${path}.${process.pid}.part`;
-  try {
-    await writeFile(aside, text);
-    await rename(aside, path);
-  } finally {
-    await rm(aside, { force: true });
-  }
+  if (!text.includes(0)) await writeAtomically(path, `${text.toString('utf8').trimEnd()}\n${line}`);
 }

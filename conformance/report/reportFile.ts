@@ -2,10 +2,11 @@
  * A report on disk. What must hold: a reader never sees half of one, a device or pipe that the
  * user names is written to and not replaced, and what fails says which file and what to do.
  */
-import { appendFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { EnvironmentError } from '../tlc/environmentError.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
+import { writeAtomicallySync } from '../sources/writeAtomically.ts';
+import { EnvironmentError } from '../tlc/environmentError.ts';
 
 export function writeReport(file: string, text: string): void {
   const path = resolve(file);
@@ -13,22 +14,12 @@ export function writeReport(file: string, text: string): void {
     makeFolder(dirname(path));
     const there = statSync(path, { throwIfNoEntry: false });
     if (there !== undefined && !there.isFile()) writeFileSync(path, text);
-    else replace(path, text);
+    else writeAtomicallySync(path, text);
   });
 }
 
 export function appendReport(file: string, text: string): void {
   attempt(file, () => appendFileSync(file, text));
-}
-
-function replace(path: string, text: string): void {
-  const partial = `${path}.${process.pid}.part`;
-  try {
-    writeFileSync(partial, text);
-    renameSync(partial, path);
-  } finally {
-    rmSync(partial, { force: true });
-  }
 }
 
 function attempt(path: string, write: () => void): void {

@@ -1,15 +1,14 @@
 // The constant arguments of each action: as the cfg has them, or evaluated by TLC in one short run that explores nothing.
 // What must hold: every combination the quantifiers of Next allow is here once, and no other.
 
-import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { ValueTable } from '../value/table.ts';
 import type { Disjunct } from './actions.ts';
-import { formatCfg, type Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
 import { type ActionInstance, Instances } from './instances.ts';
 import { plainArguments } from './plainArguments.ts';
 import { SpecError } from './specError.ts';
+import { askTlc, ownBehaviours, type AskOptions } from './tlcQuery.ts';
 
 export interface ArgumentRun {
   readonly instances: readonly ActionInstance[];
@@ -21,10 +20,7 @@ export interface ArgumentRun {
   readonly warnings?: readonly string[];
 }
 
-const moduleName = 'BisimArguments';
 const mark = '"@bisim ';
-const evaluationMs = 120_000;
-const evaluationMb = 1_024;
 
 /** More actions than this is no model one replays; TLC itself would crawl. */
 const instancesMax = 20_000;
@@ -38,33 +34,17 @@ function assumption(disjunct: Disjunct, index: number): string {
 /** Prints a value so that `records` finds it. */
 export const printed = (text: string): string => `PrintT("@bisim value") /\\ PrintT(${text})`;
 
-function moduleText(spec: SpecBehaviour): string {
+function definitionsFor(spec: SpecBehaviour): string[] {
   const { declarations, disjuncts } = spec;
-  const { module, variables, constants, operatorConstants } = declarations;
+  const { variables, constants, operatorConstants } = declarations;
   const valued = constants.filter((name) => !operatorConstants.includes(name));
   const init = variables.map((name) => `${name} = 0`).join(' /\\ ');
   return [
-    `---- MODULE ${moduleName} ----`,
-    `EXTENDS ${module}, TLC`,
     ...disjuncts.map(assumption),
     ...valued.map((name) => `ASSUME PrintT("@bisim constant ${name}") /\\ ${printed(name)}`),
     `BisimInit == ${init || 'TRUE'}`,
     `BisimNext == UNCHANGED <<${variables.join(', ')}>>`,
-    '====',
-    '',
-  ].join('\n');
-}
-
-function evaluationCfg(cfg: Cfg): string {
-  const { constants } = cfg;
-  const none = { invariants: [], properties: [], constraints: [], actionConstraints: [] };
-  return formatCfg({
-    ...none,
-    constants,
-    init: 'BisimInit',
-    next: 'BisimNext',
-    checkDeadlock: false,
-  });
+  ];
 }
 
 /** The printed lines as records: a head, and the values that follow it. */
@@ -101,13 +81,9 @@ function readArguments(spec: SpecBehaviour, prints: readonly string[]): Argument
   return { instances: found.all, constants, modelValues: found.modelValues };
 }
 
-type Options = Pick<TlcOptions, 'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal'> & {
-  readonly cfg: Cfg;
-};
-
 /** Finds what constants are under the cfg, as TLA+ text; undefined: TLC has to be asked. */
 export type ConstantsBy = (
-  o: Options,
+  o: AskOptions,
   names: readonly string[],
 ) => Promise<ReadonlyMap<string, string> | undefined>;
 
@@ -116,18 +92,18 @@ type Evaluated = { readonly run: ArgumentRun } | { readonly run?: undefined; tlc
 
 export async function evaluateArguments(
   spec: SpecBehaviour,
-  { constantsBy, ...o }: Options & { readonly constantsBy?: ConstantsBy | undefined },
+  { constantsBy, ...o }: AskOptions & { readonly constantsBy?: ConstantsBy | undefined },
 ): Promise<Evaluated> {
   const run =
     plainArguments(spec, o.cfg, instancesMax) ?? (await foundArguments(spec, o, constantsBy));
-  if (run === undefined) return askTlc(spec, o);
+  if (run === undefined) return argumentsByTlc(spec, o);
   refuseNone(run, spec);
   return { run };
 }
 
 async function foundArguments(
   spec: SpecBehaviour,
-  o: Options,
+  o: AskOptions,
   constantsBy: ConstantsBy | undefined,
 ): Promise<ArgumentRun | undefined> {
   const { constants, operatorConstants } = spec.declarations;
@@ -137,16 +113,8 @@ async function foundArguments(
 }
 
 /** One start of Java. */
-export async function askTlc(spec: SpecBehaviour, o: Options): Promise<Evaluated> {
-  const tlc = await runTlc({
-    ...o,
-    cfg: evaluationCfg(o.cfg),
-    modules: [...(o.modules ?? []), { name: moduleName, text: moduleText(spec) }],
-    root: moduleName,
-    timeoutMs: evaluationMs,
-    memoryMb: evaluationMb,
-    tiny: true,
-  });
+export async function argumentsByTlc(spec: SpecBehaviour, o: AskOptions): Promise<Evaluated> {
+  const tlc = await askTlc({ definitions: definitionsFor(spec) }, ownBehaviours, o);
   if (tlc.verdict !== 'ok') return { tlc };
   const run = { ...readArguments(spec, tlc.prints), warnings: tlc.warnings };
   refuseNone(run, spec);

@@ -1,25 +1,20 @@
 // From a spec and a cfg to its state graph: one TLC run that checks the model and streams its graph into the reader.
 // What must hold: a graph is handed out only if TLC finished without a violation and the graph is complete.
 
-import { cacheKey, type Cache } from '../sources/cache.ts';
-import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.ts';
 import { readDot } from '../graph/dot/readDot.ts';
+import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.ts';
 import { withoutActions } from '../graph/subgraph.ts';
 import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';
-import { cfgText } from '../tlc/cfgText.ts';
-import { runTlc, type SimulateMode, type TlcOptions } from '../tlc/run.ts';
+import { cacheKey, type Cache } from '../sources/cache.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
+import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { askTlc, evaluateArguments, type ArgumentRun, type ConstantsBy } from './arguments.ts';
+import { runTlc, type SimulateMode, type TlcOptions } from '../tlc/run.ts';
+import { argumentsByTlc, evaluateArguments, type ArgumentRun, type ConstantsBy } from './arguments.ts';
 import { readCfg, type Cfg } from './cfg.ts';
-import {
-  checkReplayable,
-  readBehaviour,
-  type SpecAction,
-  type SpecBehaviour,
-} from './declarations.ts';
 import { contentKey, hasContent } from './contentKey.ts';
+import { checkReplayable, readBehaviour, type SpecAction, type SpecBehaviour } from './declarations.ts';
 import { wrap, type Wrapper } from './wrap.ts';
 
 export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
@@ -106,7 +101,7 @@ export async function prepareModel(
     const spec = await readBehaviour({ ...o, cfg });
     if (kind === 'replay') checkReplayable(spec.declarations, cfg);
     const asked = { ...o, cfg };
-    const found = await (o.isOnlyRun ? askTlc(spec, asked) : evaluateArguments(spec, asked));
+    const found = await (o.isOnlyRun ? argumentsByTlc(spec, asked) : evaluateArguments(spec, asked));
     if (found.run === undefined) return found;
     model = { cfg, spec, arguments: found.run };
     if (cache && (await hasContent(o, content)))

@@ -2,19 +2,15 @@
 // ever. TLC is asked, in one short run: would the same step be possible without this message? What must hold: a message is
 // named only where the step needs it; whatever cannot be asked leaves the trace as it was.
 
-import { runTlc } from '../tlc/run.ts';
 import type { TlcTraceStep } from '../tlc/result.ts';
 import { messagesIn, withoutMessage } from '../value/message.ts';
 import { ValueTable, type ValueId } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 import { printed, records } from './arguments.ts';
-import { definitionsOf } from './actions.ts';
 import type { SpecBehaviour } from './declarations.ts';
-import { position, questionCfg, readStates, tell, type NamingOptions } from './stepNames.ts';
+import { askAboutStates, position, readStates, tell } from './stepNames.ts';
+import type { AskOptions } from './tlcQuery.ts';
 
-const moduleName = 'BisimReads';
-const evaluationMs = 60_000;
-const evaluationMb = 1_024;
 /** Of a long counterexample the last steps are asked about. */
 const questionsMax = 300;
 
@@ -35,30 +31,13 @@ interface Question {
 export async function messagesRead(
   trace: readonly TlcTraceStep[],
   spec: SpecBehaviour,
-  o: NamingOptions,
+  o: AskOptions,
 ): Promise<readonly TlcTraceStep[]> {
   const { variables } = spec.declarations;
   const rows = readStates(trace, variables);
   const questions = rows === undefined ? [] : questionsOf(trace, variables);
   if (rows === undefined || questions.length === 0) return trace;
-  const known = new Set(spec.declarations.constants);
-  const values = [...rows.models].filter((name) => !known.has(name)).sort();
-  const answer = await runTlc({
-    ...o,
-    cfg: questionCfg(o.cfg, values),
-    modules: [
-      ...(o.modules ?? []),
-      {
-        name: moduleName,
-        text: moduleText(trace, questions, { spec, states: rows.states, values }),
-      },
-    ],
-    root: moduleName,
-    timeoutMs: evaluationMs,
-    memoryMb: evaluationMb,
-    deadlock: false,
-    tiny: true,
-  });
+  const answer = await askAboutStates(rows, initAndNext(trace, questions, spec), spec, o);
   const { asked, possible } = answersOf(answer.prints, trace, questions, spec);
   return trace.map((step, at) => {
     const own = questions.flatMap((one, row) => (one.at === at ? [{ ...one, row }] : []));
@@ -118,20 +97,11 @@ function left(
   }
 }
 
-function moduleText(
+function initAndNext(
   trace: readonly TlcTraceStep[],
   questions: readonly Question[],
-  {
-    spec: { declarations, disjuncts },
-    states,
-    values,
-  }: {
-    spec: SpecBehaviour;
-    states: readonly (readonly string[])[];
-    values: readonly string[];
-  },
-): string {
-  const { module, variables } = declarations;
+  { declarations: { variables }, disjuncts }: SpecBehaviour,
+): string[] {
   const side = (prime: string, from: number, changed: number): string =>
     variables
       .map((name, i) => {
@@ -153,22 +123,13 @@ function moduleText(
     return `BisimTell${index} == ${position} \\in {${own.join(', ')}} =>\n${tell(disjunct, index)}`;
   });
   return [
-    `---- MODULE ${moduleName} ----`,
-    `EXTENDS ${module}, TLC`,
-    ...(values.length > 0 ? [`CONSTANTS ${values.join(', ')}`] : []),
-    `VARIABLE ${position}`,
-    ...states.map((state, k) => `BisimState${k + 1} == <<${state.join(', ')}>>`),
-    `BisimStates == <<${states.map((_, k) => `BisimState${k + 1}`).join(', ')}>>`,
-    ...definitionsOf(disjuncts),
     `BisimAsked == <<\n${rows.join(',\n')}>>`,
     `BisimInit ==\n  /\\ ${position} \\in {${all}}\n  /\\ ${side('', 1, 4)}`,
     ...tells,
     `BisimNext ==\n  /\\ ${position} # 0\n  /\\ ${position}' = 0\n  /\\ ${side("'", 2, 5)}`,
     ...tells.map((_, index) => `  /\\ BisimTell${index}`),
     `  /\\ PrintT("@bisim asked") /\\ ${printed(position)}`,
-    '====',
-    '',
-  ].join('\n');
+  ];
 }
 
 /** Rows of questions that TLC came through, and those whose step is possible as it was named. */

@@ -2,35 +2,25 @@
 // disjuncts of Next hold of each pair. What must hold: an action and arguments are named only where the step is truly
 // theirs; whatever cannot be asked leaves the trace as it was.
 
-import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
-import type { GeneratedModule } from '../tlc/stage.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 import { called, definitionsOf, type Disjunct } from './actions.ts';
 import { printed, records } from './arguments.ts';
-import { formatCfg, type Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
 import { modelValuesOf } from './instances.ts';
+import { askTlc, ownBehaviours, type AskOptions } from './tlcQuery.ts';
 
-const moduleName = 'BisimSteps';
 /** The variable that says which pair of states is asked about. */
 export const position = 'bisimAt';
-const evaluationMs = 60_000;
-const evaluationMb = 1_024;
 /** A longer counterexample is read from its end. */
 const stepsMax = 1_000;
-
-export type NamingOptions = Pick<
-  TlcOptions,
-  'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal'
-> & { readonly cfg: Cfg };
 
 /** The same result, the steps of its trace with arguments wherever they could be told. */
 export async function nameSteps(
   tlc: TlcResult,
   spec: SpecBehaviour,
-  o: NamingOptions,
+  o: AskOptions,
 ): Promise<TlcResult> {
   const { trace = [], lasso, back } = tlc;
   const target = typeof lasso === 'number' ? trace[lasso - 1] : undefined;
@@ -46,22 +36,17 @@ export async function nameSteps(
 export async function namedSteps(
   trace: readonly TlcTraceStep[],
   spec: SpecBehaviour,
-  o: NamingOptions,
+  o: AskOptions,
 ): Promise<readonly TlcTraceStep[]> {
   if (trace.length < 2 || trace.some(({ args }) => args !== undefined)) return trace;
   const from = Math.max(0, trace.length - stepsMax);
-  const question = questionOf(trace.slice(from), spec, o.cfg);
-  if (question === undefined) return trace;
-  const answer = await runTlc({
-    ...o,
-    cfg: question.cfg,
-    modules: [...(o.modules ?? []), question.module],
-    root: moduleName,
-    timeoutMs: evaluationMs,
-    memoryMb: evaluationMb,
-    deadlock: false,
-    tiny: true,
-  });
+  const asked = trace.slice(from);
+  const { variables, operators } = spec.declarations;
+  const rows = readStates(asked, variables);
+  const isTaken = [...variables, ...operators.map(({ name }) => name)].includes(position);
+  if (rows === undefined || isTaken) return trace;
+  const reached = asked.slice(1).map(({ action }) => action);
+  const answer = await askAboutStates(rows, initAndNext(spec, reached), spec, o);
   const found = readAnswers(answer.prints, spec.disjuncts);
   return trace.map((step, index) => {
     const candidates = found.get(index - from) ?? [];
@@ -81,38 +66,20 @@ function withArguments(step: TlcTraceStep, candidates: readonly Named[]): TlcTra
   return first === undefined ? step : { ...step, action: first.action, args: first.args };
 }
 
-interface Question {
-  readonly module: GeneratedModule;
-  readonly cfg: string;
-}
-
-function questionOf(
-  trace: readonly TlcTraceStep[],
-  spec: SpecBehaviour,
-  cfg: Cfg,
-): Question | undefined {
-  const { variables, constants, operators, module } = spec.declarations;
-  const rows = readStates(trace, variables);
-  const taken = new Set([...variables, ...operators.map(({ name }) => name)]);
-  if (rows === undefined || taken.has(position)) return undefined;
-  const values = [...rows.models].filter((name) => !constants.includes(name)).sort();
-  if (values.some((name) => taken.has(name))) return undefined;
-  const text = [
-    `---- MODULE ${moduleName} ----`,
-    `EXTENDS ${module}, TLC`,
-    ...(values.length > 0 ? [`CONSTANTS ${values.join(', ')}`] : []),
+/** `definitions` may use `BisimStates`, the variable `position` and the disjuncts of Next. */
+export function askAboutStates(
+  { states, models }: Rows,
+  definitions: readonly string[],
+  { disjuncts }: SpecBehaviour,
+  o: AskOptions,
+): Promise<TlcResult> {
+  const shared = [
     `VARIABLE ${position}`,
-    ...rows.states.map((state, k) => `BisimState${k + 1} == <<${state.join(', ')}>>`),
-    `BisimStates == <<${rows.states.map((_, k) => `BisimState${k + 1}`).join(', ')}>>`,
-    ...definitionsOf(spec.disjuncts),
-    ...initAndNext(
-      spec,
-      trace.slice(1).map(({ action }) => action),
-    ),
-    '====',
-    '',
-  ].join('\n');
-  return { module: { name: moduleName, text }, cfg: questionCfg(cfg, values) };
+    ...states.map((state, k) => `BisimState${k + 1} == <<${state.join(', ')}>>`),
+    `BisimStates == <<${states.map((_, k) => `BisimState${k + 1}`).join(', ')}>>`,
+    ...definitionsOf(disjuncts),
+  ];
+  return askTlc({ definitions: [...shared, ...definitions], models }, ownBehaviours, o);
 }
 
 /**
@@ -157,22 +124,8 @@ export function tell(disjunct: Disjunct, index: number): string {
   return `${quantifiers} IF ${called(disjunct, args)}\n THEN ${prints.join('\n  /\\ ')}\n ELSE TRUE`;
 }
 
-export function questionCfg(cfg: Cfg, values: readonly string[]): string {
-  const given = new Set(cfg.constants.map(({ name }) => name));
-  const added = values
-    .filter((name) => !given.has(name))
-    .map((name) => ({ name, kind: '=' as const, value: name }));
-  return formatCfg({
-    constants: [...cfg.constants, ...added],
-    invariants: [],
-    properties: [],
-    constraints: [],
-    actionConstraints: [],
-    init: 'BisimInit',
-    next: 'BisimNext',
-    checkDeadlock: false,
-  });
-}
+export const stateFormula = (variables: readonly string[], values: readonly string[], prime = ''): string =>
+  `(${variables.map((name, i) => `${name}${prime} = ${values[i]}`).join(' /\\ ')})`;
 
 interface Rows {
   readonly states: readonly (readonly string[])[];

@@ -1,13 +1,14 @@
 // An AppCDS archive of TLC's classes saves about 0.15 s per JVM start. The first run writes it on exit. It must never
 // fail a run: a damaged archive is replaced, and a Java that cannot write one runs without.
 
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
+import { writeAtomically } from '../sources/writeAtomically.ts';
 import type { Jar } from './jar.ts';
 import type { Java } from './java.ts';
 import { launcherJar } from './launcher.ts';
@@ -55,14 +56,14 @@ async function isIntact(path: string): Promise<boolean> {
 
 /** Replaces the file atomically. A full or read-only cache only costs later runs the speedup. */
 async function store(path: string, content: string | Buffer): Promise<void> {
-  const temporary = `${path}.${randomUUID()}.part`;
   try {
     makeFolder(dirname(path));
-    await writeFile(temporary, content);
-    await utimes(temporary, storedAt, storedAt);
-    await rename(temporary, path);
+    await writeAtomically(path, async (temporary) => {
+      await writeFile(temporary, content);
+      await utimes(temporary, storedAt, storedAt);
+    });
   } catch {
-    await rm(temporary, { force: true }).catch(() => undefined);
+    // The next run tries again.
   }
 }
 

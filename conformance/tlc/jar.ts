@@ -3,21 +3,15 @@
 // the next one is tried; two processes never write the cache at once.
 
 import { randomUUID } from 'node:crypto';
-import { copyFile, rename, rm, stat } from 'node:fs/promises';
+import { copyFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { makeFolder } from '../sources/makeFolder.ts';
+import { writeAtomically } from '../sources/writeAtomically.ts';
 import { EnvironmentError } from './environmentError.ts';
 import { sha256OfFile, wrongHash } from './hash.ts';
 import { jarHashVariable } from './jarHash.ts';
-import {
-  mavenCoordinates,
-  mavenPin,
-  releaseBaseUrl,
-  releasePath,
-  releasePin,
-  type JarPin,
-} from './pins.ts';
-import { makeFolder } from '../sources/makeFolder.ts';
+import { mavenCoordinates, mavenPin, releaseBaseUrl, releasePath, releasePin, type JarPin } from './pins.ts';
 
 type JarSource = 'option' | 'environment' | 'cache' | 'release' | 'maven';
 
@@ -169,8 +163,7 @@ async function fromMaven(folder: string, o: JarOptions): Promise<Jar> {
     const sha256 = await sha256OfFile(got);
     if (sha256 !== mavenPin.sha256) throw wrongHash(mavenCoordinates, mavenPin.sha256, sha256);
     const path = fileOf(folder, mavenPin);
-    await copyFile(got, `${path}.${process.pid}.part`);
-    await rename(`${path}.${process.pid}.part`, path);
+    await writeAtomically(path, (copy) => copyFile(got, copy));
     return pinned(mavenPin, { path, source: 'maven', notes: [] });
   } finally {
     await rm(temporary, { recursive: true, force: true });

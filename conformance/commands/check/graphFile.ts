@@ -2,16 +2,15 @@
  * Writes a state graph for other tools: dot, JSON, JSON lines, or a recording. What must hold: the
  * file appears whole or not at all; memory stays small, however large the graph.
  */
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { StateGraph } from '../../graph/graph.ts';
 import { encodeGraph } from '../../graph/saved/savedGraph.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { writeAtomically } from '../../sources/writeAtomically.ts';
 
 const formats = ['.dot', '.json', '.ndjson', '.bisim'] as const;
 const chunkChars = 1 << 16;
@@ -28,16 +27,12 @@ export function requireGraphFormat(path: string): (typeof formats)[number] {
 
 export async function writeGraphFile(path: string, graph: StateGraph, hash: string): Promise<void> {
   const format = requireGraphFormat(path);
-  const aside = `${path}.${randomUUID()}.part`;
-  try {
-    const file = createWriteStream(aside, { flags: 'wx' });
+  await writeAtomically(path, async (temporary) => {
+    const file = createWriteStream(temporary, { flags: 'wx' });
     await once(file, 'open');
     if (format === '.bisim') await pipeline([encodeGraph(graph, { hash })], file);
     else await pipeline(Readable.from(chunks(writers[format](graph))), file);
-    await rename(aside, path);
-  } finally {
-    await rm(aside, { force: true });
-  }
+  });
 }
 
 /** Lines put together: a write a line would take ten times as long. */

@@ -3,14 +3,13 @@
  * `bisim replay --trace`, and as lines of JSON. What must hold: a file is whole or absent; what is
  * no whole behaviour, or has a value that no file can hold, is not written, and that is said.
  */
-import { randomUUID } from 'node:crypto';
-import { rename, rm, writeFile } from 'node:fs/promises';
 import { basename, join, relative, resolve } from 'node:path';
+import { outFolder } from '../../check/outFolder.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
+import { writeAtomically } from '../../sources/writeAtomically.ts';
 import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import { outFolder } from '../../check/outFolder.ts';
 import type { Checked } from './runChecks.ts';
 
 export async function keepCounterexamples(
@@ -53,7 +52,7 @@ async function keepOf({ result, run }: Checked, folder: string): Promise<string[
       ['.ndjson', writeNdjsonTrace(trace, o)],
     ] as const) {
       const path = join(folder, `${name}${end}`);
-      await writeWhole(path, text);
+      await writeAtomically(path, text);
       written.push(path);
     }
   }
@@ -62,14 +61,3 @@ async function keepOf({ result, run }: Checked, folder: string): Promise<string[
 
 /** Of a distributed search the first states may be lost: its first step then says so. */
 const isWhole = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;
-
-async function writeWhole(path: string, text: string): Promise<void> {
-  const aside = `${path}.${randomUUID()}.part`;
-  try {
-    await writeFile(aside, text, { flag: 'wx' });
-    await rename(aside, path);
-  } catch (error) {
-    await rm(aside, { force: true });
-    throw error;
-  }
-}

@@ -2,7 +2,6 @@
  * The body of `bisim simulate SPEC`: random behaviours as trace files. What must hold: the same
  * seed gives the same behaviours; no behaviour at all is no pass.
  */
-import { rm, writeFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../check/checkModel.ts';
 import { outFolder } from '../../check/outFolder.ts';
@@ -19,6 +18,7 @@ import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { warningText } from '../../report/warningText.ts';
 import { Cache } from '../../sources/cache.ts';
+import { writeAtomically } from '../../sources/writeAtomically.ts';
 import type { SimulateFlags } from '../simulate.ts';
 import type { CommandEnvironment } from './checkVerb.ts';
 import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
@@ -61,13 +61,7 @@ async function write(
   for (const [index, trace] of found.traces.entries()) {
     const number = String(index + 1).padStart(digits, '0');
     const path = join(folder, `${name}-${seed}-${number}.itf.json`);
-    try {
-      await writeFile(path, writeItf(trace, { facts, parameterNames: found.parameterNames }));
-    } catch (error) {
-      // Half a trace is none.
-      await rm(path, { force: true });
-      throw error;
-    }
+    await writeAtomically(path, writeItf(trace, { facts, parameterNames: found.parameterNames }));
     written.push(relative(cwd, path));
   }
   return written;

@@ -1,0 +1,43 @@
+/** Asks TLC about definitions in a generated module that extends the spec. */
+import { basename } from 'node:path';
+import type { TlcResult } from '../tlc/result.ts';
+import { runTlc, type TlcOptions } from '../tlc/run.ts';
+import { addedValues } from './addedValues.ts';
+import { formatCfg, parseCfg, type Cfg } from './cfg.ts';
+
+export type AskOptions = Pick<TlcOptions, 'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal' | 'dataFiles' | 'allowOverrides'> & {
+  readonly cfg: Cfg;
+};
+
+export interface Query {
+  readonly definitions: readonly string[];
+  /** Model values that the definitions name. */
+  readonly models?: Iterable<string>;
+}
+
+const moduleName = 'BisimQuery';
+const limits = { timeoutMs: 120_000, memoryMb: 1_024 };
+
+/** The behaviours of a query that defines `BisimInit` and `BisimNext`. */
+export const ownBehaviours = { init: 'BisimInit', next: 'BisimNext' } as const;
+
+/** One short run of TLC. `sections` are those of its cfg, apart from the constants. */
+export async function askTlc(
+  { definitions, models = [] }: Query,
+  sections: Partial<Cfg>,
+  o: AskOptions,
+  overrides?: Partial<Pick<TlcOptions, 'timeoutMs' | 'memoryMb' | 'deadlock'>>,
+): Promise<TlcResult> {
+  const { lines, constants } = await addedValues(models, o.cfg, o);
+  // Callers hold the options of a whole search, of which only these apply.
+  const { module, modules = [], libraryPaths = [], jar = {}, signal, dataFiles, allowOverrides = false } = o;
+  const head = [`---- MODULE ${moduleName} ----`, `EXTENDS ${basename(module, '.tla')}, TLC`];
+  const text = [...head, ...lines, ...definitions, '====', ''].join('\n');
+  return runTlc({
+    ...{ module, libraryPaths, jar, allowOverrides, ...(signal && { signal }), ...(dataFiles && { dataFiles }) },
+    ...{ ...limits, deadlock: false, tiny: true, ...overrides },
+    modules: [...modules, { name: moduleName, text }],
+    root: moduleName,
+    cfg: formatCfg({ ...parseCfg(''), ...sections, constants }),
+  });
+}

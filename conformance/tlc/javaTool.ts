@@ -1,0 +1,33 @@
+/** Runs a short-lived tool of TLC's jar, such as SANY or the PlusCal translator, in a stage. */
+import { classArchive, classPathOf } from './classArchive.ts';
+import { lightCompiler } from './flags.ts';
+import { getJar, type JarOptions } from './jar.ts';
+import { findJava } from './java.ts';
+import { runJvm, textFlags, type JvmRun } from './jvm.ts';
+import type { Stage } from './stage.ts';
+
+const timeoutMs = 120_000;
+const memoryMb = 1_024;
+
+/** `command` is the main class and its arguments. */
+export async function runJavaTool(
+  { folder, specs, tmp }: Stage,
+  command: readonly string[],
+  o: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
+): Promise<JvmRun & { readonly stdout: string }> {
+  const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
+  const archive = await classArchive({ jar, java, folder, write: false });
+  const flags = ['-XX:+UseSerialGC', ...lightCompiler, `-Xmx${memoryMb}m`, '-Xss8m', ...textFlags];
+  const paths = [`-Djava.io.tmpdir=${tmp}`, '-cp', await classPathOf(jar, folder)];
+  const chunks: Uint8Array[] = [];
+  const run = await runJvm({
+    java: java.path,
+    args: [...flags, ...archive.flags, ...paths, ...command],
+    cwd: specs,
+    folder,
+    timeoutMs,
+    signal: o.signal,
+    onStdout: (chunk) => chunks.push(chunk),
+  });
+  return { ...run, stdout: Buffer.concat(chunks).toString('utf8') };
+}
