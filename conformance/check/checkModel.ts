@@ -21,7 +21,7 @@ import type { GraphOptions, ModelFacts } from '../spec/graphOf.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
 import type { TlcKind, TlcProgress, TlcResult, TlcTraceStep, TlcVerdict } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
-import type { Examined } from './crossCheck.ts';
+import type { CrossCheckResult } from './crossCheck.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { modelNotes } from './warnings.ts';
 
@@ -139,11 +139,11 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
   const graph = cached?.graph ?? ((): StateGraph | undefined => found.graph);
   if (cached === undefined) await results.putSearch(found);
   const { tlc, decidedBy = 'tlc' } = found;
-  const examined =
+  const confirmed =
     tlc.verdict === 'ok' && decidedBy === 'tlc'
       ? await crossChecked(context, results, { tlc, graph })
       : undefined;
-  const judged = { ...tlc, ...examined?.objection };
+  const judged = { ...tlc, ...confirmed?.disagreement };
   const final = given.explain === false ? judged : withProperty(judged, context.model);
   const { verdict, kind = null, property = null, distinct, generated, depth, seconds } = final;
   const warnings = [...written.warnings, ...final.warnings];
@@ -157,7 +157,7 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
     graph: verdict === 'ok' ? graph : noGraph,
     traces: verdict === 'ok' ? (found.traces ?? []) : [],
     warnings: [...warnings, ...notes],
-    ...(examined && { secondOpinion: examined.opinion }),
+    ...(confirmed && { secondOpinion: confirmed.opinion }),
     model: written,
     jar,
     cached: cached !== undefined,
@@ -216,9 +216,11 @@ async function crossChecked(
   context: CheckContext,
   results: ResultCache,
   found: { readonly tlc: TlcResult; readonly graph: () => StateGraph | undefined },
-): Promise<Examined> {
+): Promise<CrossCheckResult> {
   const { secondOpinion, mode, allowOverrides, engineTimeoutMs } = context.options;
-  const off = (reason: string): Examined => ({ opinion: { status: 'off', distinct: 0, reason } });
+  const off = (reason: string): CrossCheckResult => ({
+    opinion: { status: 'off', distinct: 0, reason },
+  });
   if ((secondOpinion ?? true) !== true) return off('the engine was switched off');
   if (typeof mode === 'object') return off('the engine repeats only breadth-first searches');
   if (allowOverrides) return off('the engine cannot run Java overrides');

@@ -1,7 +1,6 @@
 /**
- * A folder of TLC's checkpoints that outlives the run. What must hold: a checkpoint is gone on from
- * only by the search it was made by (spec, cfg and jar by hash); two runs never write one folder;
- * what stands there besides is left alone.
+ * A folder of TLC's checkpoints that outlives the run. Invariants: only the same spec, cfg and jar resume a
+ * checkpoint; two runs never write to one folder; other files in it are left alone.
  */
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +21,7 @@ interface OpenCheckpoints {
   release(): Promise<void>;
 }
 
-/** `minutes` absent: the folder must hold a checkpoint to go on from. */
+/** `minutes` absent: the folder must hold a checkpoint to resume. */
 export async function openCheckpoints(o: {
   folder: string;
   minutes: number | undefined;
@@ -72,7 +71,7 @@ async function requireFolder(folder: string): Promise<void> {
 
 async function locked(folder: string): Promise<() => Promise<void>> {
   try {
-    // Loaded by itself it listens to signals, and a server that imports the toolkit would end by them.
+    // Importing it installs signal handlers, which would end a server that imports the toolkit.
     const { lock } = await import('proper-lockfile');
     return await lock(folder, { stale: lockStaleMs });
   } catch (cause) {

@@ -1,9 +1,8 @@
 /**
- * Counterexamples of TLC that may be none. TLC is known to claim violated temporal properties that hold
- * of the very behaviour it shows, in simulations and where SYMMETRY or VIEW make states one; and to leave
- * out the last state of a behaviour, the one in which an invariant is false, where another step from the
- * state before cannot be evaluated. What must hold: TLC itself judges the claim, on the steps shown alone;
- * a claim that does not stand is no violation, and is said to be doubtful and why.
+ * Confirms counterexamples where TLC is known to err. In simulations, and under SYMMETRY or VIEW, it reports
+ * temporal properties that hold of the very behaviour it shows. It also omits the state in which an
+ * invariant is false, if another step from the previous state cannot be evaluated. TLC itself judges the
+ * claim, on the steps shown alone; a claim that fails is reported as doubtful, with the reason.
  */
 import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
@@ -16,33 +15,32 @@ import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
-import { stateFormula, readStates } from '../spec/stepNames.ts';
-import { askTlc, type AskOptions } from '../spec/tlcQuery.ts';
+import { stateFormula, readStates, position } from '../spec/stepNames.ts';
+import { askTlc, type AskOptions, type Query } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
-import { behavioursAlong, type Walk } from './tlcQuery.ts';
 
-/** Longer ones are believed: TLC would take long to read them. */
+/** Longer traces are trusted: TLC would take long to read them. */
 const stepsMax = 1_000;
 /** States of all behaviours of a simulation; beyond, only the one that TLC shows is judged. */
 const walkStatesMax = 5_000;
 const lassoAllowance = { timeoutMs: 5_000, memoryMb: 256 };
 
-/** What a simulation comes to without its temporal properties. */
+/** The result of a simulation without its temporal properties. */
 export interface WalksAgain {
   readonly tlc: TlcResult;
   readonly walks: readonly Walk[];
 }
 
-export type DoubtOptions = AskOptions & {
+export type ConfirmOptions = AskOptions & {
   /** The engine is not asked. */
   readonly isTlcOnly?: boolean;
-  /** Random behaviours were searched: makes the same ones again. */
+  /** Random behaviours were searched: this generates the same ones again. */
   readonly walksAgain?: () => Promise<WalksAgain>;
 };
 
-/** The result, its claim checked where TLC is known to err. */
-export async function confirmCounterexample(tlc: TlcResult, o: DoubtOptions): Promise<TlcResult> {
+/** Returns the result unchanged unless it is one of the kinds that TLC gets wrong. */
+export async function confirmCounterexample(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResult> {
   const { verdict, kind, trace = [], depth } = tlc;
   const isShown = trace.length > 0 && trace.length <= stepsMax && o.cfg.alias === undefined;
   if (verdict !== 'violation' || !isShown || o.signal?.aborted) return tlc;
@@ -59,9 +57,9 @@ export async function confirmCounterexample(tlc: TlcResult, o: DoubtOptions): Pr
 }
 
 /** TLC 1.7 ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604), so the engine evaluates the lasso too. */
-export async function withEvaluatedLasso(
+async function withEvaluatedLasso(
   tlc: TlcResult,
-  o: DoubtOptions & SpecSource,
+  o: ConfirmOptions & SpecSource,
 ): Promise<TlcResult> {
   const { kind, lasso, trace = [] } = tlc;
   if (kind !== 'liveness' || o.isTlcOnly) return tlc;
@@ -91,7 +89,11 @@ export async function withEvaluatedLasso(
 }
 
 /** The same random behaviours once more, for TLC ends at its first claim; then all of them are judged. */
-async function judgedWalks(tlc: TlcResult, o: DoubtOptions, again: WalksAgain): Promise<TlcResult> {
+async function judgedWalks(
+  tlc: TlcResult,
+  o: ConfirmOptions,
+  again: WalksAgain,
+): Promise<TlcResult> {
   if (again.tlc.verdict !== 'ok') return again.tlc;
   const states = again.walks.reduce((sum, { trace = [] }) => sum + trace.length, 0);
   if (states === 0 || states > walkStatesMax) return judged(tlc, o, [tlc]);
@@ -103,10 +105,14 @@ async function judgedWalks(tlc: TlcResult, o: DoubtOptions, again: WalksAgain): 
 }
 
 /**
- * Along the steps shown TLC searches once more, all of them, without merging states: what it finds then is
- * a counterexample indeed, and a better one.
+ * TLC searches all the steps shown once more, without merging states, so a counterexample that it finds
+ * then is real.
  */
-async function judged(tlc: TlcResult, o: DoubtOptions, walks: readonly Walk[]): Promise<TlcResult> {
+async function judged(
+  tlc: TlcResult,
+  o: ConfirmOptions,
+  walks: readonly Walk[],
+): Promise<TlcResult> {
   const spec = await specOf(o);
   const behaviours = spec && behavioursAlong(walks, spec);
   if (behaviours === undefined) return tlc;
@@ -130,7 +136,7 @@ async function judged(tlc: TlcResult, o: DoubtOptions, walks: readonly Walk[]): 
   return { ...rest, kind, trace: steps, ...(lasso === undefined ? {} : { lasso }) };
 }
 
-function doubtful(tlc: TlcResult, { cfg, walksAgain }: DoubtOptions, why: string): TlcResult {
+function doubtful(tlc: TlcResult, { cfg, walksAgain }: ConfirmOptions, why: string): TlcResult {
   const by = [
     ...(walksAgain ? ['in simulations'] : []),
     ...(cfg.symmetry === undefined ? [] : ['under SYMMETRY']),
@@ -141,7 +147,7 @@ function doubtful(tlc: TlcResult, { cfg, walksAgain }: DoubtOptions, why: string
 }
 
 /** The state in which the property is false, where TLC has not shown it. */
-async function withLastState(tlc: TlcResult, o: DoubtOptions): Promise<TlcResult> {
+async function withLastState(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResult> {
   const { property, kind, trace = [], message = '' } = tlc;
   const behaviour = behavioursAlong([{ trace }]);
   if (behaviour === undefined || property === undefined) return tlc;
@@ -159,7 +165,7 @@ async function withLastState(tlc: TlcResult, o: DoubtOptions): Promise<TlcResult
 async function stateAfter(
   { state }: TlcTraceStep,
   invariant: string,
-  o: DoubtOptions,
+  o: ConfirmOptions,
 ): Promise<TlcTraceStep | undefined> {
   const variables = Object.keys(state);
   const rows = readStates([{ state }], variables);
@@ -177,7 +183,7 @@ async function stateAfter(
 }
 
 /** What the cfg says the behaviours are, where the spec has one of the usual forms. */
-export async function specOf(o: DoubtOptions): Promise<BehaviourSpec | undefined> {
+export async function specOf(o: ConfirmOptions): Promise<BehaviourSpec | undefined> {
   try {
     const syntax = await loadSyntax(o, await contentKey(o));
     return behaviourSpec(syntax, await readSources({ ...o, names: syntax.modules }), o.cfg);
@@ -193,4 +199,68 @@ export function walkOf({ variables, values, states, length }: Trace): Walk {
     variables.map((name, i) => [name, values.format(states[row * width + i]!)]);
   const trace = Array.from({ length }, (_, row) => ({ state: Object.fromEntries(stateAt(row)) }));
   return { trace };
+}
+
+export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;
+
+/**
+ * Defines `BisimSpec`, which takes only the steps of these walks, in any order, may stop anywhere, and has
+ * the fairness given; so what TLC says of it is true of the walks. `BisimOwn` holds where the steps are
+ * the spec's. Undefined: a state cannot be read.
+ */
+export function behavioursAlong(
+  walks: readonly Walk[],
+  { init, next, fairness }: Partial<BehaviourSpec> = {},
+): Query | undefined {
+  const variables = Object.keys(walks[0]?.trace?.[0]?.state ?? {});
+  const graph = new Steps(variables);
+  const isRead = walks.every((walk) => graph.add(walk));
+  if (!isRead || variables.length === 0) return undefined;
+  const state = (prime: string, at: string): string =>
+    variables.map((name, i) => `${name}${prime} = BisimStates[${at}][${i + 1}]`).join(' /\\ ');
+  const own = `<<${variables.join(', ')}>>`;
+  const definitions = [
+    `VARIABLE ${position}`,
+    `BisimStates == <<${graph.rows.join(',\n  ')}>>`,
+    `BisimAfter == <<${graph.after.map((set) => `{${[...set].join(', ')}}`).join(', ')}>>`,
+    `BisimInit == ${position} \\in {${[...graph.initial].join(', ')}} /\\ ${state('', position)}`,
+    `BisimNext == \\E to \\in BisimAfter[${position}] : ${position}' = to /\\ ${state("'", 'to')}`,
+    ...(fairness ?? []).map((text, k) => `BisimFair${k} == ${text}`),
+    `BisimSpec == BisimInit /\\ [][BisimNext]_<<${[position, ...variables].join(', ')}>>`,
+    ...(fairness ?? []).map((_, k) => `  /\\ BisimFair${k}`),
+    ...(next === undefined ? [] : [`BisimOwn == ${init} /\\ [][${next.name}]_${own}`]),
+  ];
+  return { definitions, models: graph.models };
+}
+
+/** The graph of the walks' states, which are numbered from 1 as in TLA+. */
+class Steps {
+  readonly rows: string[] = [];
+  readonly after: Set<number>[] = [];
+  readonly initial = new Set<number>();
+  readonly models = new Set<string>();
+  private readonly numbers = new Map<string, number>();
+
+  constructor(private readonly variables: readonly string[]) {}
+
+  /** False: a state cannot be read. */
+  add({ trace = [], lasso }: Walk): boolean {
+    const read = readStates(trace, this.variables);
+    if (read === undefined) return false;
+    for (const name of read.models) this.models.add(name);
+    const walk = read.states.map((values) => this.numberOf(`<<${values.join(', ')}>>`));
+    if (walk[0] !== undefined) this.initial.add(walk[0]);
+    if (typeof lasso === 'number') walk.push(walk[lasso - 1]!);
+    for (const [at, to] of walk.slice(1).entries()) this.after[walk[at]! - 1]!.add(to);
+    return true;
+  }
+
+  private numberOf(row: string): number {
+    const known = this.numbers.get(row);
+    if (known !== undefined) return known;
+    const number = this.rows.push(row);
+    this.after.push(new Set());
+    this.numbers.set(row, number);
+    return number;
+  }
 }

@@ -9,13 +9,16 @@ import type { StateTable } from '../engine/stateTable.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { grouped } from '../report/columns.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
-import { parseCfg } from '../spec/cfg.ts';
+import { parseCfg, formatCfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
+import { askTlc, type AskOptions } from '../spec/tlcQuery.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcReading, TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
-import type { TlcAsked } from './divergence.ts';
 import type { CheckContext } from './checkModel.ts';
+import { specOf, behavioursAlong } from './counterexample.ts';
+import { type TlcAsked, partingText } from './divergence.ts';
+import { foundOf, type Found } from './safety.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 
 export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
@@ -26,9 +29,9 @@ export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 
 /** What replaces TLC's verdict. */
 export type Disagreement = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
 
-export interface Examined {
+export interface CrossCheckResult {
   readonly opinion: SecondOpinion;
-  readonly objection?: Disagreement;
+  readonly disagreement?: Disagreement;
 }
 
 export interface EngineResult {
@@ -43,7 +46,7 @@ const budgetShare = 0.2;
 const smallSteps = 10_000;
 const smallBudgetMs = 5_000;
 
-export function defaultBudgetMs({ seconds, generated, workers }: SafeResult): number {
+function defaultBudgetMs({ seconds, generated, workers }: SafeResult): number {
   const share = seconds * 1_000 * budgetShare * (typeof workers === 'number' ? workers : 1);
   return generated <= smallSteps ? Math.max(share, smallBudgetMs) : share;
 }
@@ -126,19 +129,18 @@ export async function secondOpinion(
   tlc: SafeResult,
   asked: TlcAsked,
   budgetMs: number = defaultBudgetMs(tlc),
-): Promise<Examined> {
+): Promise<CrossCheckResult> {
   const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs }, tlc.graph);
   const { opinion } = result;
   if (opinion.status !== 'disagreed') return { opinion };
-  const { objectionOf } = await import('./disagreement.ts');
-  return { opinion, objection: await objectionOf(result, tlc, asked) };
+  return { opinion, disagreement: await explainDisagreement(result, tlc, asked) };
 }
 
 /** The engine reads the same copy of the spec as TLC did. */
 export function crossCheck(
   tlc: SafeResult,
   { options, model, jar }: CheckContext,
-): Promise<Examined> {
+): Promise<CrossCheckResult> {
   return withTlcInputs(options, { cfgText: model.cfgText, jar }, (o) => {
     const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
     const limits = { timeoutMs, memoryMb, signal };
@@ -150,4 +152,55 @@ export function crossCheck(
     };
     return secondOpinion(tlc, asked, o.engineTimeoutMs);
   });
+}
+
+// Explains a disagreement between the engine and TLC's "no error". It is a violation where TLC, given
+// the engine's counterexample, accepts each step and finds the property false. Otherwise it is inconclusive.
+
+const explainingMsMax = 120_000;
+
+/** Whether TLC accepts every step of the counterexample, and finds the property false on it. */
+export async function isConfirmed(
+  { kind, property, trace = [] }: Found,
+  o: AskOptions,
+): Promise<boolean> {
+  if (property === undefined || kind === 'assume') return false;
+  const spec = await specOf(o);
+  const behaviour = spec && behavioursAlong([{ trace }], { ...spec, fairness: [] });
+  if (behaviour === undefined) return false;
+  const specification = 'BisimSpec';
+  const steps = await askTlc(behaviour, { specification, properties: ['BisimOwn'] }, o);
+  if (steps.verdict !== 'ok') return false;
+  const claim = o.cfg.invariants.includes(property)
+    ? { invariants: [property] }
+    : { properties: [property] };
+  const judged = await askTlc(behaviour, { specification, ...claim }, o);
+  return judged.kind === 'invariant' || judged.kind === 'action-property';
+}
+
+async function explainDisagreement(
+  { opinion, explored }: EngineResult,
+  { distinct }: SafeResult,
+  asked: TlcAsked,
+): Promise<Disagreement> {
+  const text = cfgText(asked.cfg);
+  const cfg = parseCfg(text);
+  const program = await loadProgram({ ...asked, cfgText: text, isOracle: true });
+  const search = { program, explored: explored ?? { trace: [] } };
+  const where = await partingText(
+    () => search,
+    { verdict: 'ok', distinct },
+    {
+      ...asked,
+      cfg: formatCfg({ ...cfg, properties: [] }),
+      timeoutMs: Math.min(asked.timeoutMs, explainingMsMax),
+    },
+  );
+  const message = `The two evaluators disagree: ${opinion.reason}.\n${where}`;
+  const found = explored && foundOf(program, explored);
+  const shown = { ...(found?.property && { property: found.property }), trace: found?.trace ?? [] };
+  if (found?.kind === undefined || !(await isConfirmed(found, { ...asked, cfg })))
+    return { ...shown, verdict: 'unknown', kind: 'disagreement', message };
+  const confirmed = `${message}\nGiven this trace, TLC confirms the violation that its search missed.`;
+  return { ...shown, verdict: 'violation', kind: found.kind, message: confirmed };
 }

@@ -1,5 +1,5 @@
-// The expression on which the engine and TLC part, for the error that tells of a difference. What must hold: it changes
-// no verdict, and ends within its limits; where it finds no expression it says why.
+// Finds the expression on which the engine and TLC diverge, for the error that reports a disagreement. It
+// changes no verdict and stays within its limits; where it finds no expression it says why.
 
 import { falseAssumption, type Program } from '../engine/program.ts';
 import type { Explored } from '../engine/explore.ts';

@@ -1,4 +1,4 @@
-/** A folder that the user named for what is written; made where it is missing. */
+/** Creates an output folder that the user named, unless it exists. */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../sources/usageError.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
@@ -12,7 +12,7 @@ export async function outFolder(path: string): Promise<void> {
   try {
     makeFolder(path);
   } catch (cause) {
-    // On a read-only disk Node says ENOENT of a folder to be made (measured on 20): its code tells nothing.
+    // On a read-only disk Node says ENOENT of a folder to be made (measured on 20): its code is no guide.
     const message = `the folder ${path} cannot be made: ${(cause as Error).message}`;
     throw new EnvironmentError('disk', message, next, cause);
   }

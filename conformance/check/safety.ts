@@ -1,5 +1,5 @@
-// What the engine says of a model's safety, in the form of TLC's result. What must hold: it claims nothing of temporal
-// properties; what it does not know is a reason to wait for TLC, never a verdict.
+// The engine's quick verdict on a model's safety, for edit loops. It claims nothing about temporal properties,
+// and whatever it cannot evaluate is left to TLC.
 
 import { cfgName, cfgText as cfgTextOf } from '../tlc/cfgText.ts';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
@@ -26,13 +26,13 @@ export type Found = Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace'> &
 
 export interface Safety {
   readonly found?: Found;
-  /** What found it. */
+  /** The search that found it. */
   readonly search?: EngineSearch;
-  /** Why TLC alone is to say it. */
+  /** Why only TLC can decide. */
   readonly left?: string;
   /** Properties that TLC alone judges. */
   readonly temporal: readonly string[];
-  /** A VIEW or a SYMMETRY takes states for one: how many are found may depend on which of them is met first. */
+  /** Under a VIEW or SYMMETRY, the number of states may depend on the search order. */
   readonly mergesStates?: boolean;
 }
 
@@ -102,10 +102,7 @@ function stepOf(
     : { action: step.action, args: step.args.map(textOf), state };
 }
 
-// Whether the engine and TLC differ on a model's safety, and on which expression. What must hold: nothing is a difference
-// that the order of a search or a limit explains.
-
-/** The error to print. */
+/** The error to print if the engine and TLC differ. The search order or a limit never counts as a difference. */
 export async function differenceOf(
   safety: Safety,
   run: CheckRun,
@@ -121,10 +118,10 @@ export async function differenceOf(
   ].join('\n');
 }
 
-const saidOf = ({ property, kind }: Partial<Pick<CheckRun, 'property' | 'kind'>>): string =>
+const findingOf = ({ property, kind }: Partial<Pick<CheckRun, 'property' | 'kind'>>): string =>
   property ?? kind ?? 'no violation';
 
-/** TLC may have been kept from a verdict. Steps are not compared: TLC counts some more than once. */
+/** TLC may have no verdict. Steps are not compared: TLC counts some more than once. */
 function wordsOf(
   { found, mergesStates = false }: Safety,
   run: CheckRun,
@@ -133,7 +130,7 @@ function wordsOf(
     return undefined;
   // TLC looks at temporal properties before it has all states, and ends there.
   if (run.kind === 'liveness') return undefined;
-  if (run.verdict !== found.verdict) return [saidOf(found), saidOf(run)];
+  if (run.verdict !== found.verdict) return [findingOf(found), findingOf(run)];
   // A search that ends at a violation has not seen all states.
   if (run.verdict !== 'ok' || mergesStates || run.distinct === found.distinct) return undefined;
   return [`${grouped(found.distinct)} distinct states`, grouped(run.distinct)];

@@ -19,9 +19,8 @@ import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import type { CheckContext, ModelCheck, Search } from './checkModel.ts';
 import { openCheckpoints } from './checkpoints.ts';
 import { confirmCounterexample, walkOf, type WalksAgain } from './counterexample.ts';
-import { locateEvaluationError } from './locateError.ts';
+import { locateEvaluationError, namedTrace } from './explain.ts';
 import { searchKey } from './modelInput.ts';
-import { namedTrace } from './namedTrace.ts';
 import { refuseEmpty } from './warnings.ts';
 
 const walksOf = ({ mode }: Pick<ModelCheck, 'mode'>): SimulateMode['simulate'] | undefined =>

@@ -85,7 +85,7 @@ export function cfgWarnings({ cfg, closure }: Asked): string[] {
   return [
     ...givenTwice(cfg),
     ...initialOnly(cfg, bodies),
-    ...takenForOne(cfg, bodies),
+    ...mergedStates(cfg, bodies),
     ...bounded(cfg),
     ...texts
       .filter(({ text }) => hasAlgorithm(text) && !isUntranslated(text) && !hasChecksum(text))
@@ -125,8 +125,8 @@ function initialOnly(cfg: Cfg, bodies: Bodies): string[] {
     );
 }
 
-/** TLC believes the cfg that some states are alike, and searches one of them. */
-function takenForOne({ view, symmetry, constants }: Cfg, bodies: Bodies): string[] {
+/** TLC trusts the cfg that some states are equivalent, and searches one of them. */
+function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): string[] {
   const notes: string[] = [];
   if (view !== undefined) {
     notes.push(
@@ -148,7 +148,7 @@ function takenForOne({ view, symmetry, constants }: Cfg, bodies: Bodies): string
   return notes;
 }
 
-/** Within a bound a behaviour that leaves it is none: it cannot violate a temporal property either. */
+/** A behaviour that leaves a constraint is discarded, so it cannot violate a temporal property either. */
 function bounded({ constraints, actionConstraints, properties }: Cfg): string[] {
   const all = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
@@ -163,7 +163,7 @@ function bounded({ constraints, actionConstraints, properties }: Cfg): string[] 
 }
 
 const definition = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
-/** Time, steps, and names of instances, whose formulas stand elsewhere. `[]` within a CASE counts as well. */
+/** Time, steps, and names of instances, whose formulas are defined elsewhere. `[]` within a CASE counts as well. */
 const ofBehaviours = /\[\]|<>|~>|'|-\+->|!|\\[EA]{2}|\b(?:[WS]F_|ENABLED|UNCHANGED|INSTANCE)/;
 
 function definitions(texts: readonly string[]): Map<string, string> {

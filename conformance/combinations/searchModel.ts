@@ -15,7 +15,7 @@ import {
   UnsupportedError,
 } from '../engine/refused.ts';
 import { runYielding, type Limits } from '../engine/turns.ts';
-import { isConfirmed } from '../check/disagreement.ts';
+import { isConfirmed } from '../check/crossCheck.ts';
 import { foundOf, type Found } from '../check/safety.ts';
 import type { ShownBehaviour } from '../report/reportPage.ts';
 import type { GeneratedModel } from '../report/schemas/combinationsReport.ts';

@@ -1,15 +1,27 @@
 /**
- * From what stands on a command line or in a binding to the files of a model: the root module, its
- * cfg, and the folders whose modules it may extend. What must hold: a path that is not what it
- * should be is refused here, before any JVM starts, with what to do next.
+ * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may extend.
+ * An unsuitable path is refused here, before any JVM starts.
  */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import {
+  existsSync,
+  readdirSync,
+  statSync,
+  closeSync,
+  openSync,
+  readSync,
+  readFileSync,
+} from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
+import type { Config } from '../config.ts';
+import { Cache, cacheKey } from '../sources/cache.ts';
+import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
+import { isStill } from '../sources/contentHash.ts';
+import { unreadForm } from '../sources/savedText.ts';
+import { hashEntry } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { communityModules } from '../tlc/communityModules.ts';
-import { librariesNamed, type LibrariesNamed } from './librariesNamed.ts';
-import { refuseNoCfg, refuseNoModule } from './refuseNoise.ts';
+import { specBytesMax } from '../tlc/stage.ts';
 
 export interface SpecFiles {
   /** Absolute path of the root .tla. */
@@ -75,9 +87,9 @@ export async function specFiles(asked: SpecGiven): Promise<SpecFiles> {
   }
   const root = projectRoot(dirname(module));
   const named = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
-  refuseNoModule(module);
+  checkModuleFile(module);
   const path = cfgPath(module, cfg, from);
-  refuseNoCfg(path);
+  checkCfgFile(path);
   const libraryPaths = [...named, ...(await librariesOf(root, community))];
   return { module, cfg: path, name: basename(path, '.cfg'), libraryPaths, root };
 }
@@ -123,4 +135,102 @@ function onlyCfg(module: string, folder: string): string {
     `${stem} has ${like.length} cfgs: ${like.sort().join(', ')}`,
     'Name one by --config.',
   );
+}
+
+// A file is judged by its name, size and first bytes, so a gigabyte of noise is refused as quickly as a typo.
+const cfgBytesMax = 1024 * 1024;
+const headBytes = 64 * 1024;
+
+function checkModuleFile(path: string): void {
+  const name = basename(path, '.tla');
+  const next = 'Give the path of the root .tla file.';
+  if (!/^\w*[A-Za-z]\w*$/.test(name)) {
+    const message = `${path} cannot be a module: names have letters, digits and _ alone`;
+    throw new UsageError('no-module', message, `Rename the module and its file. ${next}`);
+  }
+  const { size } = statSync(path);
+  if (size === 0) throw new UsageError('no-module', `${path} is empty`, next);
+  const head = headOf(path);
+  refuseOtherForm(path, head, { isWideRead: false });
+  const isNoise = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
+  if (size > specBytesMax || isNoise) {
+    const why = isNoise ? 'has no MODULE line' : `has ${size} bytes, more than any module`;
+    throw new UsageError('no-module', `${path} is no TLA+ module: it ${why}`, next);
+  }
+}
+
+function checkCfgFile(path: string): void {
+  const { size } = statSync(path);
+  const next = 'Name a .cfg of TLC by --config.';
+  // An empty one is right for a module without variables; of any other TLC says what is missing.
+  const head = headOf(path);
+  refuseOtherForm(path, head, { isWideRead: true });
+  // Half of the bytes of UTF-16 are zero.
+  if (size > cfgBytesMax || (head.includes(0) && !isWide(head))) {
+    throw new UsageError('no-cfg', `${path} is no cfg (${size} bytes)`, next);
+  }
+}
+
+/** Some editors, and PowerShell, save text so. */
+const isWide = (head: Buffer): boolean => unreadForm(head) === 'utf-16';
+
+/** What the file may well be, in a form that TLC cannot read. */
+function refuseOtherForm(path: string, head: Buffer, o: { readonly isWideRead: boolean }): void {
+  if (unreadForm(head) === 'gzip') {
+    throw new UsageError('packed', `${path} is packed by gzip`, 'Unpack it first: gunzip.');
+  }
+  if (isWide(head) && !o.isWideRead) {
+    const next = 'Save it as UTF-8 in your editor.';
+    throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, next);
+  }
+}
+
+function headOf(path: string): Buffer {
+  const file = openSync(path, 'r');
+  try {
+    const head = Buffer.alloc(headBytes);
+    return head.subarray(0, readSync(file, head, 0, headBytes, 0));
+  } finally {
+    closeSync(file);
+  }
+}
+
+export type LibrariesNamed = Pick<Config, 'libraries' | 'community'>;
+
+/**
+ * Loading a config loads the whole toolkit, which takes a third of a quick command's time. The result is
+ * therefore cached for configs that are plain data.
+ */
+export async function librariesNamed(path: string): Promise<LibrariesNamed> {
+  const text = readFileSync(path, 'utf8');
+  if (!isPlainData(text)) return read(path);
+  const cache = new Cache();
+  const key = cacheKey(['libraries', hashEntry('config'), text]);
+  const kept = (await cache.getJson(key)) as LibrariesNamed | undefined;
+  if (kept !== undefined) return kept;
+  const found = await read(path);
+  if (isStill(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, found);
+  return found;
+}
+
+async function read(path: string): Promise<LibrariesNamed> {
+  const { loadConfig } = await import('../config.ts');
+  const { libraries, community } = (await loadConfig(path, cacheFolder('transpiled'))).config;
+  return { libraries, community };
+}
+
+const commentOrString =
+  /\/\/.*|\/\*[^]*?\*\/|'(?:[^'\\\n]|\\[^])*'|"(?:[^"\\\n]|\\[^])*"|`(?:[^`\\$]|\\[^])*`/g;
+const wholeConfig =
+  /^\s*import\s*\{\s*defineConfig\s*\}\s*from\s*"bisim"\s*;?\s*export\s+default\s+defineConfig\(([^]*)\)\s*;?\s*$/;
+const plainPart = /""|\b\w+\s*:|\b(?:true|false|\d+)\b|[[\]{},:\s]/g;
+
+/** Nothing but `defineConfig` of literals: it says the same each time it is read. */
+export function isPlainData(text: string): boolean {
+  const bare = text.replace(commentOrString, (found) => {
+    if (found.startsWith('/')) return ' ';
+    return found.slice(1, -1) === 'bisim' ? '"bisim"' : '""';
+  });
+  const data = wholeConfig.exec(bare)?.[1];
+  return data !== undefined && data.replaceAll('"bisim"', '""').replace(plainPart, '') === '';
 }

@@ -9,7 +9,7 @@ import { basename, resolve } from 'node:path';
 import { Variants, type Variant } from '../engine/variants.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import type { Exploration } from '../check/modelGraph.ts';
-import { namedTrace } from '../check/namedTrace.ts';
+import { namedTrace } from '../check/explain.ts';
 import type { TlcAsked } from '../check/divergence.ts';
 import { modelHash, type Model, type Mutant, type Project } from '../model/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';

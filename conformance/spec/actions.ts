@@ -1,13 +1,12 @@
-// The actions of a next-state relation: its disjuncts under the names by which people know them. What must hold: together
+// The actions of a next-state relation: its disjuncts under the names by which people know them. Invariants: together
 // they are Next, and each can be called from a generated module with constant arguments, so that TLC's labels tell one
 // from the other: what depends on the state is quantified inside.
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { inlineNext } from './behaviourSpec.ts';
-import { nameOf, nextLeaves, type Leaf } from './nextLeaves.ts';
-import { layersOf, type Layer, type Quantifier, wordsOf } from './quantifiers.ts';
-import { SpecError } from './specError.ts';
+import { nameOf, nextLeaves, type Leaf, type Passed } from './nextLeaves.ts';
 import type { TextAt } from './sourceText.ts';
+import { SpecError } from './specError.ts';
 import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
 import { isUnnamedEnd, terminating } from './terminating.ts';
 
@@ -191,4 +190,64 @@ export function actionsOf(disjuncts: readonly Disjunct[]): SpecAction[] {
     if (!actions.has(action)) actions.set(action, { name: action, params, domains, location });
   }
   return [...actions.values()];
+}
+
+// What is bound around an action of Next, as TLA+ text for a generated module: quantifiers, and the parameters of operators
+// that were looked into, each a quantifier over the one value it is given.
+
+export interface Quantifier {
+  readonly names: readonly string[];
+  /** `b \in Ballots` */
+  readonly text: string;
+  readonly domain: string;
+  /** Is its set the same in every state? */
+  readonly isConstant: boolean;
+}
+
+/** What stands around an expression: quantifiers, or conjuncts beside it. */
+export type Layer =
+  | { readonly kind: 'bound'; readonly by: readonly Quantifier[] }
+  | {
+      readonly kind: 'beside';
+      readonly before: readonly string[];
+      readonly after: readonly string[];
+    };
+
+/** Names and numbers, those in strings left out. */
+const wordsOf = (text: string): string[] =>
+  text.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/\w+/g) ?? [];
+
+/** Outermost first. */
+function layersOf(syntax: SpecSyntax, text: TextAt, path: readonly Passed[]): readonly Layer[] {
+  const found: Quantifier[] = [];
+  const add = (names: readonly string[], bound: string, set: string, level: number): Quantifier => {
+    const open = new Set(found.flatMap((each) => (each.isConstant ? [] : each.names)));
+    const isConstant = level === 0 && !wordsOf(set).some((word) => open.has(word));
+    const given = /^\{\s*(\w+)\s*\}$/.exec(set.trim())?.[1];
+    const same = found.findLast((each) => each.names.includes(given ?? ''));
+    const domain = same?.domain ?? set.trim();
+    const quantifier = { names, text: `${bound} \\in ${set}`, domain, isConstant };
+    found.push(quantifier);
+    return quantifier;
+  };
+  return path.map((each): Layer => {
+    if (each.kind === 'exists') {
+      const by = (syntax.binders(each.expression) ?? []).map(({ names, isTuple, domain }) => {
+        const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
+        return add(names, bound, text(spanOf(domain)), levelOf(domain));
+      });
+      return { kind: 'bound', by };
+    }
+    if (each.kind === 'call') {
+      const operands = syntax.operands(each.expression);
+      const by = syntax.parameters(each.operator).flatMap((name, at) => {
+        const operand = operands[at]!;
+        const given = text(spanOf(operand));
+        return given.trim() === name ? [] : [add([name], name, `{${given}}`, levelOf(operand))];
+      });
+      return { kind: 'bound', by };
+    }
+    const parts = (all: typeof each.before): string[] => all.map((part) => text(spanOf(part)));
+    return { kind: 'beside', before: parts(each.before), after: parts(each.after) };
+  });
 }

@@ -11,10 +11,20 @@ import { specClosure } from '../sources/specClosure.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type SimulateMode, type TlcOptions } from '../tlc/run.ts';
-import { argumentsByTlc, evaluateArguments, type ArgumentRun, type ConstantsBy } from './arguments.ts';
+import {
+  argumentsByTlc,
+  evaluateArguments,
+  type ArgumentRun,
+  type ConstantsBy,
+} from './arguments.ts';
 import { readCfg, type Cfg } from './cfg.ts';
 import { contentKey, hasContent } from './contentKey.ts';
-import { checkReplayable, readBehaviour, type SpecAction, type SpecBehaviour } from './declarations.ts';
+import {
+  checkReplayable,
+  readBehaviour,
+  type SpecAction,
+  type SpecBehaviour,
+} from './declarations.ts';
 import { wrap, type Wrapper } from './wrap.ts';
 
 export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
@@ -101,7 +111,9 @@ export async function prepareModel(
     const spec = await readBehaviour({ ...o, cfg });
     if (kind === 'replay') checkReplayable(spec.declarations, cfg);
     const asked = { ...o, cfg };
-    const found = await (o.isOnlyRun ? argumentsByTlc(spec, asked) : evaluateArguments(spec, asked));
+    const found = await (o.isOnlyRun
+      ? argumentsByTlc(spec, asked)
+      : evaluateArguments(spec, asked));
     if (found.run === undefined) return found;
     model = { cfg, spec, arguments: found.run };
     if (cache && (await hasContent(o, content)))

@@ -25,7 +25,12 @@ export interface SpecSource {
 const mend = 'Correct the spec; `bisim check` shows the same message.';
 
 /** SANY's own words: the exporter keeps some of them to itself. */
-async function explain(stage: Stage, o: SpecSource, name: string, exported: string): Promise<SpecError> {
+async function explain(
+  stage: Stage,
+  o: SpecSource,
+  name: string,
+  exported: string,
+): Promise<SpecError> {
   const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], o);
   const messages = new SanyMessages();
   for (const line of stdout.split(/\r?\n/)) messages.line(line);

@@ -1,5 +1,5 @@
 // The arguments of each step of a counterexample, from the state pair alone: TLC itself is asked, in one short run, which
-// disjuncts of Next hold of each pair. What must hold: an action and arguments are named only where the step is truly
+// disjuncts of Next hold of each pair. Invariants: an action and arguments are named only where the step is truly
 // theirs; whatever cannot be asked leaves the trace as it was.
 
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
@@ -124,8 +124,11 @@ export function tell(disjunct: Disjunct, index: number): string {
   return `${quantifiers} IF ${called(disjunct, args)}\n THEN ${prints.join('\n  /\\ ')}\n ELSE TRUE`;
 }
 
-export const stateFormula = (variables: readonly string[], values: readonly string[], prime = ''): string =>
-  `(${variables.map((name, i) => `${name}${prime} = ${values[i]}`).join(' /\\ ')})`;
+export const stateFormula = (
+  variables: readonly string[],
+  values: readonly string[],
+  prime = '',
+): string => `(${variables.map((name, i) => `${name}${prime} = ${values[i]}`).join(' /\\ ')})`;
 
 interface Rows {
   readonly states: readonly (readonly string[])[];

@@ -5,7 +5,10 @@ import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import { addedValues } from './addedValues.ts';
 import { formatCfg, parseCfg, type Cfg } from './cfg.ts';
 
-export type AskOptions = Pick<TlcOptions, 'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal' | 'dataFiles' | 'allowOverrides'> & {
+export type AskOptions = Pick<
+  TlcOptions,
+  'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal' | 'dataFiles' | 'allowOverrides'
+> & {
   readonly cfg: Cfg;
 };
 
@@ -30,11 +33,26 @@ export async function askTlc(
 ): Promise<TlcResult> {
   const { lines, constants } = await addedValues(models, o.cfg, o);
   // Callers hold the options of a whole search, of which only these apply.
-  const { module, modules = [], libraryPaths = [], jar = {}, signal, dataFiles, allowOverrides = false } = o;
+  const {
+    module,
+    modules = [],
+    libraryPaths = [],
+    jar = {},
+    signal,
+    dataFiles,
+    allowOverrides = false,
+  } = o;
   const head = [`---- MODULE ${moduleName} ----`, `EXTENDS ${basename(module, '.tla')}, TLC`];
   const text = [...head, ...lines, ...definitions, '====', ''].join('\n');
   return runTlc({
-    ...{ module, libraryPaths, jar, allowOverrides, ...(signal && { signal }), ...(dataFiles && { dataFiles }) },
+    ...{
+      module,
+      libraryPaths,
+      jar,
+      allowOverrides,
+      ...(signal && { signal }),
+      ...(dataFiles && { dataFiles }),
+    },
     ...{ ...limits, deadlock: false, tiny: true, ...overrides },
     modules: [...modules, { name: moduleName, text }],
     root: moduleName,

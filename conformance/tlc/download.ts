@@ -1,14 +1,13 @@
-// Fetches a file of known hash. What must hold: the target appears only whole and verified, by one rename; an
+// Fetches a file of known hash. Invariants: the target appears only whole and verified, by one rename; an
 // interrupted or refused download leaves nothing under the target's name, and its temporary file is removed.
 
 import { createHash, randomUUID } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, createReadStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { EnvHttpProxyAgent, interceptors, request } from 'undici';
 import { EnvironmentError } from './environmentError.ts';
-import { wrongHash } from './hash.ts';
 
 /** TLC is 2–3 MB; a server that sends more than this does not send TLC. */
 export const downloadBytesMax = 64 * 1024 * 1024;
@@ -82,4 +81,20 @@ export async function download(o: {
     await rm(temporary, { force: true });
     await agent.destroy();
   }
+}
+
+// SHA-256 of files, and the error that shows two of them.
+
+export async function sha256OfFile(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(path), hash);
+  return hash.digest('hex');
+}
+
+export function wrongHash(what: string, expected: string, found: string): EnvironmentError {
+  return new EnvironmentError(
+    'wrong-hash',
+    `${what} has the wrong checksum.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${found}`,
+    'Nothing was run from it. Delete the file and fetch it again, or pass a TLC you trust with --jar.',
+  );
 }

@@ -1,19 +1,29 @@
-// Turns TLC's messages into a result, one at a time. What must hold: `ok` only if TLC itself said that no error was
+// Turns TLC's messages into a result, one at a time. Invariants: `ok` only if TLC itself said that no error was
 // found (or a simulation ended without one); the first error decides the kind; what is kept is bounded.
 
 import { code, meaningOf, meaningOfExit, type Meaning } from './codes.ts';
-import { CoverageReader } from './coverageReader.ts';
-import { errorText } from './errorText.ts';
 import type { Frame, FrameEvent } from './frames.ts';
-import { integer, integerPattern as number } from './number.ts';
-import type { TlcLocation, TlcProgress, TlcReading } from './result.ts';
+import type {
+  TlcLocation,
+  TlcProgress,
+  TlcReading,
+  TlcTraceStep,
+  TlcViolation,
+  TlcCoverage,
+  TlcExpression,
+} from './result.ts';
 import { SanyMessages } from './sanyMessages.ts';
-import { readHeader, readStep } from './traceState.ts';
-import { findingOf, Violations } from './violations.ts';
 
 /** A spec that prints without end must not fill the memory: later lines are dropped, and that is said. */
 const printLinesMax = 200_000;
-export { traceStepsMax } from './violations.ts';
+
+/**
+ * An integer with the separators of Java's locale. It never begins within a number, since a line of
+ * digits would then take quadratic time.
+ */
+const number = "(?<!\\d)(-?\\d[\\d.,'’\\u00a0\\u202f]{0,26})";
+const integer = (text: string | undefined): number =>
+  Number((text ?? '0').replaceAll(/[^-\d]/g, ''));
 
 const statistics = new RegExp(
   `${number} states generated(?: \\([^)]*\\))?, ${number} distinct states found(?: \\([^)]*\\))?(?:, ${number} states left)?`,
@@ -324,4 +334,297 @@ function propertyOf(text: string): string | undefined {
     /^Postcondition (\w+) at /.exec(text) ??
     /^Evaluating (?:invariant|action property) (.+?) failed\./.exec(text);
   return match?.[1];
+}
+
+// The errors of one run as TLC reports them, each with the behaviour that follows it. Invariants: the first error
+// is the run's; with -continue TLC reports one property many times, of which the first, shortest behaviour is kept.
+
+const traceStepsMax = 100_000;
+/** Distinct properties beyond are counted, not kept. */
+const violationsMax = 64;
+
+interface Finding {
+  readonly meaning: Meaning;
+  message: string;
+  readonly property: string | undefined;
+  location: TlcLocation | undefined;
+  readonly trace: TlcTraceStep[];
+  lasso: 'stuttering' | number | undefined;
+  back: { readonly action: string } | undefined;
+}
+
+function findingOf(meaning: Meaning, message: string, property?: string): Finding {
+  return {
+    meaning,
+    message,
+    property,
+    location: undefined,
+    trace: [],
+    lasso: undefined,
+    back: undefined,
+  };
+}
+
+class Violations {
+  readonly #kept: Finding[] = [];
+  readonly #seen = new Set<string>();
+  /** States of a repeated violation go nowhere. */
+  #current: Finding | undefined;
+  #count = 0;
+
+  get first(): Finding | undefined {
+    return this.#kept[0];
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** What TLC could not finish outranks what it found before. */
+  override(finding: Finding): void {
+    const trace = this.first?.trace ?? [];
+    this.#kept.splice(0, this.#kept.length, { ...finding, trace });
+    this.#current = undefined;
+  }
+
+  add(finding: Finding): void {
+    this.#count += finding.meaning.verdict === 'violation' ? 1 : 0;
+    const key = `${finding.meaning.kind} ${finding.property ?? ''}`;
+    const isNew = !this.#seen.has(key) && this.#kept.length < violationsMax;
+    this.#seen.add(key);
+    this.#current = finding;
+    if (isNew) this.#kept.push(finding);
+  }
+
+  step(step: TlcTraceStep): void {
+    const trace = this.#current?.trace;
+    if (trace !== undefined && trace.length < traceStepsMax) trace.push(step);
+  }
+
+  lasso(end: 'stuttering' | number, action?: string): void {
+    if (!this.#current) return;
+    this.#current.lasso = end;
+    this.#current.back = action === undefined ? undefined : { action };
+  }
+
+  further(): TlcViolation[] {
+    return this.#kept.slice(1).map(({ meaning, property, message, trace }) => ({
+      kind: meaning.kind,
+      ...(property === undefined ? {} : { property }),
+      message,
+      trace,
+    }));
+  }
+}
+
+// What an error message of TLC says: the reason without the words that TLC puts around any exception, the place and the
+// state that it names. Invariants: no word that explains the error is left out.
+
+interface ErrorText {
+  readonly message: string;
+  readonly location?: TlcLocation;
+  /** The state that TLC was at, where the message itself names it. */
+  readonly state?: Readonly<Record<string, string>>;
+}
+
+/** A frame on Java's stack tells nobody anything of a spec. */
+const stackLine = /^\s+at |^\s*\.\.\. \d+ more$/;
+
+/** What stands above a state at the end of a message; the first is about that state alone. */
+const workingOn = 'While working on the initial state:';
+const stateHead = /(?:is violated by the initial state|by the initial predicate):$/;
+
+/** `Evaluating assumption line 4, col 8 to line 4, col 21 of module K failed.` */
+const placeWithin = /line \d+, col \d+ to line \d+, col \d+ of module \w+/;
+
+function errorText(lines: readonly string[]): ErrorText {
+  const words = lines.filter((line) => !stackLine.test(line));
+  const headAt = words.findIndex((line) => line === workingOn || stateHead.test(line));
+  const state = headAt < 0 ? {} : readState(words.slice(headAt + 1));
+  const hasState = Object.keys(state).length > 0;
+  const said = hasState && words[headAt] === workingOn ? words.slice(0, headAt) : words;
+  const message = withMissing(reasonFirst(said).join('\n').trim(), state);
+  const location = readPlace(placeWithin.exec(message)?.[0] ?? '');
+  return { message, ...(location ? { location } : {}), ...(hasState ? { state } : {}) };
+}
+
+/** TLC writes null for a variable to which Init gives no value, and does not say so. */
+function withMissing(message: string, state: Readonly<Record<string, string>>): string {
+  const missing = Object.keys(state).filter((name) => state[name] === 'null');
+  const isSilent = message === 'current state is not a legal state' && missing.length > 0;
+  return isSilent ? `${message}: Init gives no value to ${missing.join(', ')}` : message;
+}
+
+const surprise = [
+  'TLC threw an unexpected exception.',
+  'This was probably caused by an error in the spec or model.',
+  'See the User Output or TLC Console for clues to what happened.',
+];
+const exception = /^The exception was an? (\S+)$/;
+/** TLC's own exceptions: an error of the spec or the cfg, whose reason stands in the exception's text. */
+const ofTheSpec =
+  /^(?:java\.lang\.RuntimeException|tlc2\.tool\.(?:Eval|ConfigFile)Exception|util\.Assert\$\w+)$/;
+
+/** TLC's own words for it, which it keeps to itself where the exception has no text. */
+const overflow =
+  'This was a Java StackOverflowError. It was probably the result of an incorrect recursive function definition ' +
+  'that caused TLC to enter an infinite loop when trying to compute the function or its application to an element ' +
+  'in its putative domain.';
+
+/** The reason, then what TLC was doing. An exception that is none of the spec stays as TLC tells it. */
+function reasonFirst(lines: readonly string[]): readonly string[] {
+  const at = lines[0] === surprise[0] ? lines.findIndex((line) => exception.test(line)) : -1;
+  const name = exception.exec(lines[at] ?? '')?.[1];
+  if (name === undefined) return lines;
+  const doing = lines.slice(0, at).filter((line) => !surprise.includes(line));
+  if (name.endsWith('StackOverflowError')) return [overflow, ...doing];
+  const [first = '', ...rest] = lines.slice(at + 1);
+  const reason = [first.replace(/^: (?:(?:\w+\.)+\w*Exception: )*/, ''), ...rest];
+  const isTold = ofTheSpec.test(name) && reason.some((line) => line.trim() !== '');
+  return isTold ? [...reason, ...doing] : lines;
+}
+
+// Reads the states and headers TLC prints in a counterexample. Invariants: a value is kept as TLC printed it,
+// however many lines it wraps over.
+
+/** `x = 0` or `/\ x = 0` at the start of a line; continuation lines of a wrapped value never look like this. */
+const conjunct = /^(?:\/\\ )?([A-Za-z0-9_!]+) = ?(.*)$/;
+
+/** The variables of a printed state. A state of one variable has no `/\`. */
+function readState(lines: readonly string[]): Record<string, string> {
+  const state: Record<string, string> = Object.create(null) as Record<string, string>;
+  const bulleted = lines.some((line) => line.startsWith('/\\ '));
+  let name: string | undefined;
+  for (const line of lines) {
+    const isStart = bulleted ? line.startsWith('/\\ ') : name === undefined;
+    const match = isStart ? conjunct.exec(line) : null;
+    if (match?.[1] !== undefined) {
+      name = match[1];
+      state[name] = match[2] ?? '';
+    } else if (name !== undefined && line !== '') {
+      state[name] += `\n${line}`;
+    }
+  }
+  return state;
+}
+
+const place = /line (\d+), col (\d+) to line \d+, col \d+ of module (\S+?)>?$/;
+
+/** `line 7, col 8 to line 7, col 49 of module K` */
+function readPlace(text: string): TlcLocation | undefined {
+  const match = place.exec(text);
+  if (!match) return undefined;
+  return { file: `${match[3]}.tla`, line: Number(match[1]), column: Number(match[2]) };
+}
+
+interface StepHeader {
+  readonly number: number;
+  readonly action?: string;
+  readonly location?: TlcLocation;
+}
+
+/** `2: <Inc line 7, col 8 to line 7, col 49 of module K>` and `1: <Initial predicate>`. */
+function readHeader(line: string): StepHeader | undefined {
+  const match = /^(\d+): ?(.*)$/.exec(line);
+  if (!match) return undefined;
+  const rest = (match[2] ?? '').replace(/^Back to state: ?/, '');
+  const label = /^<([^\s(]+)(?:\(.*\))? line /.exec(rest)?.[1];
+  const location = readPlace(rest);
+  return {
+    number: Number(match[1]),
+    ...(label === undefined ? {} : { action: label }),
+    ...(location ? { location } : {}),
+  };
+}
+
+/** A state message: its header line, then the state. */
+function readStep(lines: readonly string[]): TlcTraceStep | undefined {
+  const header = readHeader(lines[0] ?? '');
+  if (!header) return undefined;
+  const { number: _number, ...rest } = header;
+  return { ...rest, state: readState(lines.slice(1)) };
+}
+
+// Collects TLC's coverage statistics. Invariants: TLC repeats them while it runs, and the last whole ones count; an
+// action that is a disjunction has a message for each part, and an operator for each of its uses: they are added up.
+
+/** A spec has a few thousand expressions; more than this is no spec. */
+const expressionsMax = 100_000;
+
+/** The brackets after the name hold the parameters, those after the module the part's own place. */
+const actionRow = new RegExp(
+  `^<([^\\s(]+)(?:\\(.*\\))? (line [^>]*?)(?: \\([\\d ]*\\))?>: ${number}:${number}`,
+);
+/** `  ||line 7, col 6 to line 7, col 10 of module K: 18`, with `: 18:36` where TLC tells the cost. */
+const expressionRow = new RegExp(`^\\s*(\\|*)(line .*?): ${number}(?::${number})?\\s*$`);
+
+interface Statistics {
+  readonly actions: Map<string, TlcCoverage>;
+  readonly expressions: Map<string, TlcExpression>;
+}
+
+const noStatistics = (): Statistics => ({ actions: new Map(), expressions: new Map() });
+
+class CoverageReader {
+  #now = noStatistics();
+  #whole: Statistics | undefined;
+
+  /** False for messages that are none of coverage. */
+  take(messageCode: number, text: string): boolean {
+    switch (messageCode) {
+      case code.coverageStart:
+        this.#now = noStatistics();
+        return true;
+      case code.coverageEnd:
+      case code.coverageEndDear:
+        this.#whole = this.#now;
+        return true;
+      case code.coverageAction:
+        this.#action(text, {});
+        return true;
+      case code.coverageInit:
+        this.#action(text, { initial: true });
+        return true;
+      case code.coverageValue:
+      case code.coverageCost:
+        this.#expression(text);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  read(): { coverage: readonly TlcCoverage[]; expressions: readonly TlcExpression[] } {
+    const { actions, expressions } = this.#whole ?? this.#now;
+    return { coverage: [...actions.values()], expressions: [...expressions.values()] };
+  }
+
+  #action(text: string, kind: { initial?: true }): void {
+    const match = actionRow.exec(text);
+    const location = match && readPlace(match[2] ?? '');
+    if (!match || !location) return;
+    const action = match[1] ?? '';
+    const key = `${action} ${location.file}:${location.line}:${location.column}`;
+    const { distinct, generated } = this.#now.actions.get(key) ?? { distinct: 0, generated: 0 };
+    this.#now.actions.set(key, {
+      action,
+      module: location.file.slice(0, -'.tla'.length),
+      location,
+      distinct: distinct + integer(match[3]),
+      generated: generated + integer(match[4]),
+      ...kind,
+    });
+  }
+
+  #expression(text: string): void {
+    const { expressions } = this.#now;
+    const match = expressionRow.exec(text);
+    const location = match && readPlace(match[2] ?? '');
+    if (!match || !location) return;
+    const key = (match[2] ?? '') + (match[1] ?? '');
+    const known = expressions.get(key);
+    if (known === undefined && expressions.size >= expressionsMax) return;
+    const depth = match[1]?.length ?? 0;
+    expressions.set(key, { location, depth, count: (known?.count ?? 0) + integer(match[3]) });
+  }
 }

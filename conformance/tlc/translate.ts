@@ -19,7 +19,11 @@ export async function translate(
   // Removed first: the copy of a file that is read-only is so too.
   await rm(path);
   await writeFile(path, text);
-  const { exitCode, stdout } = await runJavaTool(stage, ['pcal.trans', '-nocfg', '-unixEOL', `${name}.tla`], o);
+  const { exitCode, stdout } = await runJavaTool(
+    stage,
+    ['pcal.trans', '-nocfg', '-unixEOL', `${name}.tla`],
+    o,
+  );
   if (exitCode !== 0 || !stdout.includes('Translation completed')) throw refused(name, stdout);
   return readFile(path, 'utf8');
 }

@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../conformance/tlc/frames.ts';
 import { TlcReader } from '../../conformance/tlc/reading.ts';
-import { SanyWarnings } from '../../conformance/tlc/sanyWarnings.ts';
+import { SanyWarnings } from '../../conformance/tlc/sanyMessages.ts';
 import { ValueTable } from '../../conformance/value/table.ts';
 import { fuzzParser, targets } from './parserFuzz.ts';
 

@@ -24,7 +24,7 @@ import { checksProgress } from './checkProgress.ts';
 import { checkText } from './checkText.ts';
 import { keepCounterexamples } from './keepCounterexamples.ts';
 import { defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
-import { runChecks, worst, type Checked } from './runChecks.ts';
+import { runChecks, worst, type Checked } from './checkRun.ts';
 import { requireHost } from './workerVerb.ts';
 
 export interface CommandEnvironment {

@@ -10,7 +10,7 @@ import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
 import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
-import type { Checked } from './runChecks.ts';
+import type { Checked } from './checkRun.ts';
 
 export async function keepCounterexamples(
   all: readonly Checked[],

@@ -1,9 +1,9 @@
 /**
- * `bisim check --watch`: the engine says at once whether the model is safe, TLC confirms it, and both begin
- * again whenever a file of the model changes. What must hold: nothing is told of files as they were before;
- * where the two differ, that is said, with the expression.
+ * `bisim check --watch`: the engine reports at once whether the model is safe, TLC confirms it, and both
+ * restart whenever a file of the model changes. A result for outdated files is never printed.
  */
-import { basename } from 'node:path';
+import { readFileSync, watch, type FSWatcher } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import type { TlcAsked } from '../../check/divergence.ts';
 import { safetyOf, type Safety, differenceOf } from '../../check/safety.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
@@ -15,12 +15,13 @@ import type { Outcome } from '../../report/outcome.ts';
 import type { CheckReport } from '../../report/schemas/checkReport.ts';
 import { showError } from '../../report/showError.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { hashParts } from '../../sources/contentHash.ts';
+import { specClosure } from '../../sources/specClosure.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, readCfg } from '../../spec/cfg.ts';
+import type { CheckFlags } from '../check.ts';
 import { delayOptimization } from '../v8Tuning.ts';
 import { checkVerb, type CommandEnvironment } from './checkVerb.ts';
-import type { CheckFlags } from '../check.ts';
-import { fileChange, type FileChange } from './fileChange.ts';
 import { filesOf } from './oneModel.ts';
 
 delayOptimization();
@@ -124,4 +125,98 @@ function engineText(cfg: string, { found, left, temporal }: Safety, took: number
   if (temporal.length > 0) lines.push(`  not judged by it: ${temporal.join(', ')}`);
   if (verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(found)));
   return `${lines.join('\n')}\n`;
+}
+
+/** A change to the content of a model's files, including one that happens while they are read. */
+export interface FileChange {
+  /** Aborted by the change. */
+  readonly signal: AbortSignal;
+  /** Settles with the change, or when the caller's own signal ends it. */
+  readonly seen: Promise<void>;
+  readonly folders: ReadonlySet<string>;
+}
+
+/** Editors write in several steps: a file is looked at once they rest. */
+const restMs = 50;
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+const pathsOf = (all: readonly SpecFiles[]): readonly string[] =>
+  all.flatMap(({ module, libraryPaths, cfg }) => [...specClosure(module, libraryPaths).files, cfg]);
+
+/** Undefined while a file that is asked for is missing: some editors take it away to write it anew. */
+async function contentOf(find: () => Promise<readonly SpecFiles[]>): Promise<string | undefined> {
+  try {
+    return hashParts(pathsOf(await find()).flatMap((path) => [path, textOf(path)]));
+  } catch {
+    return undefined;
+  }
+}
+
+const foldersOf = (all: readonly SpecFiles[]): ReadonlySet<string> =>
+  new Set(
+    all.flatMap(({ module, cfg, libraryPaths }) => [
+      dirname(module),
+      dirname(cfg),
+      ...libraryPaths,
+    ]),
+  );
+
+function watchersOf(folders: ReadonlySet<string>, onEvent: () => void): readonly FSWatcher[] {
+  const watchers: FSWatcher[] = [];
+  try {
+    for (const folder of folders) watchers.push(watch(folder, onEvent));
+    return watchers;
+  } catch (error) {
+    // One that stays open would keep the process.
+    for (const each of watchers) each.close();
+    throw error;
+  }
+}
+
+/**
+ * Throws where the files cannot be found to begin with, or not be watched. After a `last` change they may be away for a
+ * moment, in the midst of the next one.
+ */
+export async function fileChange(
+  find: () => Promise<readonly SpecFiles[]>,
+  ending: AbortSignal,
+  last?: FileChange,
+): Promise<FileChange> {
+  const folders = await find().then(foldersOf, (error: unknown) => {
+    if (last === undefined) throw error;
+    return last.folders;
+  });
+  const changed = new AbortController();
+  let rest: NodeJS.Timeout | undefined;
+  const look = async (): Promise<void> => {
+    const now = await contentOf(find);
+    if (now !== undefined && now !== (await before)) changed.abort();
+  };
+  const watchers = watchersOf(folders, () => {
+    clearTimeout(rest);
+    rest = setTimeout(() => void look(), restMs);
+  });
+  const before = contentOf(find);
+  const { signal } = changed;
+  const seen = new Promise<void>((settle) => {
+    const end = (): void => {
+      clearTimeout(rest);
+      ending.removeEventListener('abort', end);
+      for (const each of watchers) each.close();
+      settle();
+    };
+    signal.addEventListener('abort', end, { once: true });
+    ending.addEventListener('abort', end, { once: true });
+    if (ending.aborted) end();
+  });
+  // Whoever reads the files after this reads them no older.
+  await before;
+  return { signal, seen, folders };
 }

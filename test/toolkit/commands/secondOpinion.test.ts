@@ -122,12 +122,16 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('reports a violation that TLC missed but confirms, as after a fingerprint collision', async () => {
-    const { objection } = await secondOpinion(
+    const { disagreement } = await secondOpinion(
       { distinct: 4, generated: 5, seconds: 1 },
       await asked('INIT Init NEXT Count INVARIANT Low'),
     );
-    expect(objection).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'Low' });
-    expect(objection?.trace).toHaveLength(6);
+    expect(disagreement).toMatchObject({
+      verdict: 'violation',
+      kind: 'invariant',
+      property: 'Low',
+    });
+    expect(disagreement?.trace).toHaveLength(6);
   });
 
   it('never evaluates a placeholder for Java code', async () => {

@@ -1,7 +1,7 @@
 /** What actions range over, found without TLC and as TLC finds it. */
 import { describe, expect, it } from 'vitest';
 import { constantValues } from '../../../conformance/engine/constantValues.ts';
-import { askTlc, evaluateArguments } from '../../../conformance/spec/arguments.ts';
+import { argumentsByTlc, evaluateArguments } from '../../../conformance/spec/arguments.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { readBehaviour } from '../../../conformance/spec/declarations.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -33,7 +33,7 @@ describe.skipIf(!hasJava)('the arguments of actions', () => {
       ]),
     );
     const { run } = await evaluateArguments(spec, { ...o, constantsBy: constantValues });
-    expect(run?.instances).toEqual((await askTlc(spec, o)).run?.instances);
+    expect(run?.instances).toEqual((await argumentsByTlc(spec, o)).run?.instances);
     expect(run?.instances).toHaveLength(6);
   });
 });

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isPlainData, librariesNamed } from '../../../conformance/model/librariesNamed.ts';
+import { isPlainData, librariesNamed } from '../../../conformance/model/specFiles.ts';
 
 const start = "import { defineConfig } from 'bisim';\n";
 const plain = `${start}

@@ -1,13 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Cache } from '../../../conformance/sources/cache.ts';
 import { edgeSource, stateOf, type StateGraph } from '../../../conformance/graph/graph.ts';
-import { askTlc } from '../../../conformance/spec/arguments.ts';
+import { Cache } from '../../../conformance/sources/cache.ts';
+import { argumentsByTlc, plainArguments } from '../../../conformance/spec/arguments.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { readBehaviour } from '../../../conformance/spec/declarations.ts';
 import { prepareModel, simulate, stateGraph } from '../../../conformance/spec/graphOf.ts';
-import { plainArguments } from '../../../conformance/spec/plainArguments.ts';
 import { modelValue } from '../../../conformance/value/value.ts';
 import { hasJava, specs } from '../tlcPresent.ts';
 import { writtenSpecs } from './writtenSpecs.ts';
@@ -150,7 +149,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   ])('takes from the cfg what TLC says of arguments: %s', async (module, file) => {
     const cfg = parseCfg(readFileSync(file, 'utf8'));
     const spec = await readBehaviour({ module, cfg });
-    const { run } = await askTlc(spec, { module, cfg });
+    const { run } = await argumentsByTlc(spec, { module, cfg });
     const plain = plainArguments(spec, cfg, 100);
     expect({ ...plain, warnings: [] }).toEqual(run);
     expect(plain!.instances.length).toBeGreaterThan(3);

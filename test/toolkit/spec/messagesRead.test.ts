@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { namedTrace } from '../../../conformance/check/namedTrace.ts';
+import { namedTrace } from '../../../conformance/check/explain.ts';
 import { laneLayout } from '../../../conformance/report/trace/lanes.ts';
 import { shownBehaviour } from '../../../conformance/report/shownBehaviour.ts';
 import { shownSteps } from '../../../conformance/report/shownSteps.ts';

@@ -8,9 +8,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { download, downloadBytesMax } from '../../../conformance/tlc/download.ts';
 import { featuresOf, hasParallelLiveness } from '../../../conformance/tlc/features.ts';
-import { getJar } from '../../../conformance/tlc/jar.ts';
+import { getJar, mavenPin, releasePin } from '../../../conformance/tlc/jar.ts';
 import { readJarVersion } from '../../../conformance/tlc/jarVersion.ts';
-import { mavenPin, releasePin } from '../../../conformance/tlc/pins.ts';
 import { presentJar } from '../tlcPresent.ts';
 
 let folder: string;

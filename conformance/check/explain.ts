@@ -1,16 +1,14 @@
-/**
- * Gives the steps of counterexamples their arguments, where the spec's Next can be taken apart.
- * What must hold: a spec of any other shape keeps its traces as TLC printed them.
- */
-import type { ModelFiles } from './modelInput.ts';
+/** Makes TLC's failures readable. Nothing here changes a verdict. */
 import type { Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
-import { SpecError } from '../spec/specError.ts';
 import { messagesRead } from '../spec/messagesRead.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
-import { namedSteps, nameSteps } from '../spec/stepNames.ts';
+import { SpecError } from '../spec/specError.ts';
+import { namedSteps, nameSteps, readStates, stateFormula } from '../spec/stepNames.ts';
+import { askTlc, ownBehaviours } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep, TlcViolation } from '../tlc/result.ts';
-import type { TlcOptions } from '../tlc/run.ts';
+import { type TlcOptions, runTlc } from '../tlc/run.ts';
+import type { ModelFiles } from './modelInput.ts';
 
 export interface Named {
   readonly tlc: TlcResult;
@@ -20,6 +18,7 @@ export interface Named {
 /** Each takes a run of TLC: the other violations of a run that went on keep TLC's labels. */
 const furtherNamedMax = 8;
 
+/** Adds arguments to the steps of counterexamples, if the spec's Next can be split into actions. */
 export async function namedTrace(
   tlc: TlcResult,
   cfg: Cfg,
@@ -50,7 +49,7 @@ export async function namedTrace(
 
 type Step = Pick<TlcTraceStep, 'action' | 'args'>;
 
-/** The label alone tells all: nobody need be asked. */
+/** The labels are then complete, and TLC need not be asked. */
 function takesNoArguments({ actions }: SpecBehaviour, steps: readonly Step[]): boolean {
   const without = new Set(actions.filter(({ params }) => params.length === 0).map((a) => a.name));
   return steps.every(({ action }) => action !== undefined && without.has(action));
@@ -65,4 +64,52 @@ function withNoArguments(tlc: TlcResult): TlcResult {
     ...(tlc.back ? { back: all(tlc.back) } : {}),
     further: tlc.further.map((each) => ({ ...each, trace: each.trace.map(all) })),
   };
+}
+
+/** A user who waits longer would rather have the error as it is. */
+const askMsMax = 60_000;
+
+/**
+ * Adds what TLC omits from an evaluation error, by running it once more. TLC 2.18 reports the location
+ * in an invariant only for initial states, and the failing initial state only in simulations.
+ */
+export async function locateEvaluationError(
+  found: TlcResult,
+  cfg: Cfg,
+  o: TlcOptions,
+): Promise<TlcResult> {
+  const isEvaluation = found.kind === 'evaluation' || found.kind === 'assert';
+  if (!isEvaluation || cfg.invariants.length === 0 || o.signal?.aborted) return found;
+  const last = found.trace?.at(-1);
+  const timeoutMs = Math.min(o.timeoutMs, askMsMax);
+  const { checkpoints: _, ...rest } = o;
+  const plain = { ...rest, workers: 1, coverage: false, timeoutMs };
+  if (last === undefined) {
+    if (found.initial > 0) return found;
+    const simulate = { num: 1, depth: 1, seed: 0 };
+    const { trace } = await runTlc({ ...plain, mode: { simulate } });
+    return trace?.length === 1 ? { ...found, trace } : found;
+  }
+  if (found.location !== undefined) return found;
+  const variables = Object.keys(last.state);
+  const rows = readStates([last], variables);
+  if (rows === undefined) return found;
+  const definitions = [
+    `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
+    `BisimNext == UNCHANGED <<${variables.join(', ')}>>`,
+  ];
+  const sections = { ...ownBehaviours, invariants: cfg.invariants };
+  const again = await askTlc(
+    { definitions, models: rows.models },
+    sections,
+    { ...o, cfg },
+    { timeoutMs },
+  );
+  if (again.kind !== found.kind || again.location === undefined) return found;
+  return { ...found, location: again.location, message: fuller(found.message, again.message) };
+}
+
+/** A depth-first search says that an invariant failed, and not why. */
+function fuller(first = '', second = ''): string {
+  return /^Evaluating [^\n]+ failed\.$/.test(first) ? `${first}\n${second}` : first;
 }
