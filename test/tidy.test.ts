@@ -59,6 +59,7 @@ const rules: Record<string, Rule> = {
   'has a header on every spec': specs.specModulesHaveHeaders,
   'has cfgs that state what they check': specs.cfgsAreExplicit,
   'has every model in its table': specs.modelsAreComplete,
+  'checks the refinement in every model of Replication': specs.replicationModelsCheckRefinement,
   'has mutants that apply': specs.mutantsApply,
   'binds only protocol code that production uses': boundCodeRunsInProduction,
   'has a test for each hard rule of its docs': hardRulesNameTests,

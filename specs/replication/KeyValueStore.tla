@@ -11,7 +11,7 @@ EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
   Call,    \* the client calls, each made at most once
-  Op       \* [Call -> [kind, key, expected]]; a write writes its own name
+  Op       \* [Call -> [kind, key, expected]]; a put or cas writes its name
 
 VARIABLES
   writes,  \* the writes in the order of their effect
@@ -25,7 +25,8 @@ Max(S) == CHOOSE x \in S : \A y \in S : x >= y
 \* The value of a key after the first n writes.
 ValueAfter(n, seq, key) ==
   LET of == {i \in 1 .. n : Op[seq[i]].key = key}
-  IN  IF of = {} THEN None ELSE seq[Max(of)]
+  IN  IF of = {} THEN None
+      ELSE IF Op[seq[Max(of)]].kind = "delete" THEN None ELSE seq[Max(of)]
 
 Init ==
   /\ writes = <<>>
@@ -42,21 +43,19 @@ Invoke(c) ==
   /\ UNCHANGED writes
 
 \* Writes that were called for take effect; each condition holds at its place.
-\* (What refuses a step at little cost comes first.)
+\* A refinement check knows writes', and so only tests its membership in the set
+\* of sequences, which is too large to enumerate for more than a few calls.
 TakeEffect ==
   /\ UNCHANGED calls
-  /\ writes' # writes
-  /\ \E added \in UNION {[1 .. n -> Call] : n \in 1 .. Cardinality(Call)} :
-       LET all == writes \o added
-           new == Len(writes) + 1 .. Len(all)
-       IN  /\ writes' = all
-           /\ \A i \in new :
-                /\ calls[all[i]].status \in {"invoked", "unknown"}
-                /\ Op[all[i]].kind \in {"put", "cas"}
-                /\ \A j \in 1 .. i - 1 : all[j] # all[i]
-                /\ Op[all[i]].kind = "cas" =>
-                     ValueAfter(i - 1, all, Op[all[i]].key)
-                       = Op[all[i]].expected
+  /\ \E n \in Len(writes) + 1 .. Cardinality(Call) : writes' \in [1 .. n -> Call]
+  /\ SubSeq(writes', 1, Len(writes)) = writes
+  /\ \A i \in Len(writes) + 1 .. Len(writes') :
+       LET c == writes'[i]
+       IN  /\ calls[c].status \in {"invoked", "unknown"}
+           /\ Op[c].kind \in {"put", "cas", "delete"}
+           /\ \A j \in 1 .. i - 1 : writes'[j] # c
+           /\ Op[c].kind = "cas" =>
+                ValueAfter(i - 1, writes', Op[c].key) = Op[c].expected
 
 \* A write that has taken effect is acknowledged.
 Acknowledge(c) ==

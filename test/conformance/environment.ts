@@ -6,6 +6,7 @@
 import type { ReplicaId } from '../../src/protocol/replication/ballot.ts';
 import { durable, keepable } from '../../src/protocol/replication/operators.ts';
 import { relinquish } from '../../src/protocol/replication/lease.ts';
+import { told } from '../../src/protocol/replication/outcome.ts';
 import { restart } from '../../src/protocol/replication/recovery.ts';
 import { init as initReplica } from '../../src/protocol/replication/state.ts';
 import type { State } from '../../src/protocol/replication/state.ts';
@@ -39,9 +40,16 @@ function withCall(world: World, c: string, call: CallState): World {
   return { ...world, calls: { ...world.calls, [c]: call } };
 }
 
+/** The client's own rule decides whether the attempt leaves the write in doubt. */
+function retried(world: World, c: string, result: 'unknown' | 'unanswered'): World {
+  const call = callOf(world, c);
+  const late = told(result, call.late) === 'unknown';
+  return settle(withCall(world, c, { ...call, status: 'invoked', late }));
+}
+
 export function askAgain(world: World, c: string): World | undefined {
   if (!world.model.again.has(c) || !isAbandoned(world, c)) return undefined;
-  return settle(withCall(world, c, { ...callOf(world, c), status: 'invoked' }));
+  return retried(world, c, 'unknown');
 }
 
 /** No answer comes in time: what was sent may arrive from now on, and for ever. */
@@ -49,7 +57,7 @@ export function overdue(world: World, c: string): World | undefined {
   const call = callOf(world, c);
   if (!world.model.again.has(c) || call.late) return undefined;
   if (call.status !== 'invoked' && call.status !== 'taken') return undefined;
-  return settle(withCall(world, c, { ...call, status: 'invoked', late: true }));
+  return retried(world, c, 'unanswered');
 }
 
 /** How much of its commit a replica may have kept. */

@@ -15,7 +15,7 @@ import { historyEvent } from './replication/history.ts';
 import { deliverable } from './replication/network.ts';
 import { view } from './replication/view.ts';
 import type { World } from './replication/world.ts';
-import { ballotOf, callOf, modelOf, none, replicaOf } from './replication/world.ts';
+import { ballotOf, callOf, modelOf, none, replicaOf, valueWrittenBy } from './replication/world.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
 
 type Args = Readonly<Record<string, TlaValue>>;
@@ -51,7 +51,7 @@ function asked(world: World, c: string, kinds: readonly string[]): boolean {
 /** A copy of a request that waits there already is joined to it: src/services does so. */
 function arrives(world: World, args: Args): boolean {
   const c = call(args);
-  if (!asked(world, c, ['put', 'cas'])) return false;
+  if (!asked(world, c, ['put', 'cas', 'delete'])) return false;
   if (!world.model.again.has(c)) return true;
   return !replicaOf(world, replica(args)).waiting.some((waiting) => waiting.call === c);
 }
@@ -68,13 +68,14 @@ function recognize(world: World, args: Args): World | undefined {
 function put(world: World, args: Args): World | undefined {
   const c = call(args);
   if (!arrives(world, args)) return undefined;
-  const { kind, key, expected } = world.model.ops[c]!;
+  const op = world.model.ops[c]!;
+  const { kind, key, expected } = op;
   const condition = { expected: expected === none ? null : expected };
   const next = actions.perform(world, replica(args), (state) =>
     callsOf.put(state, {
       call: c,
       key,
-      value: c,
+      value: valueWrittenBy(op, c),
       ...(kind === 'cas' && { condition }),
       applied: actions.appliedOf(state),
       known: actions.knownBy(state, world.model),

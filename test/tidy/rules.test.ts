@@ -273,6 +273,20 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     },
   ],
   [
+    'replicationModelsCheckRefinement',
+    specs.replicationModelsCheckRefinement,
+    {
+      'a model without the refinement': repository({
+        'specs/lock/MCLock.tla': 'EXTENDS Naturals, Replication\n',
+      }),
+      'the refinement in a comment, two modules away': repository({
+        'specs/lock/MCLock.tla': 'EXTENDS Lock\n',
+        'specs/lock/Lock.tla': 'EXTENDS Replication\n',
+        'specs/lock/MCLock.cfg': 'SPECIFICATION Spec\nPROPERTIES A \\* KeyValueStoreSpec\n',
+      }),
+    },
+  ],
+  [
     'modelsAreComplete',
     specs.modelsAreComplete,
     {

@@ -2,7 +2,8 @@
  * Rules on specs/: every module has a header, every cfg states what it must, every model
  * and mutant of the tables exists and applies.
  */
-import { dirname, join } from 'node:path/posix';
+import { basename, dirname, join } from 'node:path/posix';
+import { parseCfg } from '../../conformance/spec/cfg.ts';
 import type { FileSet, Violation } from './fileSet.ts';
 
 interface ModelRow {
@@ -102,6 +103,34 @@ export function modelsAreComplete(files: FileSet): Violation[] {
     for (const file of files.keys()) {
       if (dirname(file) !== room || !file.endsWith('.cfg') || cfgs.has(file)) continue;
       violations.push({ path: file, message: `is in no row of ${path}` });
+    }
+  }
+  return violations;
+}
+
+/** Whether a module is `base`, or extends it through modules of its own directory. */
+function extendsModule(files: FileSet, path: string, base: string): boolean {
+  if (basename(path, '.tla') === base) return true;
+  const extended = /^EXTENDS\s+(\w+(?:\s*,\s*\w+)*)/m.exec(files.get(path) ?? '')?.[1];
+  return (extended?.split(',') ?? []).some((name) =>
+    extendsModule(files, join(dirname(path), `${name.trim()}.tla`), base),
+  );
+}
+
+/**
+ * Linearizability can fail under any combination of constants, and no invariant implies it. Every
+ * model of Replication therefore checks the refinement, whatever its purpose and mode.
+ */
+export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
+  const violations: Violation[] = [];
+  for (const path of files.keys()) {
+    if (!/^specs\/.*\/models\.json$/.test(path)) continue;
+    const room = dirname(path);
+    for (const row of table<{ models?: ModelRow[] }>(files, path, violations)?.models ?? []) {
+      if (!extendsModule(files, moduleOf(files, room, row), 'Replication')) continue;
+      const cfg = join(room, row.cfg);
+      if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
+      violations.push({ path: cfg, message: 'does not list KeyValueStoreSpec under PROPERTIES' });
     }
   }
   return violations;

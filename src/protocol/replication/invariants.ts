@@ -10,7 +10,7 @@ import type { Image, State } from './state.ts';
 
 export interface ObservedCall {
   readonly call: string;
-  readonly kind: 'put' | 'cas' | 'read' | 'eventual';
+  readonly kind: 'put' | 'cas' | 'delete' | 'read' | 'eventual';
   readonly key: string;
   /** What a conditional write expected; null: no value. */
   readonly expected: string | null;
@@ -64,7 +64,7 @@ function places(commands: readonly Command[], call: string): readonly number[] {
 }
 
 function isWrite(call: ObservedCall): boolean {
-  return call.kind === 'put' || call.kind === 'cas';
+  return call.kind === 'put' || call.kind === 'cas' || call.kind === 'delete';
 }
 
 type Invariant = (group: Observed) => boolean;

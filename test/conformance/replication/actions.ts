@@ -5,6 +5,7 @@
 import type { ReplicaId } from '../../../src/protocol/replication/ballot.ts';
 import { persisted } from '../../../src/protocol/replication/append.ts';
 import type { KnownCalls } from '../../../src/protocol/replication/calls.ts';
+import { told } from '../../../src/protocol/replication/outcome.ts';
 import { init as initReplica } from '../../../src/protocol/replication/state.ts';
 import type { Output, State, Step } from '../../../src/protocol/replication/state.ts';
 import { sameMessage } from './messages.ts';
@@ -41,7 +42,7 @@ function carryOut(world: World, r: ReplicaId, step: Step): World {
       const { message } = output;
       if (!msgs.some((known) => sameMessage(known, message))) msgs = [...msgs, message];
     } else if (output.kind === 'reply' && output.status !== 'unknown') {
-      calls = told(calls, output);
+      calls = afterReply(calls, output);
     } else if (output.kind === 'apply' && step.state.phase === 'leader') {
       const seen = output.first + output.commands.length - 1;
       if (seen > lin.length) lin = [...lin.slice(0, output.first - 1), ...output.commands];
@@ -50,17 +51,11 @@ function carryOut(world: World, r: ReplicaId, step: Step): World {
   return { ...world, msgs, calls, lin, replicas: { ...world.replicas, [r]: step.state } };
 }
 
-/**
- * What the client makes of an answer: a condition that failed tells nothing while a copy of the
- * request is on the way.
- */
-function told(calls: World['calls'], output: Output & { kind: 'reply' }): World['calls'] {
+function afterReply(calls: World['calls'], output: Output & { kind: 'reply' }): World['calls'] {
   const call = calls[output.call]!;
   if (call.status !== 'invoked' && call.status !== 'taken') return calls;
-  const isUnknown = output.status === 'failed' && call.late;
-  const answer = isUnknown
-    ? answered(call, 'unknown', none)
-    : answered(call, output.status, viewOfValue(output.value));
+  const status = told(output.status, call.late);
+  const answer = answered(call, status, status === 'unknown' ? none : viewOfValue(output.value));
   return { ...calls, [output.call]: answer };
 }
 

@@ -29,6 +29,8 @@ function invocation(c: string, op: Op): HistoryEvent {
       return { ...common, op: 'put', value: c };
     case 'cas':
       return { ...common, op: 'cas', value: [valueOf(op.expected), c] };
+    case 'delete':
+      return { ...common, op: 'delete', value: null };
     case 'read':
       return { ...common, op: 'get', value: null };
     case 'eventual':

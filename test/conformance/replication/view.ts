@@ -18,7 +18,7 @@ import { leftOf } from './network.ts';
 import type { Part } from './shared.ts';
 import { Sharing } from './shared.ts';
 import type { Op, World } from './world.ts';
-import { none, nowOf } from './world.ts';
+import { none, nowOf, valueWrittenBy } from './world.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
 
@@ -30,7 +30,8 @@ export function viewOfValue(value: string | null): string {
 function viewOfCommand(ops: Readonly<Record<string, Op>>, command: Command): TlaValue {
   if (command.kind !== 'write') return command.kind;
   const { call, key, value } = command;
-  if (ops[call]?.key === key && value === call) return call;
+  const op = ops[call];
+  if (op?.key === key && value === valueWrittenBy(op, call)) return call;
   return { call, key, value: viewOfValue(value) };
 }
 

@@ -12,7 +12,7 @@ import type { Group, Message, State } from '../../../src/protocol/replication/st
 import type { TlaValue } from '../../../conformance/value/value.ts';
 
 export interface Op {
-  readonly kind: 'put' | 'cas' | 'read' | 'eventual';
+  readonly kind: 'put' | 'cas' | 'delete' | 'read' | 'eventual';
   readonly key: string;
   readonly expected: string;
 }
@@ -43,7 +43,7 @@ export interface CallState {
   readonly status: 'idle' | 'invoked' | 'taken' | 'ok' | 'failed' | 'unknown';
   readonly since: number;
   readonly value: string;
-  /** A copy of its request may still be on the way. */
+  /** An earlier attempt may still take effect. */
   readonly late: boolean;
 }
 
@@ -61,10 +61,16 @@ export interface World {
 
 export const none = 'none';
 
+export function valueWrittenBy({ kind }: Op, call: string): string | null {
+  return kind === 'delete' ? null : call;
+}
+
 /** The commands of the spec are names: a call's, for the write it makes. */
 export function commandOf(model: Model, name: string): Command {
   const op = model.ops[name];
-  return op === undefined ? noop : { kind: 'write', call: name, key: op.key, value: name };
+  return op === undefined
+    ? noop
+    : { kind: 'write', call: name, key: op.key, value: valueWrittenBy(op, name) };
 }
 
 export function ballotOf(model: Model, bal: number): Ballot {

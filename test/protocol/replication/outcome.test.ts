@@ -1,0 +1,14 @@
+import { describe, expect, it } from 'vitest';
+import { told } from '../../../src/protocol/replication/outcome.ts';
+
+describe('Told', () => {
+  it.each([
+    { result: 'ok', first: 'ok', inDoubt: 'ok' },
+    { result: 'failed', first: 'failed', inDoubt: 'unknown' },
+    { result: 'throttled', first: 'throttled', inDoubt: 'unknown' },
+    { result: 'unanswered', first: 'unknown', inDoubt: 'unknown' },
+    { result: 'unknown', first: 'unknown', inDoubt: 'unknown' },
+  ])('$result means $first, or $inDoubt for a write in doubt', ({ result, first, inDoubt }) => {
+    expect([told(result, false), told(result, true)]).toEqual([first, inDoubt]);
+  });
+});
