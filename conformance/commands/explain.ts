@@ -13,7 +13,7 @@ export const explainCommand = defineCommand({
   positional: argument('RESULT', 'File containing --json output, or - for standard input'),
   flags: {},
   load: async () => {
-    const { explainVerb } = await import('./explain/explainVerb.ts');
-    return (_given, context, result) => explainVerb(result, context);
+    const { runExplain } = await import('./explain/runExplain.ts');
+    return (_given, context, result) => runExplain(result, context);
   },
 });

@@ -50,7 +50,7 @@ export const exploreCommand = defineCommand({
   ),
   flags,
   load: async () => {
-    const { exploreVerb } = await import('./explore/exploreVerb.ts');
-    return (given, context, ...paths) => exploreVerb(paths, given, context);
+    const { runExplore } = await import('./explore/runExplore.ts');
+    return (given, context, ...paths) => runExplore(paths, given, context);
   },
 });

@@ -11,7 +11,7 @@ export const fetchCommand = defineCommand({
     'Example: bisim fetch --json',
   flags: jarFlags,
   load: async () => {
-    const { fetchVerb } = await import('./check/fetchVerb.ts');
-    return fetchVerb;
+    const { runFetch } = await import('./check/runFetch.ts');
+    return runFetch;
   },
 });

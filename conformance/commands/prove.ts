@@ -76,7 +76,7 @@ export const proveCommand = defineCommand({
   positional: specArgument,
   flags,
   load: async () => {
-    const { proveVerb } = await import('./prove/proveVerb.ts');
-    return (given, context, spec) => proveVerb(spec, given, context);
+    const { runProve } = await import('./prove/runProve.ts');
+    return (given, context, spec) => runProve(spec, given, context);
   },
 });

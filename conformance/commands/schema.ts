@@ -12,7 +12,7 @@ export const schemaCommand = defineCommand({
   positional: argument('COMMAND', 'Subcommand name (default: verify)', true),
   flags: { list: toggle('List the available schemas', false) },
   load: async () => {
-    const { schemaVerb } = await import('./explain/schemaVerb.ts');
-    return (given, _context, name?: string) => schemaVerb(name, given.list);
+    const { runSchema } = await import('./explain/runSchema.ts');
+    return (given, _context, name?: string) => runSchema(name, given.list);
   },
 });

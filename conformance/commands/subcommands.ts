@@ -1,6 +1,6 @@
 /**
- * The subcommands, each loaded when it is named: reading the files of all of them costs a cold start
- * some 20 ms of CPU. Help, completion and words that are no subcommand need all of them, in this order.
+ * The subcommands, in the order of the help. Each is loaded only when it is named, because loading
+ * all of them adds about 20 ms to a cold start.
  */
 import type { Subcommand } from './command.ts';
 
@@ -26,7 +26,7 @@ const subcommands: Readonly<Record<string, () => Promise<Subcommand>>> = {
   completion: async () => (await import('./completion.ts')).completionCommand,
 };
 
-/** The subcommand that the first word names; all of them where it names none. */
+/** The subcommand that `word` names, or all of them for help, completion and unknown words. */
 export async function subcommandsFor(
   word: string | undefined,
 ): Promise<Record<string, Subcommand>> {

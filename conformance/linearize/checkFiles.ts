@@ -1,7 +1,6 @@
 /**
- * The files of one command: checked one after the other in this thread, or side by side in
- * worker threads where there are several large ones. Either way the results come in the order of
- * the files, and aborting ends all of it.
+ * Checks the files of one command: in this thread, or in worker threads if there are several large
+ * ones. Results are in the order of the files, and an abort stops all checks.
  */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -22,11 +21,11 @@ interface FilesToCheck {
   /** As JSON. */
   readonly init?: string;
   readonly consistency: Consistency;
-  /** The consistency as it was named. */
+  /** The name that the user gave for the consistency model. */
   readonly named: string;
   readonly limitMs?: number;
   readonly recover: boolean;
-  /** Gives the order found. */
+  /** Includes the order that was found. */
   readonly order?: boolean;
   readonly timeline?: { readonly bands: readonly Band[] };
   readonly workers?: number;
@@ -35,7 +34,7 @@ interface FilesToCheck {
   readonly repeat: (files: readonly string[]) => string;
 }
 
-/** What a worker is given; it can be copied to another thread. */
+/** The job of a worker, as plain data. */
 export interface FileJob {
   readonly file: string;
   readonly specFlags?: SpecFlags;
@@ -44,24 +43,26 @@ export interface FileJob {
   readonly init?: string;
   readonly consistency: string;
   readonly recover: boolean;
-  /** Gives the order found. */
+  /** Includes the order that was found. */
   readonly order?: boolean;
   readonly limitMs?: number;
   readonly timeline?: { readonly bands: readonly Band[]; readonly command: string };
   readonly cwd: string;
 }
 
-/** Is it the path of a model, rather than the name of one? */
+/** Whether this is the path of a model rather than its name. */
 export const isModelFile = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
 
 /** A user's model or spec may spend any time in one step, so it runs in a thread that can be stopped. */
 const runsUserCode = ({ model = '', specFlags }: Pick<FileJob, 'model' | 'specFlags'>): boolean =>
   isModelFile(model) || specFlags?.spec !== undefined;
 
-/** Below this many bytes in all, starting threads costs more than it saves. */
+/** Below this total size, starting threads costs more than it saves. */
 const threadsFromBytes = 4 * 1024 * 1024;
 
-/** Built code alone can be loaded by a worker of Node 20; without it there is this thread. */
+/**
+ * A worker of Node 20 can only load built code. Without a build, files are checked in this thread.
+ */
 async function workerPath(): Promise<string | undefined> {
   const { builtWorker } = await import('../model/workerPool.ts');
   return builtWorker('./worker.js', import.meta.url);
@@ -75,7 +76,7 @@ export async function checkFiles(o: FilesToCheck): Promise<FileResult[]> {
   // A thread has no standard input.
   const path = own || several ? await workerPath() : undefined;
   if (path !== undefined && !o.files.includes('-')) {
-    // A model of the user runs in a thread even for one file: the limit ends it within a step.
+    // A user's model gets a thread even for one file, so that the limit can stop it within a step.
     const { inThreads } = await import('./inThreads.ts');
     const all = { count: threads, path, signal: o.signal };
     return inThreads(jobs, all).catch((cause: unknown) => {
@@ -92,7 +93,7 @@ async function cores(): Promise<number> {
   return availableParallelism();
 }
 
-/** The errors of a thread are of the user's model, where it runs one. */
+/** If a thread runs a user's model, its errors are attributed to that model. */
 function modelFault(cause: unknown, { model, signal }: FilesToCheck): unknown {
   const told = cause instanceof UsageError || cause instanceof HistoryError;
   if (signal.aborted || told || model === undefined || !isModelFile(model)) return cause;
@@ -105,7 +106,7 @@ function modelFault(cause: unknown, { model, signal }: FilesToCheck): unknown {
   );
 }
 
-/** Checks one file, with all its histories; also the body of a worker. */
+/** Checks all histories of one file, in this thread or in a worker. */
 export async function checkJob(
   job: FileJob,
   signal: AbortSignal,

@@ -1,9 +1,8 @@
-/** A span of time as the command line takes it: `10s`, `500ms`, `2m`, or seconds alone. */
+/** Parses a duration on the command line: `10s`, `500ms`, `2m`, or a number of seconds. */
 import { UsageError } from '../sources/usageError.ts';
 
 const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
-/** Milliseconds. */
 export function durationMs(text: string): number {
   const found = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
   const unit = (found?.[2] ?? 's') as keyof typeof units;

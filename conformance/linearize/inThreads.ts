@@ -1,15 +1,16 @@
 /**
- * Histories checked side by side: worker threads that take one file after the other. What must
- * hold: results come in the order of the files, the first error ends the rest, and whoever aborts
- * waits for no search, as threads are terminated. So is a thread that stays within one call of a
- * slow model when the limit has passed: what it had found by then is the result.
+ * Checks history files in worker threads. Results are in the order of the files, and the first
+ * error stops the rest.
+ *
+ * An abort terminates the threads instead of waiting for their searches. So does the time limit, if
+ * a thread is stuck in one call of a slow model. What it had found by then is its result.
  */
 import type { FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
 import { WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
-/** What a worker answers; that a history is none is no error of the worker. */
+/** A worker's result. An invalid history is a result too, not a failure of the worker. */
 export type JobAnswer = { readonly results: FileResult[] } | { readonly bad: string };
 
 interface Threads {
@@ -19,7 +20,9 @@ interface Threads {
   readonly signal: AbortSignal;
 }
 
-/** It tells what is known so far, before the file is decided and before its violation is explained. */
+/**
+ * The worker reports partial results before it decides a file and before it explains a violation.
+ */
 type FilePool = WorkerPool<FileJob, JobAnswer, FileResult>;
 
 export async function inThreads(
@@ -42,10 +45,10 @@ export async function inThreads(
   }
 }
 
-/** A thread needs a moment to end a search by itself; more than a tenth of the limit it never gets. */
+/** A thread gets a moment to end its search by itself, but at most a tenth of the limit. */
 const lateShare = 1.06;
 
-/** Explaining a violation is no part of the limit, and takes so long at most. */
+/** Explaining a violation does not count towards the limit, and has this limit of its own. */
 const explainMs = 2000;
 
 async function resultsOf(pool: FilePool, job: FileJob): Promise<FileResult[]> {
@@ -55,7 +58,7 @@ async function resultsOf(pool: FilePool, job: FileJob): Promise<FileResult[]> {
   let found: FileResult | undefined;
   const onTold = (known: FileResult): void => {
     const ms = lateShare * (known.verdict === 'unknown' ? limitMs : Math.min(limitMs, explainMs));
-    // Of several histories in the file one that violates decides, whatever hangs after it.
+    // A violation in one history decides the file, even if a later one hangs.
     if (found?.verdict !== 'violation') found = { ...known, seconds: known.seconds + ms / 1000 };
     clearTimeout(timer);
     if (limitMs !== Infinity) timer = setTimeout(() => late.abort(), ms);

@@ -1,6 +1,8 @@
 /**
- * `bisim linearize`: history files in, one outcome out. What must hold: the worst file decides
- * the exit code, unknown is never a pass, and what cannot be read whole gives no verdict.
+ * Checks history files for `bisim linearize`.
+ *
+ * Invariants: the worst file decides the exit code, an unknown verdict is never a pass, and a file
+ * that cannot be read completely gets no verdict.
  */
 import { resolve } from 'node:path';
 import { consistencyNamed, isOfTransactions } from '../history/consistency.ts';
@@ -19,15 +21,15 @@ export interface LinearizeRequest extends SpecFlags {
   readonly consistency: string;
   readonly limit?: string;
   readonly recover: boolean;
-  /** Gives the order found. */
+  /** Includes the order that was found. */
   readonly order?: boolean;
-  /** Where the timeline of the first file that is not ok is written, or of the first one. */
+  /** The file for the timeline of the first failing history, or else of the first history. */
   readonly html?: string;
-  /** Some reporter shows timelines. */
+  /** Whether a reporter shows timelines. */
   readonly drawn?: boolean;
   /** Spans to mark in timelines. */
   readonly faults?: string;
-  /** Threads for several files; as many as there are cores by default. */
+  /** The number of threads for several files. Default: one per core. */
   readonly workers?: number;
   readonly cwd: string;
   readonly signal: AbortSignal;
@@ -120,7 +122,7 @@ async function failing<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** A history that cannot be read is the user's to correct. */
+/** An unreadable history is a usage error. */
 function usage(cause: unknown): unknown {
   if (!(cause instanceof HistoryError)) return cause;
   const next = 'Correct the file or the command; no verdict was reached.';
@@ -138,7 +140,7 @@ async function limitOf(text: string): Promise<number> {
   return durationMs(text);
 }
 
-/** Of a violation there is more to say than a check that finds none needs to load. */
+/** Loaded only for a violation, so that a passing check starts faster. */
 async function wholeText(): Promise<(result: FileResult) => string> {
   const { linearizeText } = await import('../history/why/linearizeText.ts');
   return linearizeText;
@@ -152,7 +154,6 @@ function caseOf(result: FileResult, text: string, repeat: string): ReportCase {
   return { group: 'linearize', name: file, verdict: passed, seconds, ...told };
 }
 
-/** The command that repeats a check, as one can paste it into a shell. */
 interface Repeated {
   readonly files: readonly string[];
   readonly model?: string;

@@ -1,7 +1,6 @@
 /**
- * The model of `--model`: a built-in one by its name, or a file of the user that exports one as
- * `model` (or as its default). Running that file is what the user asked for; nothing else of the
- * history is ever run.
+ * Loads the model of `--model`: a built-in one, or a user's file that exports it as `model` or by
+ * default. That file is the only user code that runs.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -10,7 +9,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { isModelFile } from './checkFiles.ts';
 
 export async function modelFor(name: string, cwd: string): Promise<Model> {
-  // The usual one is there without the others.
+  // The common model loads without the others.
   if (name === 'kv') return (await import('../history/models/kv.ts')).kv;
   const { modelNamed, modelNames } = await import('../history/models/models.ts');
   const built = modelNamed(name);
@@ -40,7 +39,7 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   );
 }
 
-/** What keeps an export from being a model. */
+/** Why an export is not a model. */
 function faultOf(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return 'exports a model that is not an object';
   const { name, operations, init, step, ...others } = value as Record<string, unknown>;

@@ -119,7 +119,7 @@ export function mutantsOf(
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** As many as asked for, the same ones for the same seed, in the order they came. */
+/** A sample of `max` items in their original order, which is the same for the same seed. */
 export function sampled<T>(all: readonly T[], max: number, seed: number): readonly T[] {
   if (all.length <= max) return all;
   let state = seed >>> 0 || 1;

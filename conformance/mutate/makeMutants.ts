@@ -1,4 +1,4 @@
-/** All mutants that the spec's and the code's sources allow. */
+/** Generates every mutant of a binding's spec and code. */
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, sep } from 'node:path';
@@ -17,14 +17,14 @@ import { typescriptOf } from './typescriptParser.ts';
 
 export interface Made {
   readonly mutants: readonly Mutant[];
-  /** By file: its text. */
+  /** The text of each file. */
   readonly texts: ReadonlyMap<string, string>;
 }
 
 interface MakeOptions {
   readonly spec: boolean;
   readonly code: boolean;
-  /** Operators or parts of file names; all where empty. */
+  /** Operators or parts of file names. Empty means all. */
   readonly only: readonly string[];
   readonly jar?: string;
   readonly signal: AbortSignal;

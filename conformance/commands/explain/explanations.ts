@@ -24,8 +24,8 @@ import type { ValidateReport } from '../../report/schemas/validateReport.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { shellWord } from '../../sources/shellWord.ts';
+import { rejectionLines, type Rejection } from '../../validate/rejection.ts';
 import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../tlc/result.ts';
-import { rejectionText } from './rejectionText.ts';
 
 type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
 
@@ -148,7 +148,11 @@ function ofValidate(report: ValidateReport): Explanation {
   const failed = traces.filter((trace) => trace.verdict !== 'accepted');
   const findings = failed.map((trace) => ({
     title: `${trace.name} is ${trace.verdict}`,
-    text: rejectionText(trace),
+    text: [
+      `${trace.matched} of ${trace.events} events are steps of the spec`,
+      ...trace.notes,
+      ...(trace.rejection ? rejectionLines(trace.rejection as Rejection) : []),
+    ].join('\n'),
     repeat: command('validate', 'BINDING', [trace.name, '--config', cfg]),
   }));
   const summary = `${inWords(verdict)}: ${matched} of ${events} events are steps of ${spec}`;

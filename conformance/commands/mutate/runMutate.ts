@@ -27,7 +27,7 @@ export async function runMutate(
     ...(config !== undefined && { cfg: config }),
   });
   let progress: Progress | undefined;
-  // Neither named means both.
+  // Without --spec or --code, both are mutated.
   const both = flags.spec === flags.code;
   try {
     const report = await mutateBinding(bound, {
@@ -119,7 +119,7 @@ function textOf(report: MutateReport): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Of the spec's mutants. */
+/** Which model checker judged how many spec mutants. */
 function judges(mutants: readonly MutantRow[]): string[] {
   const by = (who: MutantRow['judgedBy']): number =>
     mutants.filter(({ judgedBy }) => judgedBy === who).length;
@@ -127,7 +127,7 @@ function judges(mutants: readonly MutantRow[]): string[] {
   return engine + tlc === 0 ? [] : [`Of the spec's, ${engine} judged by the engine, ${tlc} by TLC`];
 }
 
-/** How many of each operator fell to what. */
+/** Counts the verdicts of each mutation operator. */
 function killTable(mutants: readonly MutantRow[]): string[] {
   const counts = new Map<string, Map<string, number>>();
   for (const row of mutants) {

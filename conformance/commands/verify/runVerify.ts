@@ -1,6 +1,6 @@
 /**
- * `bisim verify` between the command line and the main job. What must hold: with --json there is
- * always one object of the job's own schema, also where nothing could be run.
+ * The body of `bisim verify`. With --json it prints one object of verify's own schema, even if
+ * nothing could be run.
  */
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
@@ -46,7 +46,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
   });
 }
 
-/** What went wrong is said on stderr; stdout has nothing for people to read. */
+/** The error goes to stderr, and the text on stdout is empty. */
 function failedOutcome(failed: TaskError, debug: boolean, progress: ProgressSink): Outcome {
   const text = showError(failed, debug);
   progress.write(text);

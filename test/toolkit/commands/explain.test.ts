@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { explainVerb } from '../../../conformance/commands/explain/explainVerb.ts';
-import { schemaVerb } from '../../../conformance/commands/explain/schemaVerb.ts';
+import { runExplain } from '../../../conformance/commands/explain/runExplain.ts';
+import { runSchema } from '../../../conformance/commands/explain/runSchema.ts';
 import type { CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
 import { explainReportSchema } from '../../../conformance/report/schemas/explainReport.ts';
 import { reportingCommands, reportSchema } from '../../../conformance/report/reportSchemas.ts';
@@ -20,7 +20,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function explain(result: unknown): Promise<string> {
   const text = typeof result === 'string' ? result : JSON.stringify(result);
   writeFileSync(join(folder, 'result.json'), text);
-  const { exitCode, report, text: said } = await explainVerb('result.json', { cwd: folder });
+  const { exitCode, report, text: said } = await runExplain('result.json', { cwd: folder });
   expect(exitCode).toBe(0);
   explainReportSchema.parse(JSON.parse(JSON.stringify(report)));
   return said;
@@ -128,11 +128,11 @@ describe('bisim explain', () => {
         },
       ],
     });
-    expect(text).toContain('last matched: Prepare(rm = "r1") (a.ndjson:6)');
-    expect(text).toContain('not a step of the spec: Commit(rm = "r1") (a.ndjson:7)');
+    expect(text).toContain('last matched: a.ndjson:6 Prepare(rm = "r1")');
+    expect(text).toContain('a.ndjson:7: Commit(rm = "r1") is no step of the spec');
     expect(text).toContain('enabled there: Abort(rm = "r2")');
-    expect(text).toContain('false guard of Commit: x = 1\n  at T.tla:3:5');
-    expect(text).toContain('x: recorded 1, the spec has 2');
+    expect(text).toContain('false guard of Commit: x = 1\n  T.tla:3:5');
+    expect(text).toContain('x differs\n  recorded: 1\n  the spec: 2');
     expect(text).toContain('again: bisim validate BINDING a.ndjson --config T.cfg');
   });
 
@@ -178,15 +178,15 @@ describe('bisim explain', () => {
   }
 
   it('refuses a file that is not there, and a folder', async () => {
-    await expect(explainVerb('none.json', { cwd: folder })).rejects.toThrow(/there is no result/);
-    await expect(explainVerb('.', { cwd: folder })).rejects.toThrow(/a folder or device/);
+    await expect(runExplain('none.json', { cwd: folder })).rejects.toThrow(/there is no result/);
+    await expect(runExplain('.', { cwd: folder })).rejects.toThrow(/a folder or device/);
   });
 });
 
 describe('bisim schema', () => {
   for (const verb of reportingCommands) {
     it(`publishes that of ${verb}, under its name and a version`, async () => {
-      const { text } = await schemaVerb(verb, false);
+      const { text } = await runSchema(verb, false);
       const { properties } = JSON.parse(text) as { properties: { schema: { const: string } } };
       expect(properties.schema.const).toMatch(new RegExp(`^bisim\\.${verb}\\.\\d+$`));
       expect(JSON.parse(text)).toEqual(
@@ -196,11 +196,11 @@ describe('bisim schema', () => {
   }
 
   it('publishes that of verify where no verb is named, and lists them', async () => {
-    expect((await schemaVerb(undefined, false)).text).toContain('bisim.verify.1');
-    expect((await schemaVerb(undefined, true)).text.split('\n')).toContain('replay');
+    expect((await runSchema(undefined, false)).text).toContain('bisim.verify.1');
+    expect((await runSchema(undefined, true)).text.split('\n')).toContain('replay');
   });
 
   it('refuses a verb that has none', async () => {
-    await expect(schemaVerb('toString', false)).rejects.toThrow(/unknown schema "toString"/);
+    await expect(runSchema('toString', false)).rejects.toThrow(/unknown schema "toString"/);
   });
 });

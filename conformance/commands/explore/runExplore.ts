@@ -15,7 +15,7 @@ import type { CommandContext, CommandOutcome } from '../command.ts';
 import { openBrowser } from './openBrowser.ts';
 import type { ExploreFlags } from '../explore.ts';
 
-export async function exploreVerb(
+export async function runExplore(
   paths: readonly string[],
   flags: ExploreFlags,
   context: CommandContext,

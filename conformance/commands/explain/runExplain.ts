@@ -5,7 +5,7 @@ import type { Outcome, ReportVerdict } from '../../report/outcome.ts';
 import { explanationOf } from './explanations.ts';
 import { readResult } from './readResult.ts';
 
-export async function explainVerb(path: string, { cwd }: { cwd: string }): Promise<Outcome> {
+export async function runExplain(path: string, { cwd }: { cwd: string }): Promise<Outcome> {
   const { verb, report } = await readResult(path, cwd);
   const explained = explanationOf(verb, report);
   const of = verb === 'error' ? String(report.verb) : verb;

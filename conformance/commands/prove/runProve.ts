@@ -48,7 +48,7 @@ function resultCache({ progress, environment }: CommandContext): Cache {
   return new Cache({ folder: cacheFolder('results', environment), warn });
 }
 
-export async function proveVerb(
+export async function runProve(
   spec: string,
   flags: ProveFlags,
   context: CommandContext,

@@ -5,7 +5,7 @@ import type { Outcome } from '../../report/outcome.ts';
 import { featuresOf } from '../../tlc/features.ts';
 import { getJar } from '../../tlc/jar.ts';
 
-export async function fetchVerb(
+export async function runFetch(
   { jar: named }: { readonly jar?: string },
   { signal }: { signal: AbortSignal },
 ): Promise<Outcome> {

@@ -5,7 +5,7 @@ import type { Outcome } from '../../report/outcome.ts';
 import { isReportingCommand, reportingCommands, reportSchema } from '../../report/reportSchemas.ts';
 import { UsageError } from '../../sources/usageError.ts';
 
-export async function schemaVerb(verb = 'verify', list: boolean): Promise<Outcome> {
+export async function runSchema(verb = 'verify', list: boolean): Promise<Outcome> {
   if (list) {
     const report = { schema: 'bisim.schema.1', verdict: 'ok', verbs: reportingCommands } as const;
     return { exitCode: exitCodes.ok, report, text: `${reportingCommands.join('\n')}\n`, cases: [] };
