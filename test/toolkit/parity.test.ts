@@ -35,6 +35,13 @@ Report == TRUE
 ====
 `;
 
+const bounds = `---- MODULE Bounds ----
+EXTENDS Naturals
+Top == 0
+Allowed == 0..Top
+====
+`;
+
 const raise = 'level < 3 ? level + 1 : undefined';
 
 interface Row {
@@ -133,7 +140,8 @@ const rows: readonly Row[] = [
   { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: all, long: true },
   {
     title: 'an override within a module',
-    cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
+    spec: ['Post ==', 'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nPost =='],
+    cfg: 'CONSTANT Top <- [Bounds]Three\nINVARIANT Fits',
     verdict: 'ok',
     appliesTo: all,
     long: true,
@@ -195,6 +203,7 @@ function filesOf(row: Row, timeout: number): Record<string, string> {
     'package.json': '{"type":"module"}',
     'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [room] })};`,
     'specs/Dial.tla': dial.replace(find, replacement),
+    'specs/Bounds.tla': bounds,
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
     'specs/models.json':
       '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true}]}',
