@@ -1,8 +1,9 @@
 /**
  * Reports of what did not run: a model that gave an error, mutants whose model did not pass.
  */
-import type { ModelReport, MutantReport } from '../report/schemas/verifyReport.ts';
-import type { Model, Mutant } from '../model/project.ts';
+import type { ModelReport } from '../report/schemas/verifyReport.ts';
+import type { Model } from '../model/project.ts';
+import { notJudged } from '../mutate/judge/verdict.ts';
 import type { CodeMutantsTask, TaskResult } from './task.ts';
 import { nothing } from './task.ts';
 
@@ -33,35 +34,11 @@ export function emptyReport({
   };
 }
 
-/** Killing proves nothing, and may take long to try, where the model itself did not pass. */
+/** The result of a task whose model did not pass. */
 export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskResult {
-  const skipped = report?.verdict === 'skipped';
-  const reason = skipped
-    ? `${task.model.name} has no graph here`
-    : `${task.model.name} did not pass (${report?.verdict ?? 'not run'})`;
-  const mutants = task.mutants.map((mutant) => unjudgedReport(mutant, skipped, reason));
-  return {
-    ...nothing,
-    mutants,
-    skipped: skipped
-      ? mutants.map(({ id, file }) => ({ what: `mutant ${id} (${file})`, reason }))
-      : [],
-    line: `not judged: ${reason}`,
-  };
-}
-
-function unjudgedReport({ row, model }: Mutant, skipped: boolean, reason: string): MutantReport {
-  const { id, title, file, property } = row;
-  const verdict = skipped ? ('skipped' as const) : ('error' as const);
-  return {
-    id,
-    title,
-    file,
-    model: model.name,
-    property,
-    verdict,
-    reason,
-    cached: false,
-    seconds: 0,
-  };
+  const mutants = notJudged(task.mutants, report?.verdict ?? 'not run');
+  const skipped = mutants
+    .filter(({ verdict }) => verdict === 'skipped')
+    .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));
+  return { ...nothing, mutants, skipped, line: `not judged: ${mutants[0]?.reason}` };
 }

@@ -1,5 +1,6 @@
-/** The verdicts on mutants, and the rule for caching them. */
-import type { Breach } from '../../report/schemas/verifyReport.ts';
+/** The verdicts on mutants and when they are cached. */
+import type { Mutant } from '../../model/project.ts';
+import type { Breach, ModelReport, MutantReport } from '../../report/schemas/verifyReport.ts';
 import type { Cache } from '../../sources/cache.ts';
 
 /** The verdict on a generated mutant, which any check may kill. */
@@ -62,4 +63,17 @@ export async function judgeOnce<Verdict extends object>(
   const judged = { ...verdict, seconds: (performance.now() - started) / 1_000, cached: false };
   if (key !== undefined && isReusable(verdict)) await cache.putJson(key, judged);
   return judged;
+}
+
+/** The reports of code mutants that are not run, because their model did not pass. */
+export function notJudged(
+  mutants: readonly Mutant[],
+  outcome: ModelReport['verdict'] | 'not run',
+): MutantReport[] {
+  const verdict = outcome === 'skipped' ? outcome : 'error';
+  const why = outcome === 'skipped' ? 'has no graph here' : `did not pass (${outcome})`;
+  return mutants.map(({ row: { id, title, file, property }, model: { name: model } }) => {
+    const reason = `${model} ${why}`;
+    return { id, title, file, model, property, verdict, reason, cached: false, seconds: 0 };
+  });
 }
