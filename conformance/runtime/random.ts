@@ -20,7 +20,7 @@ export class Random {
 
   /** The numbers below `count`, in random order. */
   permutation(count: number): number[] {
-    return this.shuffled([...Array(count).keys()]);
+    return count === 1 ? [0] : this.shuffled([...Array(count).keys()]);
   }
 
   shuffled<T>(list: readonly T[]): T[] {

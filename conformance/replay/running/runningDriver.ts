@@ -132,21 +132,24 @@ export class RunningDriver<S> implements Driver {
 
   /** The bound calls that the model allows in none of the nodes, which the code must refuse. */
   disabledCalls(nodes: Nodes): Call<S>[] {
-    const enabled = new Set(edgesOf(this, nodes).map((edge) => this.graph.edgeLabel[edge]!));
-    const enabledCalls = [...enabled].map((label) => this.call(label));
+    const enabled = edgesOf(this, nodes).map((edge) => this.graph.edgeLabel[edge]!);
+    const isEnabled = new Set(enabled);
     const disabled: Call<S>[] = [];
     for (const label of this.offerable(nodes)) {
-      if (enabled.has(label)) continue;
+      if (isEnabled.has(label)) continue;
       const call = this.call(label);
-      if (call.action === undefined) continue;
-      // Actions that share a function are outcomes of one call, which one enabled outcome permits.
-      const isOutcome = ({ action, label: other }: Call<S>): boolean =>
-        action === call.action &&
-        other.action !== call.label.action &&
-        this.sameArguments(other, call.label);
-      if (!enabledCalls.some(isOutcome)) disabled.push(call);
+      if (call.action !== undefined && !this.hasEnabledOutcome(call, enabled)) disabled.push(call);
     }
     return disabled;
+  }
+
+  /** Actions that share a function are outcomes of one call, which one enabled outcome permits. */
+  private hasEnabledOutcome({ action, label }: Call<S>, enabled: readonly number[]): boolean {
+    return enabled.some((number) => {
+      const other = this.call(number);
+      const isOutcome = other.action === action && other.label.action !== label.action;
+      return isOutcome && this.sameArguments(other.label, label);
+    });
   }
 
   /** The call with the same arguments that this one turned out to be. */
@@ -185,7 +188,9 @@ export class RunningDriver<S> implements Driver {
   }
 
   sameView(a: number, b: number): boolean {
-    return this.shows(this.where.row(a), b);
+    const { states } = this.graph;
+    const { width } = this;
+    return this.reader.columns.every((i) => states[a * width + i] === states[b * width + i]);
   }
 
   isLeaf(node: number): boolean {

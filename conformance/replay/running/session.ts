@@ -142,7 +142,8 @@ export class Session<S> implements Execution {
     const { driver } = this;
     const label = driver.graph.edgeLabel[edge]!;
     const call = driver.call(label);
-    const choices = await this.instance.choices(call);
+    const offered = this.instance.choices(call);
+    const choices = isPromise(offered) ? await offered : offered;
     for (const choiceIndex of order(choices.length)) {
       const edges = await this.attempt(call, choices[choiceIndex]);
       if (edges !== undefined) return { edges, choiceIndex };
@@ -242,12 +243,17 @@ export class Session<S> implements Execution {
 
   /** The edges with this label that lead to the latest observation. */
   reached(label: number | EdgeLabel): number[] {
-    const { driver } = this;
-    const { labels, edgeLabel, edgeTarget } = driver.graph;
-    return edgesOf(driver, this.nodes).filter((edge) => {
-      const hasLabel = edgeLabel[edge] === label || labels[edgeLabel[edge]!] === label;
-      return hasLabel && driver.shows(this.shown, edgeTarget[edge]!);
-    });
+    const { driver, shown } = this;
+    const { labels, edgeLabel, edgeOffset, edgeTarget } = driver.graph;
+    const edges: number[] = [];
+    for (const node of this.nodes) {
+      for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1) {
+        const number = edgeLabel[edge]!;
+        if (typeof label === 'number' ? number !== label : labels[number] !== label) continue;
+        if (driver.shows(shown, edgeTarget[edge]!)) edges.push(edge);
+      }
+    }
+    return edges;
   }
 
   isUnchanged(): boolean {

@@ -1,5 +1,7 @@
-/** Traces as plain data, for another thread: values as TLA+ text, each once. */
-import type { EdgeLabel } from '../../graph/graph.ts';
+/** Traces and graphs as plain data, for another thread. Each value is written once. */
+import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
+import { ByteColumn, joinColumns, splitColumns } from '../../graph/saved/byteColumn.ts';
+import { ValueReader, ValueWriter } from '../../graph/saved/valueCodec.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import { hashParts } from '../../sources/contentHash.ts';
 import { ValueTable } from '../../value/table.ts';
@@ -101,4 +103,27 @@ export function unpackProbe(
     Int32Array.from(variables, (name) => values.parse(state[name] ?? '""')),
   );
   return { label: { action: label.action, args }, allowed: rows };
+}
+
+export interface PackedGraph extends Omit<StateGraph, 'values' | 'labels' | 'states'> {
+  /** The values of all states, and then the arguments of each label. */
+  readonly values: Uint8Array;
+  readonly actions: readonly string[];
+}
+
+/** Unlike `encodeGraph`, this compresses nothing, which would cost as much as a quick replay. */
+export function packGraph({ values, labels, states, ...rest }: StateGraph): PackedGraph {
+  const column = new ByteColumn();
+  const writer = new ValueWriter(values, column);
+  for (let i = 0; i < rest.nodeCount * rest.variables.length; i += 1) writer.put(states[i]!);
+  for (const { args } of labels) writer.put(values.intern(args));
+  return { ...rest, values: joinColumns([column]), actions: labels.map(({ action }) => action) };
+}
+
+export function unpackGraph({ values: bytes, actions, ...rest }: PackedGraph): StateGraph {
+  const values = new ValueTable();
+  const reader = new ValueReader(values, splitColumns(bytes, 1)[0]!);
+  const states = new Int32Array(rest.nodeCount * rest.variables.length).map(() => reader.get());
+  const argsOf = (): EdgeLabel['args'] => values.value(reader.get()) as EdgeLabel['args'];
+  return { ...rest, values, states, labels: actions.map((action) => ({ action, args: argsOf() })) };
 }

@@ -2,7 +2,6 @@
 import { setMaxListeners } from 'node:events';
 import { unknownFields } from '../../binding/fields.ts';
 import { isRunning } from '../../binding/loadBinding.ts';
-import { decodeGraph } from '../../graph/saved/savedGraph.ts';
 import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
 import { EdgeCoverage } from '../coverage.ts';
@@ -73,8 +72,7 @@ function contextOf(job: ShardJob, binding: CodeBinding, tools: ShardTools): Repl
   const unpacked = job.traces && unpackTraces(job.traces);
   const { variables = [], values = new ValueTable() } = unpacked ?? {};
   const graph =
-    (job.graph && ('nodeCount' in job.graph ? job.graph : decodeGraph(job.graph))) ??
-    lineOf({ variables, values, length: 0, states: new Int32Array(0), labels: [] });
+    job.graph ?? lineOf({ variables, values, length: 0, states: new Int32Array(0), labels: [] });
   const traces = unpacked?.traces.map((trace, i) => {
     const probe = job.probes?.[i];
     return { trace, probe: probe && unpackProbe(graph, probe) };

@@ -83,8 +83,8 @@ export interface ShardJob {
   /** How many of the binding's `subjects` this shard may use. Default: all. */
   readonly subjects?: number | undefined;
   readonly facts: ModelFacts;
-  /** A job has a graph, traces or a guided model. A graph is encoded to cross threads. */
-  readonly graph?: StateGraph | Uint8Array | undefined;
+  /** A job has a graph, traces or a guided model. A graph is packed to cross threads. */
+  readonly graph?: StateGraph | undefined;
   readonly traces?: PackedTraces | undefined;
   readonly guided?: GuidedModel | undefined;
   /** By trace: what is called at its end. */

@@ -4,7 +4,6 @@
  */
 import { setMaxListeners } from 'node:events';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
-import { encodeGraph } from '../../graph/saved/savedGraph.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
 import { real } from '../../runtime/realTimers.ts';
 import { TimeLimitError, timerMsMax, withWatchdog } from '../../runtime/watchdog.ts';
@@ -14,9 +13,11 @@ import { closing } from '../running/instance.ts';
 import { activitiesOf, activityCells, withActivity } from './activity.ts';
 import type { ReplayPart } from './runShard.ts';
 import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
+import { packGraph, type PackedGraph } from './packedTraces.ts';
 
 export interface WorkerShard {
   readonly job: ShardJob;
+  readonly graph: PackedGraph | undefined;
   readonly path: string;
   readonly cells: Int32Array;
 }
@@ -167,14 +168,18 @@ class ShardRun {
     if (ending.aborted) stopSoon();
     ending.addEventListener('abort', stopSoon, { once: true });
     const { graph } = this.jobs[0]!;
-    const encoded = graph &&
-      'nodeCount' in graph && { graph: encodeGraph(graph, { effort: 'fast' }) };
+    const packed = graph && packGraph(graph);
     const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
       const onTold = (message: ShardMessage): void =>
         'activities' in message
           ? void this.#open.set(i, message.activities)
           : onProgress?.(i, message.done, message.total);
-      const shard = { job: { ...job, ...encoded }, path: path!, cells: this.#cells[i]! };
+      const shard = {
+        job: { ...job, graph: undefined },
+        graph: packed,
+        path: path!,
+        cells: this.#cells[i]!,
+      };
       const result = await pool.run(shard, { ending, stop: stop.signal, onTold });
       this.#open.delete(i);
       return result;

@@ -11,6 +11,7 @@ import { runShard, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
 import type { ShardMessage, WorkerShard } from './shardPool.ts';
 import { UncaughtErrors } from './uncaughtErrors.ts';
+import { unpackGraph } from './packedTraces.ts';
 
 const reportEveryMs = 100;
 
@@ -21,7 +22,7 @@ process.exit = (code): never => {
 
 export const run = answering<WorkerShard, ShardResult, ShardMessage>(
   'replay',
-  async ({ job, path, cells }, { signal, tell }) => {
+  async ({ job, graph, path, cells }, { signal, tell }) => {
     const uncaught = new UncaughtErrors();
     process.on('uncaughtException', uncaught.add).on('unhandledRejection', uncaught.add);
     let reportedAt = 0;
@@ -34,8 +35,9 @@ export const run = answering<WorkerShard, ShardResult, ShardMessage>(
     try {
       const binding = withActivity(await loadAnyBinding(path, job.transpiled), cells);
       tell({ activities: activitiesOf(binding) });
+      const whole = { ...job, graph: graph && unpackGraph(graph) };
       const tools = { signal, onProgress, uncaught };
-      const result = await closing(binding, () => runShard(job, binding, tools));
+      const result = await closing(binding, () => runShard(whole, binding, tools));
       // Node reports unhandled rejections once the microtask queue is empty.
       await setImmediate();
       return withFailures(result, uncaught.unlocated());

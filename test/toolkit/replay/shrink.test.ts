@@ -2,7 +2,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
-import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 import { edgeSource } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../../conformance/binding/loadBinding.ts';
@@ -11,6 +10,7 @@ import { runShard } from '../../../conformance/replay/shards/runShard.ts';
 import type { ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
 import { runningVoting, VotingServer } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
+import { packGraph, unpackGraph } from '../../../conformance/replay/shards/packedTraces.ts';
 
 const graph = votingGraph();
 const facts = { constants: {}, parameterNames, boundedLeaves: false };
@@ -42,8 +42,11 @@ function share(binding: unknown, mode: ReplaySettings['mode']) {
   };
   const job = { settings, shard: { index: 0, count: 1 }, facts };
   const tools = { signal: new AbortController().signal, onProgress: () => undefined };
-  const encoded = encodeGraph(graph, { effort: 'fast' });
-  return runShard({ ...job, graph: encoded }, binding as AnyBinding | AnyRunningBinding, tools);
+  return runShard(
+    { ...job, graph: unpackGraph(structuredClone(packGraph(graph))) },
+    binding as AnyBinding | AnyRunningBinding,
+    tools,
+  );
 }
 
 describe('a failing case', () => {

@@ -12,7 +12,6 @@ import { replayReport } from '../../../conformance/replay/replayReport.ts';
 import { packTraces } from '../../../conformance/replay/shards/packedTraces.ts';
 import type { ShardJob } from '../../../conformance/replay/shards/shard.ts';
 import { runShard } from '../../../conformance/replay/shards/runShard.ts';
-import { encodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
 
 interface Counter {
   readonly n: number;
@@ -136,7 +135,7 @@ describe('a replay with ignored actions', () => {
     const empty = { verdict: 'violation', failures: [{ kind: 'empty' }] };
     expect(replayGraph(graph, counter(ignoring('Inc')), options)).toMatchObject(empty);
     const decode = ({ n }: Counter): Counter => ({ n });
-    const given = { graph: encodeGraph(graph, { effort: 'fast' }) };
+    const given = { graph };
     expect(
       await reportOf(counter({ decode, ...ignoring('Inc', 'Reset') }), given, 2),
     ).toMatchObject(empty);
