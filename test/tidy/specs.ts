@@ -82,9 +82,17 @@ function table<T>(files: FileSet, path: string, violations: Violation[]): T | un
 }
 
 function modelsAndProofs(files: FileSet, path: string, violations: Violation[]): ModelRow[] {
-  const { models = [], proofs = [] } =
-    table<{ models?: ModelRow[]; proofs?: ProofRow[] }>(files, path, violations) ?? {};
-  return [...models, ...proofs.map(({ name, module, cfg }) => ({ model: name, module, cfg }))];
+  const {
+    models = [],
+    proofs = [],
+    combinations = [],
+  } = table<{ models?: ModelRow[]; proofs?: ProofRow[]; combinations?: ProofRow[] }>(
+    files,
+    path,
+    violations,
+  ) ?? {};
+  const named = [...proofs, ...combinations];
+  return [...models, ...named.map(({ name, module, cfg }) => ({ model: name, module, cfg }))];
 }
 
 /** Every model of a room's table exists, and no cfg or MC module is left out of it. */
@@ -126,7 +134,7 @@ export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
   for (const path of files.keys()) {
     if (!/^specs\/.*\/models\.json$/.test(path)) continue;
     const room = dirname(path);
-    for (const row of table<{ models?: ModelRow[] }>(files, path, violations)?.models ?? []) {
+    for (const row of modelsAndProofs(files, path, violations)) {
       if (!extendsModule(files, moduleOf(files, room, row), 'Replication')) continue;
       const cfg = join(room, row.cfg);
       if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
