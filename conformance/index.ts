@@ -5,6 +5,16 @@ export { verify } from './verify/verify.ts';
 export type { VerifyOptions, VerifyResult } from './verify/verify.ts';
 export { verifyReportSchema } from './report/schemas/verifyReport.ts';
 export type { ModelReport, MutantReport, VerifyReport } from './report/schemas/verifyReport.ts';
+export { defineHarness } from './binding/harness.ts';
+export type {
+  Deviation,
+  Harness,
+  HarnessBudget,
+  HarnessRun,
+  ModelBehaviour,
+  ModelStep,
+} from './binding/harness.ts';
+export type { HarnessReport } from './report/schemas/harnessReport.ts';
 export { defineBinding } from './binding/binding.ts';
 export type { Binding, BoundAction, BoundChoices, Constants } from './binding/binding.ts';
 export { outcome } from './binding/outcome.ts';

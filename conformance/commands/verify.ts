@@ -24,7 +24,7 @@ const flags = {
   ),
   config: projectConfig,
   only: text(
-    'Check only models, proofs and combinations whose name or spec directory contains this text, and their mutants',
+    'Check only models, proofs, combinations and harnesses whose name or spec directory contains this text, and their mutants',
   ),
   ...secondOpinionFlags,
   ...jarFlags,

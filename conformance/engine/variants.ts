@@ -9,7 +9,7 @@ import type { SpecSource } from '../spec/sany.ts';
 import { SpecError } from '../spec/specError.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import type { Program } from './program.ts';
-import { readProgram } from './readProgram.ts';
+import { readProgram, type ReadProgram } from './readProgram.ts';
 import { UnsupportedError } from './refused.ts';
 import type { Instead } from './term.ts';
 
@@ -79,6 +79,12 @@ export interface Variant {
   readonly file: string;
   readonly before: string;
   readonly after: string;
+}
+
+export interface ReadVariant {
+  readonly read: ReadProgram;
+  /** The tree of all variants together. */
+  readonly syntax: SpecSyntax;
 }
 
 const prefix = 'BisimVariant';
@@ -174,7 +180,7 @@ class ReadTogether {
     return new ReadTogether(o, variants, original);
   }
 
-  async program(index: number, cfgText: string): Promise<Program> {
+  async read(index: number, cfgText: string): Promise<ReadVariant> {
     const instead = this.#instead.get(index);
     const variant = this.#variants[index];
     if (instead === undefined || variant === undefined)
@@ -184,7 +190,7 @@ class ReadTogether {
       { name: moduleName(variant), text: variant.after },
     ];
     const source = { ...this.#o, modules, cfgText };
-    return (await readProgram(source, this.#syntax, instead)).program;
+    return { read: await readProgram(source, this.#syntax, instead), syntax: this.#syntax };
   }
 }
 
@@ -200,11 +206,16 @@ export class Variants {
 
   /** Throws `UnsupportedError` for a variant that SANY refuses, and for one that changes more than a definition. */
   async program(index: number, cfgText: string): Promise<Program> {
+    return (await this.read(index, cfgText)).read.program;
+  }
+
+  /** Like `program`, for callers that compile more of the variant. */
+  async read(index: number, cfgText: string): Promise<ReadVariant> {
     const run = Math.floor(index / togetherMax);
     const start = run * togetherMax;
     const some = this.#variants.slice(start, start + togetherMax);
     const read = await (this.#read[run] ??= ReadTogether.read(this.#o, some));
-    return read.program(index - start, cfgText);
+    return read.read(index - start, cfgText);
   }
 }
 

@@ -3,7 +3,7 @@
  * of and the binding that replays them, mutants with the model that kills them.
  */
 import { existsSync } from 'node:fs';
-import { basename, isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
 import type { LoadedConfig } from '../config.ts';
 import type { CodeClosure } from '../sources/codeClosure.ts';
 import { hashFiles, hashParts } from '../sources/contentHash.ts';
@@ -17,7 +17,7 @@ import { readProof, type DeclaredProof } from './declaredProof.ts';
 import { nearBindings } from './nearBindings.ts';
 import type { ModelRow, MutantRow, ProofRow } from './tables.ts';
 import { closureOf, namesOf } from './bindingFiles.ts';
-import { librariesIn } from './specFiles.ts';
+import { librariesIn, requireFile } from './specFiles.ts';
 import { readModels, readMutants } from './tables.ts';
 
 interface BindingFile {
@@ -60,6 +60,14 @@ export interface Mutant {
   readonly control: Model;
 }
 
+export interface DeclaredHarness {
+  /** The name of its file, without the extension. */
+  readonly name: string;
+  /** The spec directory, relative to the root. */
+  readonly room: string;
+  readonly path: string;
+}
+
 export interface Project {
   readonly root: string;
   readonly libraries: readonly string[];
@@ -71,6 +79,7 @@ export interface Project {
   readonly mutants: readonly Mutant[];
   readonly proofs: readonly DeclaredProof[];
   readonly combinations: readonly DeclaredCombinations[];
+  readonly harnesses: readonly DeclaredHarness[];
 }
 
 /** Reads the whole project, whatever its tiers; a table that names what is not there is refused. */
@@ -121,7 +130,23 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     mutants,
     proofs,
     combinations,
+    harnesses: harnessesOf(loaded),
   };
+}
+
+function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
+  const names = new Set<string>();
+  return config.rooms.flatMap(({ specs, harness }) => {
+    if (harness === undefined) return [];
+    const path = requireFile(resolve(root, harness), 'harness', 'Correct the config.');
+    const { name } = parse(path);
+    if (names.has(name)) {
+      const next = 'Give each spec directory a harness file with a name of its own.';
+      throw new UsageError('twin-model', `two harnesses are called ${name}`, next);
+    }
+    names.add(name);
+    return { name, room: relative(root, resolve(root, specs)), path };
+  });
 }
 
 async function readBinding(

@@ -6,12 +6,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import type { BehaviourText } from '../binding/harness.ts';
+import type { Explored } from '../engine/explore.ts';
+import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
 import { Variants, type Variant } from '../engine/variants.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import type { Exploration } from '../check/modelGraph.ts';
-import { namedTrace } from '../check/explain.ts';
 import type { TlcAsked } from '../check/divergence.ts';
-import { modelHash, type Model, type Mutant, type Project } from '../model/project.ts';
+import { modelHash, type Model, type Mutant } from '../model/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import { graphReader, hasLockfile } from '../model/surroundings.ts';
 import type { MutantRow } from '../model/tables.ts';
@@ -21,33 +23,22 @@ import { failedObligations, obligationTitle } from '../report/proofText.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { MutantReport } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
-import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hashParts, isStill } from '../sources/contentHash.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { formatCfg, parseCfg, type Cfg } from '../spec/cfg.ts';
-import type { ParameterNames } from '../spec/parameterNames.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { getJar } from '../tlc/jar.ts';
-import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { breachText, brokenGuard } from './brokenGuard.ts';
 import { applyPatch, type Patch } from './edit.ts';
 import { CodeJudge, codeTarget } from './judge/code.ts';
 import type { CodeResult, CodeTarget } from './judge/codeWorker.ts';
-import { asModule, checkWithTlc, judgeSeededSpec, seededVerdict } from './judge/spec.ts';
-import { judgeOnce, type Judged, type SeededVerdict } from './judge/verdict.ts';
+import { asModule, judgeSeededSpec, type EngineMutant } from './judge/spec.ts';
+import { judgeOnce, type SeededVerdict } from './judge/verdict.ts';
 
 export interface SeededRun {
   readonly context: RunContext;
   readonly tools: TaskTools;
-  readonly cache: Cache;
-}
-
-/** The part of a run that TLC needs. */
-interface SpecRun {
-  readonly context: Pick<RunContext, 'root' | 'libraries' | 'limits' | 'tlc'>;
-  readonly tools: Pick<TaskTools, 'signal'>;
   readonly cache: Cache;
 }
 
@@ -99,7 +90,7 @@ export function patchedFile(row: Patch, root: string): { file: string; mutated: 
 }
 
 /** The killing model with the patch applied, checking the named property alone. */
-function mutatedModel({ row, model }: Mutant, { context, tools }: SpecRun): TlcAsked {
+function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): TlcAsked {
   if (!model.closure.files.includes(resolve(context.root, row.file))) {
     throw new UsageError(
       'not-part-of-model',
@@ -134,7 +125,7 @@ function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
 }
 
 /** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
-function specEntry({ row, model }: Mutant, { context, cache }: SpecRun, ...kind: string[]) {
+function specEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
   const { module, closure, cfg, hash } = model;
   const toolkit = [context.tlc?.sha256 ?? '', graphReader(), hashRooms('engine', 'mutate')];
   const key = hashParts([...kind, basename(module), hash, ...toolkit, JSON.stringify(row)]);
@@ -157,14 +148,41 @@ export function isSampled({ row, model }: Mutant, seed: number): boolean {
   return Number.parseInt(hash.slice(0, 8), 16) % sampleSize === 0;
 }
 
-/** The models of `mutants` must have the same root module, which SANY reads once for all. */
+/** Returns each mutant as the engine reads it. SANY reads those with the same root module together. */
+function engineMutants(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+): (mutant: Mutant) => EngineMutant | undefined {
+  const byModule = new Map<string, Variants>();
+  return (mutant) => {
+    if (run.context.secondOpinion === false) return undefined;
+    const { module } = mutant.model;
+    const together = mutants.filter(({ model }) => model.module === module);
+    const variants =
+      byModule.get(module) ??
+      new Variants(
+        { ...mutatedModel(mutant, run), modules: [] },
+        together.map((each) => variantOf(each, run)),
+      );
+    byModule.set(module, variants);
+    return { variants, index: together.indexOf(mutant) };
+  };
+}
+
+interface SpecMutantOptions {
+  readonly confirmAll: boolean;
+  /** Caches the counterexamples that the engine finds, so that `counterexamplesOf` need not search. */
+  readonly keepsCounterexamples?: boolean;
+  engineAgrees(model: Model): Promise<boolean>;
+}
+
 export function judgeSpecMutants(
   mutants: readonly Mutant[],
   run: SeededRun,
-  options: { readonly confirmAll: boolean; engineAgrees(model: Model): Promise<boolean> },
+  options: SpecMutantOptions,
 ): Promise<SeededResults> {
   const { context, tools } = run;
-  let variants: Variants | undefined;
+  const engineMutant = engineMutants(mutants, run);
   return judgeEach(mutants, tools, (mutant) => {
     const { row, model } = mutant;
     const isConfirmed = options.confirmAll || isSampled(mutant, context.seed);
@@ -172,16 +190,22 @@ export function judgeSpecMutants(
     const isReusable = ({ verdict }: SeededVerdict): boolean =>
       verdict === 'killed' && entry.isReusable();
     return judgeOnce({ ...entry, isReusable }, () => {
-      const mutated = mutatedModel(mutant, run);
-      variants ??= new Variants(
-        { ...mutated, modules: [] },
-        mutants.map((each) => variantOf(each, run)),
-      );
-      const index = mutants.indexOf(mutant);
-      const engine = context.secondOpinion === false ? undefined : { variants, index };
+      const engine = engineMutant(mutant);
+      const keep = (found: Explored): Promise<unknown> =>
+        cachedCounterexample(mutant, run, { engine, found });
       return judgeSeededSpec(
-        { id: row.id, model: model.name, property: row.property, mutated },
-        { engine, isConfirmed, engineAgrees: () => options.engineAgrees(model) },
+        {
+          id: row.id,
+          model: model.name,
+          property: row.property,
+          mutated: mutatedModel(mutant, run),
+        },
+        {
+          engine,
+          isConfirmed,
+          engineAgrees: () => options.engineAgrees(model),
+          onViolation: options.keepsCounterexamples === true ? keep : undefined,
+        },
       );
     });
   });
@@ -199,37 +223,28 @@ function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
   return { file: model.module, before: text, after: text };
 }
 
-/** A behaviour of a mutated spec that violates the mutant's property. */
-export interface MutantCounterexample extends Pick<TlcResult, 'lasso' | 'back'> {
-  /** The initial state, and then each step with its action, arguments and next state. */
-  readonly trace: readonly TlcTraceStep[];
-  readonly parameterNames: ParameterNames;
+/** Returns a function that gives the counterexample of one of these spec mutants, unless it survives. */
+export function counterexamplesOf(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+): (mutant: Mutant) => Promise<BehaviourText | undefined> {
+  const engineMutant = engineMutants(mutants, run);
+  return (mutant) => cachedCounterexample(mutant, run, { engine: engineMutant(mutant) });
 }
 
-/** Returns TLC's counterexample to a spec mutant, from the cache if possible. Throws if there is none. */
-export async function mutantCounterexample(
-  project: Project,
+async function cachedCounterexample(
   mutant: Mutant,
-  signal = new AbortController().signal,
-): Promise<Judged<MutantCounterexample>> {
-  const { row, model } = mutant;
-  const { bound = [] } = model;
-  const { path, sha256, version } = await getJar({});
-  const context = { ...project, tlc: { jar: path, sha256, version } };
-  const run = { context, tools: { signal }, cache: new Cache({ folder: cacheFolder('results') }) };
-  return judgeOnce<MutantCounterexample>(specEntry(mutant, run, 'trace', ...bound), async () => {
-    const mutated = mutatedModel(mutant, run);
-    const found = await checkWithTlc(mutated);
-    const { verdict, reason } = seededVerdict(found, row.property);
-    if (verdict !== 'killed') throw new Error(`${row.id} has no counterexample: ${reason}`);
-    const { module, modules = [], jar = {} } = mutated;
-    const files = { module, libraryPaths: project.libraries, bound };
-    const tools = { modules, jar, signal };
-    const named = await namedTrace(found, parseCfg(mutated.cfg), files, tools);
-    const { trace = [], lasso, back } = named.tlc;
-    const loop = { ...(lasso !== undefined && { lasso }), ...(back && { back }) };
-    return { trace, ...loop, parameterNames: named.parameterNames ?? {} };
-  });
+  run: SeededRun,
+  search: Pick<CounterexampleSearch, 'engine' | 'found'>,
+): Promise<BehaviourText | undefined> {
+  const { bound = [] } = mutant.model;
+  const { behaviour } = await judgeOnce<{ behaviour: BehaviourText | undefined }>(
+    specEntry(mutant, run, 'counterexample', ...bound),
+    async () => ({
+      behaviour: await counterexampleOf({ ...search, mutated: mutatedModel(mutant, run), bound }),
+    }),
+  );
+  return behaviour;
 }
 
 /** Workers are reused from model to model, so that each file is transpiled once. Idle ones let the process exit. */

@@ -9,6 +9,7 @@ import {
   combinationsWarnings,
 } from './combinationsText.ts';
 import { guidedSummary } from './guidedText.ts';
+import { harnessTable } from './harnessText.ts';
 import { proofSummary, proofWarnings } from './proofText.ts';
 import { protocolTable } from './protocolTable.ts';
 import type { MutantReport, VerifyReport } from './schemas/verifyReport.ts';
@@ -34,6 +35,7 @@ export function verifyPage(
   const parts = [
     heading(report),
     isSummary ? protocolTable(report) : modelTable(report),
+    harnessTable(report.harnesses ?? [], verbose),
     proofTable(report),
     ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
     totals(report).join('\n'),

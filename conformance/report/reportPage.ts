@@ -4,6 +4,7 @@
  */
 import type { ReportVerdict } from './outcome.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
+import type { HarnessReport } from './schemas/harnessReport.ts';
 import type { ProofReport } from './schemas/proveReport.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
 
@@ -15,6 +16,7 @@ export interface ReportPage {
   readonly models?: readonly ModelRow[];
   readonly proofs?: readonly ShownProof[];
   readonly combinations?: readonly CombinationsReport[];
+  readonly harnesses?: readonly HarnessReport[];
   readonly graphs?: readonly DrawnGraph[];
   readonly coverage?: readonly CoverageRow[];
   readonly counterexamples?: readonly ShownBehaviour[];

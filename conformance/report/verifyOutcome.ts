@@ -6,6 +6,8 @@ import { grouped, seconds } from './columns.ts';
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import { guidedSummary } from './guidedText.ts';
+import { countsSummary, runsSummary } from './harnessText.ts';
+import type { HarnessReport } from './schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { verifyPage, type PageOptions } from './page.ts';
 import { failedObligations, proofSummary, proofWarnings } from './proofText.ts';
@@ -40,16 +42,26 @@ export function verifyOutcome(
 }
 
 function casesOf(report: VerifyReport): ReportCase[] {
-  const { models, proofs = [], combinations = [], mutants, knownBad, problems, skipped } = report;
+  const {
+    models,
+    proofs = [],
+    combinations = [],
+    harnesses = [],
+    mutants,
+    knownBad,
+    problems,
+    skipped,
+  } = report;
   const cases = [
     ...models.map(modelCase),
     ...proofs.map((proof) => proofCase(proof, problems)),
     ...combinations.map(combinationsCase),
+    ...harnesses.map(harnessCase),
     ...mutants.list.map(mutantCase),
   ];
   const others = problems.filter(
     (text) =>
-      !saidBy(text, [...models, ...combinations], mutants.list) &&
+      !saidBy(text, [...models, ...combinations, ...harnesses], mutants.list) &&
       !proofs.some(({ name }) => text.startsWith(`${name}: `)),
   );
   return [
@@ -121,6 +133,15 @@ function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCas
     message: problem.split('\n')[0] ?? '',
     details: `${problem}\nrepeat: ${verifyOnly(name)}`,
   };
+}
+
+function harnessCase(report: HarnessReport): ReportCase {
+  const { name, room, verdict, problems, seconds: time } = report;
+  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time };
+  if (verdict === 'ok')
+    return { ...base, message: `${runsSummary(report)}: ${countsSummary(report.counts)}` };
+  const details = [...problems, `repeat: ${verifyOnly(name)} --tier ${report.tier}`].join('\n');
+  return { ...base, message: details.split('\n')[0] ?? '', details };
 }
 
 function combinationsCase(report: CombinationsReport): ReportCase {
@@ -208,6 +229,7 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
     })),
     proofs,
     combinations: report.combinations ?? [],
+    harnesses: report.harnesses ?? [],
     ...pictures,
   };
 }

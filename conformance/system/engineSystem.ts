@@ -76,7 +76,7 @@ export class EngineSystem implements TransitionSystem {
   #compiled: { readonly program: Program; readonly indexes: ReadonlyMap<Action, number> };
   readonly #probes = new Map<Action, ActionProbe>();
 
-  private constructor(
+  constructor(
     private readonly read: ReadProgram,
     private readonly table: ActionTable,
     private readonly text: TextAt,

@@ -7,7 +7,7 @@ import { unjudged } from './emptyReport.ts';
 import { nothing, type CodeMutantsTask, type SpecMutantsTask, type TaskResult } from './task.ts';
 
 export async function runSpecMutants(
-  { mutants, isLong }: SpecMutantsTask,
+  { mutants, isLong, keepsCounterexamples }: SpecMutantsTask,
   context: RunContext,
   tools: TaskTools,
 ): Promise<TaskResult> {
@@ -15,6 +15,7 @@ export async function runSpecMutants(
   return taskResult(
     await judgeSpecMutants(mutants, run, {
       confirmAll: isLong,
+      keepsCounterexamples,
       engineAgrees: (model) => engineAgrees({ ...run, model }),
     }),
   );

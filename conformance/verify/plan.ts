@@ -6,6 +6,7 @@ import { basename } from 'node:path';
 import type { Model, Mutant, Project } from '../model/project.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import { planCombinations } from './planCombinations.ts';
+import { planHarnesses } from './planHarnesses.ts';
 import { planProofs } from './planProofs.ts';
 import type { Scheduled } from './schedule.ts';
 import { longTier, requireSelection, whyNotSelected } from './selection.ts';
@@ -25,7 +26,13 @@ export interface Plan {
 }
 
 export function plan(project: Project, options: PlanOptions): Plan {
-  requireSelection([...project.models, ...project.proofs, ...project.combinations], options);
+  const checks = [
+    ...project.models,
+    ...project.proofs,
+    ...project.combinations,
+    ...project.harnesses,
+  ];
+  requireSelection(checks, options);
   const chosen = project.models.filter((model) => whyNotSelected(model, options) === undefined);
   const names = new Set(chosen.map(({ name }) => name));
   const mutants = project.mutants.filter(({ model }) => names.has(model.name));
@@ -34,20 +41,26 @@ export function plan(project: Project, options: PlanOptions): Plan {
   const models = project.models.filter(({ name }) => names.has(name));
   const proofs = planProofs(project.proofs, options);
   const combinations = planCombinations(project, options);
+  const specMutants = options.java
+    ? specMutantTasks(project, mutants, options.tier === 'long')
+    : [];
+  const harnesses = planHarnesses(project, options, specMutants);
   const tasks = [
     ...combinations.tasks,
+    ...harnesses.tasks,
     ...proofs.tasks,
     ...models.map((model) => modelTask(model, mutants)),
     ...codeMutantTasks(mutants, options.tier === 'long'),
-    ...(options.java ? specMutantTasks(mutants, options.tier === 'long') : []),
+    ...specMutants,
     ...(options.java ? [knownBadTask()] : []),
   ];
   return {
-    tasks: inConfigOrder(tasks, [...models, ...project.proofs, ...project.combinations]),
+    tasks: inConfigOrder(tasks, checks),
     skipped: [
       ...leftOut(project, { names, mutants, options }),
       ...proofs.skipped,
       ...combinations.skipped,
+      ...harnesses.skipped,
     ],
   };
 }
@@ -92,7 +105,11 @@ function subjectsOf({ binding, exec }: Model): { uses?: string } {
 }
 
 /** They wait for their models, on which the engine must first agree with TLC. */
-function specMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled<Task>[] {
+function specMutantTasks(
+  project: Project,
+  mutants: readonly Mutant[],
+  isLong: boolean,
+): Scheduled<Task>[] {
   const groups = new Map<string, Mutant[]>();
   for (const mutant of mutants.filter(isSpec)) {
     const { row, model } = mutant;
@@ -108,7 +125,9 @@ function specMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled
       : `spec mutants of ${basename(model.module, '.tla')}`;
     const cost = isOwn ? costOf(model) / 2 : 3_000 - list.length;
     const after = list.map((mutant) => mutant.model.name);
-    return { task: { kind: 'spec-mutants', name, mutants: list, isLong }, id, cost, after };
+    const keepsCounterexamples = project.harnesses.some(({ room }) => room === model.room);
+    const task: Task = { kind: 'spec-mutants', name, mutants: list, isLong, keepsCounterexamples };
+    return { task, id, cost, after };
   });
 }
 

@@ -34,6 +34,8 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return runCodeMutants(task, context, tools);
     case 'combinations':
       return (await import('./combinationsTask.ts')).runCombinations(task, context, tools);
+    case 'harness':
+      return (await import('./harnessTask.ts')).runHarnessTask(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
     case 'known-bad':

@@ -8,7 +8,7 @@ export interface Selectable {
   readonly name: string;
   /** The spec directory. */
   readonly room: string;
-  readonly row: object & { readonly tier?: 'fast' | 'long' };
+  readonly row?: object & { readonly tier?: 'fast' | 'long' };
 }
 
 /**
@@ -22,7 +22,7 @@ export function whyNotSelected(
   if (only !== undefined && !`${room}/${name}`.includes(only))
     return `not chosen by --only ${only}`;
   const isNamed = only !== undefined && (only === name || !`${room}/`.includes(only));
-  return tier === 'fast' && row.tier === 'long' && (isTierExplicit || !isNamed)
+  return tier === 'fast' && row?.tier === 'long' && (isTierExplicit || !isNamed)
     ? longTier
     : undefined;
 }

@@ -5,6 +5,7 @@
 import { exitCodes } from '../report/exitCodes.ts';
 import { failureParagraphs, proofWarnings } from '../report/proofText.ts';
 import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
+import type { HarnessReport } from '../report/schemas/harnessReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -47,15 +48,19 @@ export function summarize(input: SummaryInput): VerifyReport {
     answers.flatMap((one) => one.combinations ?? []),
     project.combinations.map(({ name }) => name),
   );
+  const harnesses = inOrder(
+    answers.flatMap((one) => one.harnesses ?? []),
+    project.harnesses.map(({ name }) => name),
+  );
   const judged = answers.flatMap((one) => one.mutants);
   const proofMutants = proofs.flatMap(({ name }) => judged.filter(({ model }) => model === name));
   const modelMutants = judged.filter((mutant) => !proofMutants.includes(mutant));
   const mutants = [...withControls(modelMutants, project, models), ...proofMutants];
-  const checks = [...models, ...proofs, ...combinations];
+  const checks = [...models, ...proofs, ...combinations, ...harnesses];
   const errors = answers.flatMap((one) => one.errors);
   const knownBad = answers.flatMap((one) => one.knownBad);
   const problems = [
-    ...[...models, ...combinations].flatMap(({ name, problems: list }) =>
+    ...[...models, ...combinations, ...harnesses].flatMap(({ name, problems: list }) =>
       list.map((text) => `${name}: ${text}`),
     ),
     ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
@@ -77,6 +82,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     models,
     ...(project.proofs.length > 0 && { proofs }),
     ...(project.combinations.length > 0 && { combinations }),
+    ...(project.harnesses.length > 0 && { harnesses }),
     ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
     edges: sum(models, (one) => one.replayed),
     edgesTotal: sum(models, (one) => one.edges),
@@ -93,7 +99,8 @@ export function summarize(input: SummaryInput): VerifyReport {
     },
     skipped: [...input.skipped, ...answers.flatMap((one) => one.skipped)],
     problems,
-    cached: checks.length > 0 && [...checks, ...mutants].every(({ cached }) => cached),
+    cached:
+      checks.length > 0 && [...checks, ...mutants].every((each) => 'cached' in each && each.cached),
     environment: input.environment,
     seed: project.seed,
     seconds: input.seconds,
@@ -106,7 +113,7 @@ const isChecked = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
 type Exit = keyof typeof exitCodes;
 
-type Check = ModelReport | VerifiedProof | CombinationsReport;
+type Check = ModelReport | VerifiedProof | CombinationsReport | HarnessReport;
 
 interface Found {
   readonly checks: readonly Check[];

@@ -3,6 +3,8 @@
  * one thread to another.
  */
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
+import type { HarnessRequest } from '../harness/runHarness.ts';
+import type { HarnessReport } from '../report/schemas/harnessReport.ts';
 import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
 import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
 import type { VerifyPictures } from '../report/verifyOutcome.ts';
@@ -27,6 +29,8 @@ export interface SpecMutantsTask {
   readonly mutants: readonly Mutant[];
   /** TLC judges all of them too, not a tenth. */
   readonly isLong: boolean;
+  /** A harness will follow their counterexamples, so they are cached. */
+  readonly keepsCounterexamples: boolean;
 }
 
 /** All code mutants that one model kills: they share its graph. */
@@ -41,6 +45,11 @@ export interface CodeMutantsTask {
 
 export interface CombinationsTask extends CombinationsRequest {
   readonly kind: 'combinations';
+  readonly name: string;
+}
+
+export interface HarnessTask extends HarnessRequest {
+  readonly kind: 'harness';
   readonly name: string;
 }
 
@@ -59,12 +68,19 @@ interface KnownBadTask {
 }
 
 export type Task =
-  ModelTask | SpecMutantsTask | CodeMutantsTask | CombinationsTask | ProofTask | KnownBadTask;
+  | ModelTask
+  | SpecMutantsTask
+  | CodeMutantsTask
+  | CombinationsTask
+  | HarnessTask
+  | ProofTask
+  | KnownBadTask;
 
 /** The spec directory that a task checks. The known-bad cases belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad') return undefined;
   if (task.kind === 'combinations') return task.entry.room;
+  if (task.kind === 'harness') return task.harness.room;
   if (task.kind === 'proof') return task.proof.room;
   return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
 }
@@ -72,6 +88,7 @@ export function directoryOf(task: Task): string | undefined {
 export interface TaskResult {
   readonly models: readonly ModelReport[];
   readonly combinations?: readonly CombinationsReport[];
+  readonly harnesses?: readonly HarnessReport[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
   readonly knownBad: readonly NegativeControl[];

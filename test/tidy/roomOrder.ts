@@ -19,6 +19,7 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['types', 'validate'],
     ['linearize', 'prove', 'replay'],
     ['combinations', 'coverage', 'mutate', 'vitest'],
+    ['harness'],
     ['verify'],
     ['explore'],
     ['commands'],

@@ -93,16 +93,19 @@ interface SeededOptions {
   readonly engineAgrees: () => Promise<boolean>;
   /** Whether TLC must confirm a kill by the engine. */
   readonly isConfirmed: boolean;
+  /** Receives the violation with which the engine killed the mutant. */
+  readonly onViolation?: ((found: Explored) => Promise<unknown>) | undefined;
 }
 
 export async function judgeSeededSpec(
   mutant: SeededSpecMutant,
-  { engine, engineAgrees, isConfirmed }: SeededOptions,
+  { engine, engineAgrees, isConfirmed, onViolation }: SeededOptions,
 ): Promise<SeededVerdict> {
   const { property, mutated } = mutant;
   const found = engine && (await engineViolation(engine, parseCfg(mutated.cfg), mutated));
   if (found?.verdict !== 'violated' || found.property !== property || !(await engineAgrees()))
     return seededVerdict(await checkWithTlc(mutated), property);
+  await onViolation?.(found);
   const reason = `${property} ${failsAfter(found.trace)}`;
   if (!isConfirmed) return { verdict: 'killed', reason, judgedBy: 'engine' };
   const source = { ...mutated, cfgText: mutated.cfg };

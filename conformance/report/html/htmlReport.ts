@@ -11,6 +11,7 @@ import type { Outcome } from '../outcome.ts';
 import type { ReportPage } from '../reportPage.ts';
 import { combinationsSection } from './combinationsSection.ts';
 import { graphSection } from './graphSection.ts';
+import { harnessSection } from './harnessSection.ts';
 import { historySection } from './historySection.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
 import { pageScript } from './pageScript.ts';
@@ -41,6 +42,7 @@ const takenOrder = [
   'coverage',
   'checks',
   'mutants',
+  'harnesses',
   'combinations',
   'histories',
   'graph',
@@ -49,6 +51,7 @@ const shownOrder = [
   'problems',
   'warnings',
   'models',
+  'harnesses',
   'proofs',
   'combinations',
   'counterexamples',
@@ -95,6 +98,7 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
     ...some(problems, problemSection),
     ...some(warned(cases), warningSection),
     ...some(models, modelSection),
+    ...some(page.harnesses, harnessSection),
     ...some(page.proofs, proofSection),
     ...some(page.combinations, combinationsSection),
     ...some(counterexamples, traceSection),

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { combinationsSchema } from './combinationsReport.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
+import { harnessReportSchema } from './harnessReport.ts';
 import { proofSchema } from './proveReport.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { exploreField } from './scenario.ts';
@@ -93,6 +94,8 @@ export const verifyReportSchema = z.object({
   proofs: z.array(verifiedProof).optional(),
   /** Present if the project declares combinations. */
   combinations: z.array(combinationsSchema).optional(),
+  /** Whole-system results. Present if the project declares harnesses. */
+  harnesses: z.array(harnessReportSchema).optional(),
   /** The titles that the config gives to spec directories, keyed by a model's `room`. */
   titles: z.record(z.string(), z.string()).optional(),
   /** Unique edges (source, action with arguments, target) that ran on the code, of `edgesTotal`. */

@@ -1,0 +1,82 @@
+/**
+ * A harness runs a whole system, such as a simulated cluster, for `bisim verify`. A binding is
+ * compared with the model after every step. A harness only takes its schedule from the model and
+ * brings its own checks, so it suits systems that batch, retry or take steps by themselves.
+ */
+import type { TlaValue } from '../value/value.ts';
+
+type Values = Readonly<Record<string, TlaValue>>;
+
+/** One step of a {@link ModelBehaviour}. */
+export interface ModelStep {
+  readonly action: string;
+  readonly args: readonly TlaValue[];
+  /** The model's variables after the step. */
+  readonly state: Values;
+}
+
+/** A tour of a model's state graph, or the counterexample of a spec mutant. */
+export interface ModelBehaviour {
+  readonly constants: Values;
+  readonly initial: Values;
+  readonly steps: readonly ModelStep[];
+}
+
+type Texts = Readonly<Record<string, string>>;
+
+/** A {@link ModelBehaviour} with its values as TLA+ text, for the cache and for other threads. */
+export interface BehaviourText {
+  readonly constants: Texts;
+  readonly initial: Texts;
+  readonly steps: readonly {
+    readonly action: string;
+    readonly args: readonly string[];
+    readonly state: Texts;
+  }[];
+}
+
+/** A step of a behaviour that the system did not take. */
+export interface Deviation {
+  /** Counted from 1. Step 0 is the initial state. */
+  readonly step: number;
+  readonly reason: string;
+}
+
+/** The outcome of one run of a {@link Harness}. */
+export interface HarnessRun {
+  /** Why the system is wrong. Absent if every check passed. */
+  readonly failure?: string | undefined;
+  /** The first step that the system did not take. Absent if it followed the whole behaviour. */
+  readonly deviation?: Deviation | undefined;
+  /** What the run covered, such as `{ restarts: 3 }`. Reports show the sums. */
+  readonly counts: Readonly<Record<string, number>>;
+}
+
+/** How many runs a tier of `bisim verify` makes, besides one for each spec mutant. */
+export interface HarnessBudget {
+  /** Tours of each replayed model. */
+  readonly tours: number;
+  /** Runs without a behaviour. */
+  readonly seeds: number;
+}
+
+/** Runs a whole system. The same arguments must give the same run. */
+export interface Harness {
+  /** Starts the system, steers it through the behaviour and checks it. */
+  readonly follow?: (behaviour: ModelBehaviour, seed: number) => Promise<HarnessRun>;
+  /** Starts the system and checks it under a schedule of its own. Seeds are consecutive. */
+  readonly run?: (seed: number) => Promise<HarnessRun>;
+  /** Runs with a deliberate fault, by description. Each must report a failure. */
+  readonly controls: Readonly<Record<string, () => Promise<HarnessRun>>>;
+  /** Keys of `counts` whose sum must be positive. Otherwise the runs missed their purpose. */
+  readonly required?: readonly string[];
+  /** The fraction of tours that the system must follow to their end. Default: 1. */
+  readonly followedMin?: number;
+  readonly fast: HarnessBudget;
+  readonly long: HarnessBudget;
+}
+
+/** Type-checks a harness, which its file exports as `harness` or by default. Returns its argument unchanged. */
+export function defineHarness(harness: Harness): Harness {
+  return harness;
+}

@@ -1,0 +1,200 @@
+/**
+ * Runs a harness on tours of its models, on the counterexamples of its spec mutants and on its own
+ * seeds, and decides its verdict.
+ *
+ * Results are never cached: a whole system reads files that no import names.
+ */
+import type { BehaviourText, HarnessRun } from '../binding/harness.ts';
+import { explore } from '../check/modelGraph.ts';
+import type { DeclaredHarness, Model, Mutant } from '../model/project.ts';
+import { ThreadEnded, WorkerPool, workerOf } from '../model/workerPool.ts';
+import { counterexamplesOf, type SeededRun } from '../mutate/seeded.ts';
+import type { NegativeControl } from '../replay/negativeControls.ts';
+import { deviationText } from '../report/harnessText.ts';
+import type { HarnessReport } from '../report/schemas/harnessReport.ts';
+import { behaviourAlong, chooseTours } from './tours.ts';
+import type { HarnessDescription, HarnessJob, HarnessSetup } from './worker.ts';
+
+export interface HarnessRequest {
+  readonly harness: DeclaredHarness;
+  readonly tier: 'fast' | 'long';
+  /** The replayed models of its directory, in this tier. */
+  readonly models: readonly Model[];
+  /** The spec mutants of its directory, in this tier. */
+  readonly mutants: readonly Mutant[];
+}
+
+export interface HarnessResult {
+  readonly report: HarnessReport;
+  readonly controls: readonly NegativeControl[];
+}
+
+interface PlannedRun {
+  readonly kind: 'tours' | 'counterexamples' | 'seeds';
+  readonly title: string;
+  readonly behaviour?: BehaviourText;
+}
+
+/** More failures rarely have another cause. */
+const failuresMax = 3;
+
+/** The harness's thread ended, or did not answer within the time limit. */
+class NoAnswer extends Error {}
+
+export async function runHarness(request: HarnessRequest, run: SeededRun): Promise<HarnessResult> {
+  const { context, tools } = run;
+  const setup: HarnessSetup = { path: request.harness.path, transpiled: context.transpiled };
+  const path = workerOf('./worker.js', import.meta.url);
+  const { timeoutMs, memoryMb } = context.limits;
+  const pool = new WorkerPool<HarnessJob, unknown>({ path, threads: 1, setup, memoryMb });
+  const ask = async <T>(title: string, job: HarnessJob): Promise<T> => {
+    tools.detail(title);
+    const limit = AbortSignal.timeout(timeoutMs);
+    try {
+      return (await pool.run(job, { stop: AbortSignal.any([tools.signal, limit]) })) as T;
+    } catch (error) {
+      tools.signal.throwIfAborted();
+      if (!(error instanceof ThreadEnded)) throw error;
+      const why = limit.aborted
+        ? `did not end within timeoutMs (${timeoutMs})`
+        : `ended its thread: ${error.message}`;
+      throw new NoAnswer(`${title} ${why}`);
+    }
+  };
+  const tally = new Tally(request);
+  const controls: NegativeControl[] = [];
+  try {
+    const description = await ask<HarnessDescription>('loading', { kind: 'describe' });
+    // Each seed of the project has a range of its own.
+    let seed = context.seed * 1_000_000;
+    for await (const planned of plannedRuns(request, description, run)) {
+      const { behaviour, title } = planned;
+      seed += 1;
+      const job: HarnessJob = behaviour
+        ? { kind: 'follow', behaviour, seed }
+        : { kind: 'run', seed };
+      tally.add(planned, seed, await ask(`${title} (seed ${seed})`, job));
+      if (tally.problems.length >= failuresMax) break;
+    }
+    if (tally.problems.length > 0) return { report: tally.report('violation'), controls };
+    for (const name of description.controls) {
+      const { failure } = await ask<HarnessRun>(name, { kind: 'control', name });
+      controls.push({
+        check: 'harness',
+        what: `${request.harness.name} with ${name}`,
+        rejected: failure !== undefined,
+      });
+    }
+    tally.checkCoverage(description);
+    return { report: tally.report(tally.problems.length > 0 ? 'violation' : 'ok'), controls };
+  } catch (error) {
+    if (!(error instanceof NoAnswer)) throw error;
+    const verdict = tally.problems.length > 0 ? 'violation' : 'unknown';
+    tally.problems.push(error.message);
+    return { report: tally.report(verdict), controls };
+  } finally {
+    await pool.close();
+  }
+}
+
+/** Seeds come first, so that adding a model or a mutant does not change them. */
+async function* plannedRuns(
+  { tier, models, mutants }: HarnessRequest,
+  description: HarnessDescription,
+  run: SeededRun,
+): AsyncGenerator<PlannedRun> {
+  const { tours, seeds } = description[tier];
+  for (let index = 1; index <= seeds; index += 1) yield { kind: 'seeds', title: `run ${index}` };
+  if (!description.follows) return;
+  const counterexampleOf = counterexamplesOf(mutants, run);
+  for (const mutant of mutants) {
+    const behaviour = await counterexampleOf(mutant);
+    // The mutant's own task reports that it survives.
+    if (behaviour === undefined) continue;
+    yield { kind: 'counterexamples', title: `counterexample of ${mutant.row.id}`, behaviour };
+  }
+  for (const model of tours > 0 ? models : []) {
+    const { facts, graph: readGraph } = await explore({ ...run, model });
+    const graph = await readGraph();
+    // The model's own task reports why it has no graph.
+    if (facts?.verdict !== 'ok' || graph === undefined) continue;
+    for (const [index, path] of chooseTours(graph, tours, run.context.seed).entries()) {
+      const behaviour = behaviourAlong(graph, path, facts.constants);
+      yield { kind: 'tours', title: `tour ${index + 1} of ${model.name}`, behaviour };
+    }
+  }
+}
+
+class Tally {
+  readonly problems: string[] = [];
+  readonly #request: HarnessRequest;
+  readonly #begun = performance.now();
+  readonly #runs = {
+    tours: { run: 0, followed: 0 },
+    counterexamples: { run: 0, followed: 0 },
+    seeds: { run: 0, followed: 0 },
+  };
+  readonly #deviations: HarnessReport['deviations'] = [];
+  readonly #counts = new Map<string, number>();
+
+  constructor(request: HarnessRequest) {
+    this.#request = request;
+  }
+
+  add(
+    { kind, title, behaviour }: PlannedRun,
+    seed: number,
+    { failure, deviation, counts }: HarnessRun,
+  ): void {
+    const steps = (behaviour?.steps ?? []).map(({ action, args }) =>
+      args.length === 0 ? action : `${action}(${args.join(', ')})`,
+    );
+    this.#runs[kind].run += 1;
+    if (deviation === undefined) this.#runs[kind].followed += 1;
+    else
+      this.#deviations.push({
+        behaviour: title,
+        action: steps[deviation.step - 1] ?? 'Init',
+        ...deviation,
+      });
+    for (const [what, count] of Object.entries(counts))
+      this.#counts.set(what, (this.#counts.get(what) ?? 0) + count);
+    if (failure === undefined) return;
+    const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
+    this.problems.push(`${title} (seed ${seed}): ${failure}${path}`);
+  }
+
+  /** A pass counts only if the runs did what the harness is there for. */
+  checkCoverage({ required, followedMin }: HarnessDescription): void {
+    const { tours, counterexamples, seeds } = this.#runs;
+    if (tours.run + counterexamples.run + seeds.run === 0) this.problems.push('no run was made');
+    for (const what of required) {
+      if (!((this.#counts.get(what) ?? 0) > 0))
+        this.problems.push(`no run covered ${what}, which is required`);
+    }
+    if (tours.followed >= followedMin * tours.run) return;
+    const lines = this.#deviations
+      .filter(({ behaviour }) => behaviour.startsWith('tour '))
+      .slice(0, failuresMax);
+    const summary = `the system followed ${tours.followed} of ${tours.run} tours, and followedMin is ${followedMin}`;
+    this.problems.push([summary, ...lines.map(deviationText)].join('\n'));
+  }
+
+  report(verdict: HarnessReport['verdict']): HarnessReport {
+    const { harness, tier } = this.#request;
+    const { tours, counterexamples, seeds } = this.#runs;
+    return {
+      name: harness.name,
+      room: harness.room,
+      tier,
+      verdict,
+      tours,
+      counterexamples,
+      seeds: seeds.run,
+      deviations: this.#deviations,
+      counts: Object.fromEntries(this.#counts),
+      problems: this.problems,
+      seconds: (performance.now() - this.#begun) / 1_000,
+    };
+  }
+}

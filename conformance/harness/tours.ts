@@ -1,0 +1,59 @@
+/** Chooses the tours of a state graph that a harness follows. A run is too costly to take them all. */
+import type { BehaviourText } from '../binding/harness.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import { edgeTours, pathTree, type Path } from '../graph/tour.ts';
+
+/** As for replay: a little longer than the graph is deep, so that each tour goes far. */
+const lengthMin = 30;
+const lengthBeyondDepth = 10;
+/** The choice is made among about this many tours, spread evenly over all of them. */
+const candidatesMax = 2_000;
+
+/** Pairs of consecutive actions, with their arguments, in steps that change the state. */
+function actionPairs(graph: StateGraph, { start, edges }: Path): Set<number> {
+  const pairs = new Set<number>();
+  let [node, previous] = [start, 0];
+  for (const edge of edges) {
+    if (graph.edgeTarget[edge] === node) continue;
+    const label = graph.edgeLabel[edge]!;
+    pairs.add(previous * graph.labels.length + label);
+    [node, previous] = [graph.edgeTarget[edge]!, label + 1];
+  }
+  return pairs;
+}
+
+/** Greedily takes the tour with the most pairs of consecutive actions that no chosen tour has. */
+export function chooseTours(graph: StateGraph, count: number, seed: number): Path[] {
+  const depth = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
+  const maxLength = Math.max(lengthMin, depth + lengthBeyondDepth);
+  const all = [...edgeTours(graph, { maxLength, seed })];
+  const stride = Math.ceil(all.length / Math.max(candidatesMax, count));
+  const candidates = all
+    .filter((_, index) => index % stride === 0)
+    .map((path) => ({ path, pairs: actionPairs(graph, path) }));
+  const chosen: Path[] = [];
+  while (chosen.length < count && candidates.length > 0) {
+    const best = candidates.reduce((a, b) => (b.pairs.size > a.pairs.size ? b : a));
+    candidates.splice(candidates.indexOf(best), 1);
+    chosen.push(best.path);
+    for (const { pairs } of candidates) for (const pair of best.pairs) pairs.delete(pair);
+  }
+  return chosen;
+}
+
+export function behaviourAlong(
+  { variables, values, states, labels, edgeLabel, edgeTarget }: StateGraph,
+  { start, edges }: Path,
+  constants: BehaviourText['constants'],
+): BehaviourText {
+  const stateAt = (node: number): Record<string, string> =>
+    Object.fromEntries(
+      variables.map((name, i) => [name, values.format(states[node * variables.length + i]!)]),
+    );
+  const steps = [...edges].map((edge) => {
+    const { action, args } = labels[edgeLabel[edge]!]!;
+    const texts = args.map((arg) => values.format(values.intern(arg)));
+    return { action, args: texts, state: stateAt(edgeTarget[edge]!) };
+  });
+  return { constants, initial: stateAt(start), steps };
+}

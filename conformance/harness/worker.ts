@@ -1,0 +1,124 @@
+/**
+ * The thread in which a harness runs. It can be ended at any time, and whatever the harness does to
+ * global state stays in it.
+ */
+import { workerData } from 'node:worker_threads';
+import { z } from 'zod';
+import type { BehaviourText, Harness, HarnessRun, ModelBehaviour } from '../binding/harness.ts';
+import { answering } from '../model/workerJob.ts';
+import { loadModule } from '../sources/loadModule.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { ValueTable } from '../value/table.ts';
+import type { TlaValue } from '../value/value.ts';
+
+export interface HarnessSetup {
+  readonly path: string;
+  readonly transpiled: string;
+}
+
+export type HarnessJob =
+  | { readonly kind: 'describe' }
+  | { readonly kind: 'follow'; readonly behaviour: BehaviourText; readonly seed: number }
+  | { readonly kind: 'run'; readonly seed: number }
+  | { readonly kind: 'control'; readonly name: string };
+
+/** A harness without its functions. */
+export interface HarnessDescription extends Pick<Harness, 'fast' | 'long'> {
+  readonly follows: boolean;
+  readonly controls: readonly string[];
+  readonly required: readonly string[];
+  readonly followedMin: number;
+}
+
+const callable = z.custom((value) => typeof value === 'function', 'expected a function');
+const count = z.number().int().nonnegative();
+const budget = z.strictObject({ tours: count, seeds: count });
+
+const harnessSchema = z
+  .strictObject({
+    follow: callable.optional(),
+    run: callable.optional(),
+    controls: z
+      .record(z.string(), callable)
+      .refine((all) => Object.keys(all).length > 0, 'a harness needs a run that must fail'),
+    required: z.array(z.string()).optional(),
+    followedMin: z.number().min(0).max(1).optional(),
+    fast: budget,
+    long: budget,
+  })
+  .refine(
+    ({ follow, fast, long }) => follow !== undefined || fast.tours + long.tours === 0,
+    'tours need follow',
+  )
+  .refine(
+    ({ run, fast, long }) => run !== undefined || fast.seeds + long.seeds === 0,
+    'seeds need run',
+  );
+
+/** Strict, so that a misspelled `failure` is not taken for a pass. */
+const runSchema = z.strictObject({
+  failure: z.string().optional(),
+  deviation: z.strictObject({ step: count, reason: z.string() }).optional(),
+  counts: z.record(z.string(), z.number()),
+});
+
+function checked<T>(schema: z.ZodType, value: unknown, what: string): T {
+  const { error } = schema.safeParse(value);
+  if (error === undefined) return value as T;
+  const next = 'Correct the harness; defineHarness has it type-checked.';
+  throw new UsageError('bad-harness', `${what}:\n${z.prettifyError(error)}`, next);
+}
+
+async function load({ path, transpiled }: HarnessSetup): Promise<Harness> {
+  const module = await loadModule(path, { cacheFolder: transpiled });
+  const given = module['harness'] ?? module['default'];
+  return checked(harnessSchema, given, `${path} does not export a valid harness`);
+}
+
+function parsed({ constants, initial, steps }: BehaviourText): ModelBehaviour {
+  const table = new ValueTable();
+  const value = (text: string): TlaValue => table.value(table.parse(text));
+  const values = (texts: BehaviourText['initial']): Record<string, TlaValue> =>
+    Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, value(text)]));
+  return {
+    constants: values(constants),
+    initial: values(initial),
+    steps: steps.map(({ action, args, state }) => ({
+      action,
+      args: args.map(value),
+      state: values(state),
+    })),
+  };
+}
+
+function perform(
+  harness: Harness,
+  job: Exclude<HarnessJob, { kind: 'describe' }>,
+): Promise<HarnessRun> {
+  if (job.kind === 'follow') return harness.follow!(parsed(job.behaviour), job.seed);
+  return job.kind === 'run' ? harness.run!(job.seed) : harness.controls[job.name]!();
+}
+
+let loading: Promise<Harness> | undefined;
+
+export const run = answering<HarnessJob, HarnessDescription | HarnessRun, never>(
+  'harness',
+  async (job) => {
+    const harness = await (loading ??= load(workerData as HarnessSetup));
+    if (job.kind !== 'describe')
+      return checked<HarnessRun>(
+        runSchema,
+        await perform(harness, job),
+        'a run returned an invalid result',
+      );
+    const { follow, controls, required = [], followedMin = 1, fast, long } = harness;
+    return {
+      follows: follow !== undefined,
+      controls: Object.keys(controls),
+      required,
+      followedMin,
+      fast,
+      long,
+    };
+  },
+);

@@ -1,0 +1,89 @@
+/** The counterexample of a spec mutant, with the action and arguments of each step. */
+import type { BehaviourText } from '../binding/harness.ts';
+import type { TlcAsked } from '../check/divergence.ts';
+import { namedTrace } from '../check/explain.ts';
+import { constantValues } from '../engine/constantValues.ts';
+import type { Explored } from '../engine/explore.ts';
+import { isSame } from '../engine/filters.ts';
+import { isForTlc } from '../engine/refused.ts';
+import { textOf } from '../engine/tlaValues.ts';
+import { parseCfg, type Cfg } from '../spec/cfg.ts';
+import { readBehaviour, readSpec } from '../spec/declarations.ts';
+import { RecordableActions } from '../spec/recordableActions.ts';
+import { SpecError } from '../spec/specError.ts';
+import { EngineSystem, recordableTable } from '../system/engineSystem.ts';
+import type { State } from '../system/transitionSystem.ts';
+import { checkWithTlc, engineViolation, type EngineMutant } from './judge/spec.ts';
+
+export interface CounterexampleSearch {
+  /** The mutated model, with the one property that it must violate. */
+  readonly mutated: TlcAsked;
+  /** What a binding calls the actions. */
+  readonly bound: readonly string[];
+  readonly engine: EngineMutant | undefined;
+  /** The engine's violation, if it has searched already. */
+  readonly found?: Explored;
+}
+
+type Steps = Omit<BehaviourText, 'constants'>;
+
+/** Undefined if the mutant survives. Of a liveness violation, the loop is taken once. */
+export async function counterexampleOf(
+  search: CounterexampleSearch,
+): Promise<BehaviourText | undefined> {
+  const { mutated } = search;
+  const cfg = parseCfg(mutated.cfg);
+  const steps = (await byEngine(search, cfg)) ?? (await byTlc(search, cfg));
+  if (steps === undefined) return undefined;
+  // The original spec has the same constants, and SANY has read it already.
+  const original = { ...mutated, modules: [], cfg };
+  const { constants: names, operatorConstants } = await readSpec(original);
+  const plain = names.filter((name) => !operatorConstants.includes(name));
+  return { ...steps, constants: Object.fromEntries((await constantValues(original, plain)) ?? []) };
+}
+
+async function byEngine(
+  { mutated, bound, engine, found }: CounterexampleSearch,
+  cfg: Cfg,
+): Promise<Steps | undefined> {
+  if (engine === undefined) return undefined;
+  const { trace = [] } = found ?? (await engineViolation(engine, cfg, mutated)) ?? {};
+  const [initial, ...later] = trace;
+  if (initial === undefined) return undefined;
+  try {
+    const { read, syntax } = await engine.variants.read(engine.index, mutated.cfg);
+    const original = { ...mutated, modules: [], cfg, bound };
+    const actions = new RecordableActions(syntax, await readBehaviour(original), original);
+    const named = new Set(bound.flatMap((name) => actions.named(name) ?? []));
+    const system = new EngineSystem(read, recordableTable(actions, named), () => '');
+    const texts = (state: State): Record<string, string> =>
+      Object.fromEntries(system.variables.map((name, i) => [name, textOf(state[i]!)]));
+    const steps = later.flatMap((next, index) => {
+      const step = system
+        .transitions(trace[index]!)
+        .find(({ state }) => state.every((value, i) => isSame(value, next[i]!)));
+      return step
+        ? { action: step.action, args: [...step.args.values()].map(textOf), state: texts(next) }
+        : [];
+    });
+    return steps.length === later.length ? { initial: texts(initial), steps } : undefined;
+  } catch (error) {
+    if (isForTlc(error) || error instanceof SpecError) return undefined;
+    throw error;
+  }
+}
+
+async function byTlc(
+  { mutated, bound }: CounterexampleSearch,
+  cfg: Cfg,
+): Promise<Steps | undefined> {
+  const found = await checkWithTlc(mutated);
+  if (found.verdict !== 'violation') return undefined;
+  const { module, libraryPaths = [], modules = [], jar = {}, signal } = mutated;
+  const tools = { modules, jar, ...(signal && { signal }) };
+  const { tlc } = await namedTrace(found, cfg, { module, libraryPaths, bound }, tools);
+  const [initial, ...later] = tlc.trace ?? [];
+  if (initial === undefined) return undefined;
+  const steps = later.map(({ action = 'Next', args = [], state }) => ({ action, args, state }));
+  return { initial: initial.state, steps };
+}

@@ -1,0 +1,38 @@
+/** The results of harnesses in words. They are shown apart from those of models and bindings. */
+import { columns, grouped } from './columns.ts';
+import type { HarnessReport } from './schemas/harnessReport.ts';
+
+export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
+  const parts = [
+    tours.run > 0 && `${tours.followed} of ${tours.run} tours followed`,
+    counterexamples.run > 0 &&
+      `${counterexamples.run} mutants' counterexamples (${counterexamples.run - counterexamples.followed} refused)`,
+    seeds > 0 && `${seeds} seeds`,
+  ];
+  return parts.filter((part) => part !== false).join(', ') || 'no run';
+}
+
+export function countsSummary(counts: HarnessReport['counts']): string {
+  return Object.entries(counts)
+    .map(([what, count]) => `${grouped(count)} ${what}`)
+    .join(', ');
+}
+
+export function deviationText({
+  behaviour,
+  step,
+  action,
+  reason,
+}: HarnessReport['deviations'][number]): string {
+  return `${behaviour}, step ${step} (${action}): ${reason}`;
+}
+
+export function harnessTable(reports: readonly HarnessReport[], verbose: boolean): string {
+  if (reports.length === 0) return '';
+  const rows = columns(reports.map((report) => [report.name, report.verdict, runsSummary(report)]));
+  const lines = reports.flatMap(({ counts, deviations }, index) => {
+    const details = [countsSummary(counts), ...deviations.map(deviationText)];
+    return [rows[index]!, ...(verbose ? details.map((line) => `    ${line}`) : [])];
+  });
+  return ['Whole system', ...lines].join('\n');
+}

@@ -1,0 +1,17 @@
+/** A harness as a task. */
+import { runHarness } from '../harness/runHarness.ts';
+import type { RunContext, TaskTools } from '../model/runContext.ts';
+import { runsSummary } from '../report/harnessText.ts';
+import { Cache } from '../sources/cache.ts';
+import { nothing, type HarnessTask, type TaskResult } from './task.ts';
+
+export async function runHarnessTask(
+  task: HarnessTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const cache = new Cache({ folder: context.cache, warn: tools.warn });
+  const { report, controls } = await runHarness(task, { context, tools, cache });
+  const line = `${report.verdict}: ${runsSummary(report)}`;
+  return { ...nothing, harnesses: [report], knownBad: controls, line };
+}

@@ -1,0 +1,125 @@
+/** Harnesses in `bisim verify`, on the toy register. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { hasJava, presentJar } from '../tlcPresent.ts';
+import { ended, toyFiles, ToyProject } from '../toyProject.ts';
+
+const [specMutant] = toyFiles['specs/mutants.json'];
+
+const configWith = (more = ''): string =>
+  `export default { rooms: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${more} };`;
+
+/** Runs the register's code along a behaviour, and deviates where its value is not the model's. */
+const harnessWith = (changes = ''): string => `
+import { answer, apply, invoke } from '../src/register.ts';
+const actions = { Invoke: invoke, Apply: apply, Answer: answer };
+export const harness = {
+  async follow({ constants, initial, steps }) {
+    let state = initial;
+    for (const [index, step] of steps.entries()) {
+      state = actions[step.action](state, ...step.args);
+      if (state.value !== step.state.value)
+        return { deviation: { step: index + 1, reason: 'the value is <' + state.value + '>' }, counts: {} };
+    }
+    return { counts: { steps: steps.length, clients: constants.Clients.size } };
+  },
+  run: async () => ({ counts: { restarts: 1 } }),
+  controls: { 'a lost write': async () => ({ failure: 'lost', counts: {} }) },
+  required: ['steps'],
+  fast: { tours: 1, seeds: 3 },
+  long: { tours: 1, seeds: 5 },
+  ${changes}
+};`;
+
+describe.skipIf(!hasJava)('a harness', () => {
+  const toy = new ToyProject({ 'specs/mutants.json': [specMutant] });
+  afterAll(() => toy.remove());
+
+  async function prepared(changes?: string, config?: string) {
+    toy.write({ 'bisim.config.ts': configWith(config), 'test/whole.ts': harnessWith(changes) });
+    return { TLA2TOOLS_JAR: (await presentJar()).path };
+  }
+
+  const verify = async (changes?: string, args: string[] = [], config?: string) =>
+    toy.verify(args, await prepared(changes, config));
+
+  it("follows tours and mutants' counterexamples, and reports each deviation with its step", async () => {
+    const { report } = await verify('', ['--reporter', 'html=report.html']);
+    expect(report.exitCode).toBe(0);
+    expect(report.harnesses).toMatchObject([
+      {
+        name: 'whole',
+        verdict: 'ok',
+        tours: { run: 1, followed: 1 },
+        counterexamples: { run: 1, followed: 0 },
+        seeds: 3,
+        deviations: [{ behaviour: 'counterexample of T1', step: 2, action: 'Apply("c1")' }],
+        counts: { restarts: 3, clients: 2 },
+      },
+    ]);
+    const page = readFileSync(join(toy.root, 'report.html'), 'utf8');
+    expect(page).toContain('Whole system');
+    expect(page).toContain('the value is &lt;c1');
+  });
+
+  it('gets the same counterexample from TLC when the engine is not used', async () => {
+    const other = new ToyProject({ 'specs/mutants.json': [specMutant] });
+    other.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
+    const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
+    const { report } = await other.verify(args, await prepared()).finally(() => other.remove());
+    expect(report.harnesses).toMatchObject([
+      { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
+    ]);
+  });
+
+  it.each([
+    [
+      'a run fails',
+      "run: async (seed) => ({ failure: 'a stale read', counts: {} }),",
+      /run 1 \(seed \d+\): a stale read/,
+    ],
+    [
+      'a control passes',
+      'controls: { nothing: async () => ({ counts: {} }) },',
+      /did not reject .* whole with nothing/,
+    ],
+    ['a required count is zero', "required: ['copies'],", /no run covered copies/],
+    [
+      'too few tours are followed',
+      "follow: async () => ({ deviation: { step: 1, reason: 'stuck' }, counts: { steps: 1 } }),",
+      /followed 0 of 1 tours.*\n.*step 1 \(Invoke\(.*\): stuck/,
+    ],
+  ])('fails verify if %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(1);
+    expect(report.problems.join('\n')).toMatch(problem);
+  });
+
+  it.each([
+    ['has no control', 'controls: {},', 'needs a run that must fail'],
+    [
+      'misspells failure',
+      "run: async () => ({ failed: 'lost', counts: {} }),",
+      'a run returned an invalid result',
+    ],
+  ])('is a usage error if it %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(2);
+    expect(report.problems.join('\n')).toContain(problem);
+  });
+
+  const endless = "run() { process.stderr.write('spinning'); for (;;); },";
+
+  it('is inconclusive if a run exceeds the time limit', async () => {
+    const { report } = await verify(endless, ['--only', 'whole'], 'timeoutMs: 8000');
+    expect(report.verdict).toBe('unknown');
+    expect(report.problems.join('\n')).toContain('did not end within timeoutMs');
+  });
+
+  it('is stopped by Ctrl-C', async () => {
+    const child = toy.start(['verify', '--only', 'whole'], await prepared(endless));
+    child.stderr!.on('data', (text: Buffer) => text.includes('spinning') && child.kill('SIGINT'));
+    expect((await ended(child)).exitCode).toBe(130);
+  });
+});
