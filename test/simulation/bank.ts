@@ -4,8 +4,8 @@
  * name without its user; the history is serializable, and linearizable on each item; in the end names are
  * as the renames left them, and transactions still commit.
  */
-import { checkTransactions } from '../../conformance/history.ts';
-import type { Operation, Status } from '../../conformance/history.ts';
+import { checkTransactions } from 'bisim/history';
+import type { Operation, Status } from 'bisim/history';
 import {
   bookedOn,
   booking,

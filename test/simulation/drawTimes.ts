@@ -25,10 +25,10 @@ export function limitsOf(random: SeededRandom): Limits {
   };
 }
 
-export function drawTimes(random: SeededRandom): RegionTimes {
+export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTimes {
   const driftShare = random.pick([0.01, 0.1, 0.3]);
   // Where leases are short more leaders come and go.
-  const leaseMs = random.pick([300, 300, 1_000, 2_000]);
+  const leaseMs = fixedLeaseMs ?? random.pick([300, 300, 1_000, 2_000]);
   const farUs = random.pick([0, 0, 0, 200_000]);
   // As far apart as they may be more often than not: that is where leases are told too long. Half of the
   // drift is for a clock that stood still for less than its node notices.

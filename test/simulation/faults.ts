@@ -272,6 +272,8 @@ export interface Fault {
 const rhythms = [25, 25, 50, 100, 4_000];
 /** Where members are to be replaced meanwhile. */
 const slowRhythms = [25, 50, 250, 1_000, 4_000];
+/** Several faults within a few seconds, with time to elect a leader between them. */
+const briefRhythms = [100, 250, 500];
 const lengths = [5, 50, 300, 1_500, 8_000, 30_000];
 /** Of a rhythm: many at once leave nothing that works, and short ones nothing to find. */
 const [atOnceMin, atOnceMax] = [0.05, 8];
@@ -315,14 +317,14 @@ interface Rhythm {
   readonly untilUs: number;
 }
 
-function drawRhythm(random: SeededRandom, among: readonly number[]): Rhythm {
+function drawRhythm(random: SeededRandom, among: readonly number[], lastsUs?: number): Rhythm {
   const everyMs = random.pick(among);
   const fitting = lengths.filter((each) => {
     return each >= atOnceMin * everyMs && each <= atOnceMax * everyMs;
   });
   const shortUs = random.between(3, 15) * perSecond;
-  const fromUs = random.pick([0, perSecond]);
-  const untilUs = fromUs + Math.max(shortUs, faultsOfSeed * everyMs * perMs);
+  const fromUs = lastsUs === undefined ? random.pick([0, perSecond]) : 0;
+  const untilUs = lastsUs ?? fromUs + Math.max(shortUs, faultsOfSeed * everyMs * perMs);
   return { everyMs, lastsMs: random.pick(fitting), fromUs, untilUs };
 }
 
@@ -339,12 +341,14 @@ function drawLength(random: SeededRandom, kind: FaultKind, { lastsMs }: Rhythm):
   return Math.max(leastUs[kind] ?? 0, drawnUs);
 }
 
-export function drawFaults(random: SeededRandom): Faults {
+/** If `lastsUs` is given, the faults begin at once and end after that time. */
+export function drawFaults(random: SeededRandom, lastsUs?: number): Faults {
   const share = random.pick([0.15, 0.4, 1]);
   const from = random.pick([lossKinds, faultKinds, writingKinds]);
   const kinds = from.filter(() => random.chance(share));
   const isOneAway = random.chance(0.5);
-  const rhythm = drawRhythm(random, isOneAway ? slowRhythms : rhythms);
+  const usual = isOneAway ? slowRhythms : rhythms;
+  const rhythm = drawRhythm(random, lastsUs === undefined ? usual : briefRhythms, lastsUs);
   const all = isOneAway ? [drawAbsence(random, rhythm)] : [];
   // The end of a fault would bring it back.
   const here = hosts.filter((host) => host !== all[0]?.node);

@@ -2,13 +2,10 @@
  * Holds each step of the replicas of a simulated region to specs/membership/Membership.tla and
  * specs/replication/Replication.tla, as it is taken: src/recorded/memberStep and replicationStep say how.
  */
-import {
-  createOracle,
-  StepRefused,
-  type StepOracle,
-} from '../../conformance/validate/createOracle.ts';
+import { createOracle, StepRefused, type StepOracle } from 'bisim';
 import type { TlaValue } from '../../conformance/value/value.ts';
 import type { Output, State } from '../../src/protocol/membership/state.ts';
+import { sizeOf } from '../../src/services/replica/commandCodec.ts';
 import { ItemsDamaged } from '../../src/storage/items/itemCodec.ts';
 import { Drive } from '../../src/world/drive.ts';
 import { heldTo } from '../../src/recorded/heldTo.ts';
@@ -25,6 +22,8 @@ export interface StepCounts {
   judged: number;
   /** Those that the spec has too few names for, or whose items are damaged. */
   skipped: number;
+  /** How often each action was judged, if the spec's steps are those of replicas. */
+  readonly actions?: Map<string, number>;
 }
 
 export interface HeldSteps {
@@ -34,6 +33,16 @@ export interface HeldSteps {
   /** A start is the one step that a replica does not take by itself. */
   readonly restarted?: Restarted;
   end(): void;
+}
+
+/** Counted like an action: a step that takes over more of the log than fits in one piece of a copy. */
+export const largeBatch = 'large batch';
+const largeBatchBytes = 1 << 20;
+
+function isLargeBatch({ args }: Taken): boolean {
+  const { entries = [] } =
+    args.message !== undefined && 'entries' in args.message ? args.message : args;
+  return entries.reduce((bytes, command) => bytes + sizeOf(command), 0) > largeBatchBytes;
 }
 
 let made: Promise<readonly StepOracle<View>[]> | undefined;
@@ -47,13 +56,21 @@ function oracles(): Promise<readonly StepOracle<View>[]> {
 
 export async function holdSteps(): Promise<HeldSteps> {
   const all = await oracles();
-  const counts = heldTo.map(({ name }): StepCounts => ({ spec: name, judged: 0, skipped: 0 }));
+  const counts = heldTo.map(({ name }): StepCounts => ({
+    spec: name,
+    judged: 0,
+    skipped: 0,
+    actions: new Map(),
+  }));
   const seen = { wrong: undefined as string | undefined };
   const judgeBy = ({ name, isOfSpec, statesOf }: HeldTo, taken: Taken, i: number): void => {
     if (seen.wrong !== undefined || !isOfSpec(taken)) return;
     try {
       all[i]!.step(...statesOf(taken));
+      const { actions } = counts[i]!;
       counts[i]!.judged += 1;
+      for (const name of [taken.action, ...(isLargeBatch(taken) ? [largeBatch] : [])])
+        actions?.set(name, (actions.get(name) ?? 0) + 1);
     } catch (error) {
       // Looking up what a call should see may meet damage that the replica has not met.
       if (error instanceof TooMany || error instanceof ItemsDamaged) {

@@ -7,7 +7,7 @@ import { invariants } from '../../src/protocol/membership/invariants.ts';
 import type { Observed } from '../../src/protocol/membership/invariants.ts';
 import type { State } from '../../src/protocol/membership/state.ts';
 import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
-import { compareBallots, noBallot } from '../../src/protocol/replication/ballot.ts';
+import { compareBallots, noBallot, sameBallot } from '../../src/protocol/replication/ballot.ts';
 import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
@@ -65,6 +65,34 @@ function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 
   const lin = Array.from({ length: base }, () => earlier);
   const durability = new Durability(first, zoneOf);
   return { number, first, lin, durability, last: new Map(), ballot: noBallot };
+}
+
+/** Both clocks are read in whole milliseconds. */
+const roundingMs = 3;
+
+/**
+ * The inductive step of LeaseCore.tla: a leader counts on a grant no longer than its grantor keeps
+ * it. This fails as soon as a lease is miscounted, whereas two leaders serve only if a partition
+ * and an election happen just then.
+ */
+function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | undefined {
+  const all = [...replicas].filter(([, { alive }]) => alive);
+  for (const [machine, { state, nowMs }] of all) {
+    if (state.phase !== 'leader') continue;
+    for (const [other, grantor] of all) {
+      const { group, epoch, grants } = grantor.state;
+      const countedMs = ((state.held[group.id] ?? 0) - nowMs) / machine.clocks.rate;
+      // After a restart, a replica has granted a lease to every ballot.
+      const ends = grants
+        .filter(({ ballot }) => ballot.replica === '' || sameBallot(ballot, state.ballot))
+        .map(({ untilMs }) => untilMs - grantor.nowMs);
+      const keptMs = Math.max(0, ...ends) / other.clocks.rate;
+      if (epoch !== state.epoch || countedMs <= keptMs + roundingMs) continue;
+      const [counted, kept] = [Math.round(countedMs), Math.round(keptMs)];
+      return `${state.group.id} counts on a lease of ${group.id} for ${counted} ms, which ends in ${kept} ms`;
+    }
+  }
+  return undefined;
 }
 
 interface Told {
@@ -131,6 +159,8 @@ export class InvariantWatch {
       const all = this.#observed(group);
       const some = { ...all, replicas: changed };
       if (this.#lost !== undefined) return `group ${group.number}: ${this.#lost}`;
+      const unbacked = isThorough ? unbackedLease(group.last) : undefined;
+      if (unbacked !== undefined) return `group ${group.number}: ${unbacked}`;
       const wrong =
         ofOne.find((name) => !invariants[name]!(some)) ??
         (isThorough ? everything : ofAll).find((name) => !invariants[name]!(all));

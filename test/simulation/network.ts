@@ -22,6 +22,23 @@ export interface NetworkTimes {
   readonly farUs?: number;
 }
 
+/** A frame that has crossed the network and has not been read yet. */
+export interface Arrival {
+  readonly from: string;
+  readonly to: string;
+  /** Identifies one direction of one connection. */
+  readonly link: object;
+  readonly frame: Buffer;
+  /** Passes a frame to the receiving end of that connection. It may be called any number of times. */
+  readonly deliver: (frame: Buffer) => void;
+}
+
+/** Takes over the decision whether and when frames are delivered. */
+export interface Interceptor {
+  arrived(arrival: Arrival): void;
+  refusesConnection(from: string, to: string): boolean;
+}
+
 /** What is not acknowledged is sent again after so long, then after twice as long, and so on. */
 const againUs = 200_000;
 const againUsMax = 120_000_000;
@@ -141,7 +158,11 @@ class End implements Link {
     this.#way.send(() => {
       this.#unsentBytes -= frame.length;
       this.#network.flew?.({ from: this.life.host, to: this.remote, sentUs, frame });
-      this.#other!.take(frame);
+      const deliver = (content: Buffer): void => this.#other!.take(content);
+      const { interceptor } = this.#network;
+      if (interceptor === undefined) deliver(frame);
+      else
+        interceptor.arrived({ from: this.life.host, to: this.remote, link: this, frame, deliver });
     });
     return true;
   }
@@ -217,6 +238,7 @@ export class Network {
   readonly traps = new Traps();
   /** Told of every frame as it comes. */
   flew: ((flight: Omit<Flight, 'cameUs'>) => void) | undefined;
+  interceptor: Interceptor | undefined;
   readonly calm: NetworkTimes;
   times: NetworkTimes;
 
@@ -336,7 +358,8 @@ export class Network {
     const back = new Way(this, address.host, life.host);
     there.send(() => {
       const door = this.#doors.get(nameOf(address));
-      if (door === undefined || door.life.ended) {
+      const isRefused = this.interceptor?.refusesConnection(life.host, address.host) === true;
+      if (door === undefined || door.life.ended || isRefused) {
         back.send(() => life.now(() => answered(refused)));
         return;
       }

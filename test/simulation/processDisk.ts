@@ -31,6 +31,8 @@ export class DiskState {
   isLow = false;
   /** No sync ends meanwhile. */
   isStalled = false;
+  /** While set, each sync waits here until it is called. */
+  heldSyncs: (() => void)[] | undefined;
   /** Of the operations, so many fail. */
   failing = 0;
   /** The next sync fails, and none after it; undefined: nobody has asked for that. */
@@ -104,6 +106,10 @@ export function diskOf(
     // Power that fails meanwhile leaves any of it.
     await life.wait(1 + random.around(state.times.syncUs));
     while (state.isStalled) await life.wait(stalledUs);
+    const { heldSyncs } = state;
+    if (heldSyncs !== undefined) {
+      await new Promise<void>((complete) => heldSyncs.push(() => life.in(1, complete)));
+    }
     done?.();
   };
   const fileOf = (file: SimulatedFile): DiskFile => ({

@@ -17,7 +17,12 @@ export interface MachineClocks {
   stoodStillUs: number;
   /** By how much the wall clock was set. */
   setUs: number;
+  /** While set, periodic timers and long timeouts that come due are collected here instead of firing. */
+  postponed?: (() => void)[] | undefined;
 }
+
+/** Timeouts up to this length are never postponed: they include redialling a peer that restarted. */
+const shortTimeoutMs = 100;
 
 /** Between the end of a turn and the next one. */
 const turnUsMax = 40;
@@ -46,13 +51,13 @@ export class ProcessLife {
       every: (periodMs, run) => {
         let timer: Timer;
         const again = (): void => {
-          timer = this.#timer(periodMs, again);
+          timer = this.#timer(periodMs, again, true);
           run();
         };
-        timer = this.#timer(periodMs, again);
+        timer = this.#timer(periodMs, again, true);
         return { cancel: () => timer.cancel() };
       },
-      after: (delayMs, run) => this.#timer(Math.max(1, delayMs), run),
+      after: (delayMs, run) => this.#timer(Math.max(1, delayMs), run, delayMs > shortTimeoutMs),
       soon: (run) => void this.in(1 + random.below(turnUsMax), run),
     };
   }
@@ -80,13 +85,20 @@ export class ProcessLife {
   }
 
   /** Of the process's own clock: one that stood still meanwhile goes on where it was. */
-  #timer(delayMs: number, run: () => void): Timer {
+  #timer(delayMs: number, run: () => void, canPostpone: boolean): Timer {
     const dueUs = this.#passedUs + delayMs * 1_000;
     let planned: Planned;
     const look = (): void => {
       const leftUs = dueUs - this.#passedUs;
-      if (leftUs <= 1) run();
-      else planned = this.in(leftUs / this.#clocks.rate, look);
+      const postponed = canPostpone ? this.#clocks.postponed : undefined;
+      if (leftUs > 1) planned = this.in(leftUs / this.#clocks.rate, look);
+      else if (postponed === undefined) run();
+      else {
+        postponed.push(() => {
+          const isCancelled = planned.run === undefined;
+          if (!isCancelled) planned = this.in(1, look);
+        });
+      }
     };
     planned = this.in((delayMs * 1_000) / this.#clocks.rate, look);
     return { cancel: () => planned.cancel() };
@@ -120,6 +132,24 @@ export class ProcessLife {
 
   stop(): void {
     this.#stopped = true;
+  }
+
+  /** Stops the process and both its clocks. Returns a function that resumes it. */
+  freeze(): () => void {
+    const fromUs = this.#events.nowUs;
+    const clocks = this.#clocks;
+    this.stop();
+    return () => {
+      const missedUs = this.#events.nowUs - fromUs;
+      clocks.stoodStillUs += missedUs * clocks.rate;
+      clocks.setUs -= missedUs * (clocks.wallRate ?? clocks.rate);
+      this.goOn();
+    };
+  }
+
+  /** Corrects the wall clock, as a time server would. */
+  synchronizeWallClock(): void {
+    this.#clocks.setUs = 0;
   }
 
   goOn(): void {

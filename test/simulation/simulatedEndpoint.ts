@@ -22,7 +22,6 @@ export interface Answered {
   readonly json: Json;
 }
 
-const timeoutMs = 5_000;
 /** Where it has groups for itself. */
 const partsOfTable = 2;
 const gone: Answered = { error: 'gone', json: {} };
@@ -54,6 +53,10 @@ export class SimulatedEndpoint {
   lateUs: (() => number) | undefined;
   /** For its next start. */
   regions: RegionWire | undefined;
+  /** The time limit of its requests to the nodes, from the next start on. */
+  timeoutMs = 5_000;
+  /** Whether it runs the background workers, from the next start on. */
+  hasWorkers = true;
   readonly #region: SimulatedRegion;
   readonly #host: string;
   /** Tables have groups for themselves. */
@@ -68,7 +71,7 @@ export class SimulatedEndpoint {
   }
 
   start(): void {
-    const { client, life } = this.#region.clientOn(this.#host, timeoutMs);
+    const { client, life } = this.#region.clientOn(this.#host, this.timeoutMs);
     const { clock } = life;
     const nowMs = (): number => life.wallMs() + this.aheadMs;
     const groups = this.#region.config.groups.length;
@@ -94,7 +97,7 @@ export class SimulatedEndpoint {
       ...own,
     });
     if (this.lateUs !== undefined) holdUp(this.context.transactions.steps, life, this.lateUs);
-    this.#service.begin();
+    if (this.hasWorkers) this.#service.begin();
   }
 
   /** Whatever it was doing stays as it is. */
@@ -109,6 +112,10 @@ export class SimulatedEndpoint {
     this.#region.say(`the endpoint ${this.#host} is stopped`);
     life?.stop();
     return () => life?.goOn();
+  }
+
+  get life(): ProcessLife {
+    return this.#life!;
   }
 
   /** Of the process that runs now. */

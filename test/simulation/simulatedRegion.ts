@@ -49,25 +49,28 @@ export interface RegionTimes {
   readonly left?: readonly string[];
   /** The zone of the log host. Default: one of its own. */
   readonly logZone?: string;
+  /** The zone of the spare node. Default: that of the first storage node. */
+  readonly spareZone?: string;
 }
 
 export const storageNodes = ['n1', 'n2', 'n3'] as const;
 export const hosts = [...storageNodes, 'l1'] as const;
 
 /** A storage node to which replicas may move; no fault befalls it. */
-const spareNode = 'n4';
+export const spareNode = 'n4';
 
 export function configOf(
-  { groups, leaseMs, driftShare, left = [], logZone = 'z4' }: RegionTimes,
+  { groups, leaseMs, driftShare, left = [], logZone = 'z4', spareZone }: RegionTimes,
   all: readonly string[],
 ): RegionConfig {
+  const zones: Record<string, string | undefined> = { l1: logZone, [spareNode]: spareZone };
   return regionSchema.parse({
     region: 'sim',
     control: { host: 'control', port: 80 },
     nodes: [...all, ...left].map((id, i) => ({
       id,
       ...(left.includes(id) && { leaving: true }),
-      zone: id === 'l1' ? logZone : `z${(i % storageNodes.length) + 1}`,
+      zone: zones[id] ?? `z${(i % storageNodes.length) + 1}`,
       role: id === 'l1' ? 'log' : 'storage',
       address: { host: id, port: 7 },
       http: { host: id, port: 80 },
@@ -339,12 +342,12 @@ export class SimulatedRegion {
   }
 
   /** The machine stops at once; what was not synced may be there or not. */
-  powerOff(id: string): void {
+  powerOff(id: string, survives = (): boolean => this.#random.chance(0.5)): void {
     const machine = this.machine(id);
     for (const life of [machine.life, ...machine.intruders]) life?.end(false);
     this.network.off.add(id);
     this.wrong ??= falseRecord(machine);
-    machine.disk = machine.disk.crashed(() => this.#random.chance(0.5));
+    machine.disk = machine.disk.crashed(survives);
     machine.tables.stopped(this.#random);
   }
 

@@ -9,6 +9,10 @@ import { usualLimits } from '../../src/services/replica/limits.ts';
 import { watchArchive } from './archiveWatch.ts';
 import { isAtRest } from './atRest.ts';
 import { BankWorkload } from './bankWorkload.ts';
+import { Director } from './directed/director.ts';
+import { directedLeaseMs, layoutOf } from './directed/layout.ts';
+import type { Layout } from './directed/layout.ts';
+import { constantsOf } from './directed/specValues.ts';
 import { disasterStorm } from './disasters/disasters.ts';
 import { closeCalls } from './drills/closeCalls.ts';
 import { drill } from './drills/drills.ts';
@@ -18,8 +22,9 @@ import { holdSteps } from './heldSteps.ts';
 import type { HeldSteps } from './heldSteps.ts';
 import { InvariantWatch } from './invariantWatch.ts';
 import { SeededRandom } from './seededRandom.ts';
-import { drawTimes } from './drawTimes.ts';
-import { SimulatedRegion, storageNodes } from './simulatedRegion.ts';
+import { drawTimes, limitsOf } from './drawTimes.ts';
+import { SimulatedRegion, spareNode, storageNodes } from './simulatedRegion.ts';
+import type { RegionTimes } from './simulatedRegion.ts';
 import { proceedWithout } from './operator.ts';
 import { keysTable, PlacedKeys } from './placedKeys.ts';
 import { readyUs, whyUnready } from './readiness.ts';
@@ -46,6 +51,16 @@ const scrubUs = 1_500_000;
 /** So many times it is looked whether replicas have come to rest. */
 const movesMax = 5;
 
+function timesOf(random: SeededRandom, o: StormOptions, layout: Layout | undefined): RegionTimes {
+  const times = drawTimes(random, layout && directedLeaseMs);
+  if (o.briefUs === undefined && layout === undefined) return times;
+  const limits = limitsOf(random);
+  if (layout === undefined) return { ...times, limits };
+  // The models truncate single slots, and do so at once.
+  const eager = { cutSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
+  return { ...times, ...layout.times, limits: { ...limits, ...eager } };
+}
+
 class Storm {
   readonly #region: SimulatedRegion;
   readonly #workload: Workload;
@@ -59,7 +74,10 @@ class Storm {
   readonly #faultsUs: number;
   readonly faults: readonly Fault[];
 
-  constructor(o: StormOptions, held: readonly HeldSteps[]) {
+  readonly #director: Director | undefined;
+  readonly #isBrief: boolean;
+
+  constructor(o: StormOptions, held: readonly HeldSteps[], layout: Layout | undefined) {
     const { seed, only, clients = clientsCount, splits = false, aimed = false, flew } = o;
     const Tables = o.transactions ? BankWorkload : o.tables ? TableWorkload : undefined;
     this.#held = held;
@@ -67,7 +85,15 @@ class Storm {
     this.#isAimed = aimed;
     const random = new SeededRandom(seed);
     const isPlaced = splits && Tables === undefined;
-    this.#region = new SimulatedRegion(seed, drawTimes(random), isPlaced);
+    const isWide = isPlaced || [...(layout?.nodes.values() ?? [])].includes(spareNode);
+    const region = new SimulatedRegion(seed, timesOf(random, o, layout), isWide);
+    this.#region = region;
+    this.#isBrief = o.briefUs !== undefined;
+    o.prepare?.(region);
+    const { behaviour } = o;
+    const until = this.#until.bind(this);
+    this.#director =
+      layout && behaviour && new Director({ region, behaviour, layout, seed, until });
     if (isPlaced) this.#placed = new PlacedKeys(this.#region);
     const { events, network } = this.#region;
     if (flew !== undefined) {
@@ -77,17 +103,18 @@ class Storm {
       { length: random.between(2, 12) * (isPlaced ? 4 : 1) },
       (_, i) => `k${i}`,
     );
-    const { all, untilUs } = drawFaults(new SeededRandom(seed, 6));
+    const { all, untilUs } = drawFaults(new SeededRandom(seed, 6), o.briefUs);
     this.#faultsUs = untilUs;
     // What lasts longer is not looked at more often.
-    const calmUs = Math.max(random.pick([50_000, 200_000, 1_000_000]), untilUs / callsOfClient);
-    const restUs = isPlaced ? busyUs : calmUs;
+    const rests = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
+    const calmUs = Math.max(random.pick(rests), untilUs / callsOfClient);
+    const restUs = isPlaced && !this.#isBrief ? busyUs : calmUs;
     const own = new SeededRandom(seed, 5);
     this.#own = own;
     const repeats = random.chance(0.25);
     // Large ones are torn where a write to the disk is cut short.
-    const valueBytes = random.pick([0, 0, 200, 700, 2_000]);
-    const values = { repeats, valueBytes };
+    const valueBytes = o.valueBytes ?? random.pick([0, 0, 200, 700, 2_000]);
+    const values = { repeats, valueBytes, deletes: this.#isBrief ? 0.15 : 0 };
     const world = { events, random: own, rates: this.#region.times.rates };
     this.#workload = new Workload({ ...world, keys: this.#keys, restUs, ...values });
     this.#clients = Array.from({ length: clients }, (_, i) =>
@@ -107,7 +134,7 @@ class Storm {
     const region = this.#region;
     const { events } = region;
     const unhandled = (error: unknown): void => {
-      this.#fail(`nobody caught ${error instanceof Error ? error.stack : String(error)}`);
+      this.#fail(`uncaught exception: ${error instanceof Error ? error.stack : String(error)}`);
     };
     process.on('unhandledRejection', unhandled);
     const watch = new InvariantWatch(region, {
@@ -119,24 +146,28 @@ class Storm {
       this.#fail(
         region.wrong ??
           this.#workload.wrong ??
+          this.#director?.clients.wrong ??
           this.#tables?.endpoints.wrong ??
           this.#held.find(({ wrong }) => wrong !== undefined)?.wrong ??
           watch.look(),
       );
     try {
       for (const phase of this.#phases) if (this.#failure === undefined) this.#fail(await phase());
+    } catch (error) {
+      unhandled(error);
     } finally {
       region.end();
       process.off('unhandledRejection', unhandled);
     }
-    const history = [...this.#workload.history, ...(this.#tables?.history ?? [])];
+    const workloads = [this.#director?.clients, this.#workload, this.#tables];
+    const history = workloads.flatMap((each) => each?.history ?? []);
     const simulatedMs = Math.round(events.nowUs / 1_000);
     const { digest, count } = events;
     const [failure, failedUs, happened] = [this.#failure, this.#failedUs, this.#happened];
     const { said } = region;
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
     const told = { digest, simulatedMs, events: count, happened, history, said };
-    const seen = { ...told, splits, ...watch.seen };
+    const seen = { ...told, splits, ...watch.seen, deviation: this.#director?.deviation };
     return { failure, failedUs, ...seen, servedMs: this.#servedMs, readyMs: this.#readyMs };
   }
 
@@ -158,12 +189,14 @@ class Storm {
   readonly #phases: readonly (() => Promise<string | undefined>)[] = [
     async () => {
       this.#region.startAll();
+      await this.#director?.follow();
       this.#region.startHealers();
       this.#scrubs.begin(this.#scrubsMs);
       void this.#placed?.begin(clientHosts[0]!);
       if (this.#tables instanceof BankWorkload) await this.#awaited(this.#tables.prepare());
       await this.#until(doneUs, () => this.#placed?.isThere !== false);
-      return this.#served('the region does not begin');
+      // The faults are to meet the state in which the behaviour ended.
+      return this.#director ? undefined : this.#served('the region does not begin');
     },
     async () =>
       this.#isAimed ? closeCalls(this.#region, this.#seed, this.#until.bind(this)) : undefined,
@@ -184,7 +217,7 @@ class Storm {
     async () => {
       // Of copies that go on: who is read at another slot than the others is accused.
       void this.#underWrites.run();
-      await this.#until(scrubUs);
+      await this.#until(this.#isBrief ? scrubUs / 5 : scrubUs);
       this.#underWrites.end();
       this.#workload.end();
       const endpoints = this.#tables?.endpoints;
@@ -194,17 +227,21 @@ class Storm {
       return running() === 0 ? undefined : 'a client is not answered';
     },
     async () => {
+      if (this.#director) await this.#awaited(this.#director.clients.readAll(), 'last read');
+      return undefined;
+    },
+    async () => {
       this.#scrubs.end();
       const wrong = await this.#ready();
       this.#readyMs = this.#sinceMs;
       return wrong;
     },
-    () => this.#foundRotten(),
+    async () => (this.#isBrief ? undefined : this.#foundRotten()),
     () => this.#evenTables(),
     () => this.#scrubbed(),
     () => this.#atRest(),
-    () => this.#drilled(),
-    () => this.#withoutOne(),
+    async () => (this.#isBrief ? undefined : this.#drilled()),
+    async () => (this.#isBrief ? undefined : this.#withoutOne()),
     async () => this.#judge(),
   ];
 
@@ -375,7 +412,7 @@ class Storm {
   }
 
   #judge(): undefined {
-    const found = this.#workload.judge();
+    const found = this.#director?.clients.judge() ?? this.#workload.judge();
     if (found !== undefined) this.#fail(found.why, found.lastUs);
   }
 }
@@ -386,12 +423,15 @@ export async function storm(o: StormOptions): Promise<StormResult> {
   try {
     if (o.held === true) held.push(await holdSteps());
     if (o.transactions === true) held.push(await holdTransactions());
-    const one = new Storm(o, held);
+    const layout = o.behaviour && layoutOf(constantsOf(o.behaviour));
+    const fits = typeof layout !== 'string';
+    const one = new Storm(o, held, fits ? layout : undefined);
     const seen = await one.run();
     return {
       seed: o.seed,
       faults: one.faults,
       ...seen,
+      ...(!fits && { deviation: { step: 0, reason: layout } }),
       held: held.flatMap(({ counts }) => counts),
     };
   } finally {

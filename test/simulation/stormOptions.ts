@@ -1,9 +1,11 @@
 /** What one seed runs with, beside all that it draws, and what comes of it. */
+import type { Deviation, ModelBehaviour } from 'bisim';
 import type { Operation } from '../../conformance/history.ts';
 import type { Flight, Said } from './diagram.ts';
 import type { DisasterKind } from './disasters/kinds.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import type { HeldSteps } from './heldSteps.ts';
+import type { SimulatedRegion } from './simulatedRegion.ts';
 
 export interface StormOptions {
   readonly seed: number;
@@ -22,6 +24,14 @@ export interface StormOptions {
   readonly aimed?: boolean;
   /** Runs disasters/disasters.ts instead, which takes no other option. */
   readonly disasters?: boolean;
+  /** The region starts by following this behaviour of Replication or Membership. */
+  readonly behaviour?: ModelBehaviour;
+  /** A short run with lowered thresholds: faults last this long, and there are no drills. */
+  readonly briefUs?: number;
+  /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
+  readonly valueBytes?: number;
+  /** Called before the nodes start. Negative controls use it to plant a fault. */
+  readonly prepare?: (region: SimulatedRegion) => void;
   /** Told of every frame. */
   readonly flew?: (flight: Flight) => void;
 }
@@ -49,6 +59,8 @@ export interface StormResult {
   readonly readyMs: number;
   /** Steps that were held to each spec. */
   readonly held: HeldSteps['counts'];
+  /** The first step of the behaviour that the nodes did not take. */
+  readonly deviation?: Deviation | undefined;
   readonly history: readonly Operation[];
   readonly said: readonly Said[];
 }

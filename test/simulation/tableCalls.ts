@@ -65,6 +65,13 @@ export function askedFor(k: string, call: Call, isConsistent: boolean): Asked {
       const request = { ...keyOf(call.s), ConsistentRead: isConsistent };
       return { operation: 'GetItem', request, told: ({ Item }) => oneItem(Item) };
     }
+    case 'scan': {
+      const request = {
+        ...{ TableName, ConsistentRead: isConsistent, FilterExpression: 'k = :k' },
+        ExpressionAttributeValues: { ':k': { S: k } },
+      };
+      return { operation: 'Scan', request, told: (answer) => itemsText(itemsOf(answer)) };
+    }
     case 'query': {
       const request = {
         ...{ TableName, ConsistentRead: isConsistent, ScanIndexForward: !call.isReverse },

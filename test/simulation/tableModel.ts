@@ -23,7 +23,9 @@ export type Call =
   | { readonly kind: 'delete'; readonly s: number }
   | { readonly kind: 'get'; readonly s: number }
   /** All items, by their sort keys or by `n`. */
-  | { readonly kind: 'query'; readonly by: 's' | 'n'; readonly isReverse: boolean };
+  | { readonly kind: 'query'; readonly by: 's' | 'n'; readonly isReverse: boolean }
+  /** A Scan of the table. Its items with this partition key are read together, in their order. */
+  | { readonly kind: 'scan' };
 
 type Items = Readonly<Record<string, Item>>;
 
@@ -61,6 +63,8 @@ export function called(items: Items, call: Call): Done {
       return { items: without(items, call.s), told: itemText(items[call.s]) };
     case 'get':
       return { items, told: itemText(items[call.s]) };
+    case 'scan':
+      return called(items, { kind: 'query', by: 's', isReverse: false });
     case 'query': {
       const all = Object.values(items).sort((a, b) => a[call.by] - b[call.by] || a.s - b.s);
       return { items, told: itemsText(call.isReverse ? all.reverse() : all) };
@@ -68,12 +72,12 @@ export function called(items: Items, call: Call): Done {
   }
 }
 
-const reads = ['get', 'query'];
+const reads = ['get', 'query', 'scan'];
 
 /** Of an operation the key is a partition key, and the value a call. */
 export const partitionModel: Model<Items> = {
   name: 'partition',
-  operations: ['put', 'update', 'delete', 'get', 'query'],
+  operations: ['put', 'update', 'delete', 'get', 'query', 'scan'],
   init: {},
   step(items, { value, result, status }: Operation) {
     const { items: after, told } = called(items, value as Call);

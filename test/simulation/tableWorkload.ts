@@ -4,8 +4,8 @@
  * follows from one order of the calls, and what may be stale from a beginning of it; once nobody writes,
  * the table is as those calls left it, and every index has what the table has.
  */
-import { checkLinearizable } from '../../conformance/history.ts';
-import type { Operation } from '../../conformance/history.ts';
+import { checkLinearizable } from 'bisim/history';
+import type { Operation } from 'bisim/history';
 import { SeededRandom } from './seededRandom.ts';
 import { Endpoints, retryUs } from './endpoints.ts';
 import { changeLater, raceWithLater } from './laterIndex.ts';
@@ -142,7 +142,8 @@ export class TableWorkload {
     }
     if (kind < 7) return { kind: 'delete', s };
     if (kind < 9) return { kind: 'get', s };
-    return { kind: 'query', by: random.pick(['s', 'n']), isReverse: random.chance(0.5) };
+    const [by, isReverse] = [random.pick(['s', 'n'] as const), random.chance(0.5)];
+    return by === 's' && !isReverse && s > 0 ? { kind: 'scan' } : { kind: 'query', by, isReverse };
   }
 
   /** What it was told; undefined: nothing. */

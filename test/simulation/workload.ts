@@ -3,8 +3,8 @@
  * what they saw. Mostly no value is written twice, so that a lost write shows; or few values come again
  * and again, so that a condition that did not hold does later.
  */
-import { checkLinearizable, kv } from '../../conformance/history.ts';
-import type { Operation } from '../../conformance/history.ts';
+import { checkLinearizable, kv } from 'bisim/history';
+import type { Operation } from 'bisim/history';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import type { Events } from './events.ts';
@@ -33,6 +33,8 @@ export interface WorkloadOptions {
   readonly valueBytes: number;
   /** Of the nodes' clocks, where any runs otherwise than those of the clients. */
   readonly rates?: readonly number[];
+  /** The fraction of writes that delete their key, where values do not repeat. Default: 0. */
+  readonly deletes?: number;
 }
 
 const textOf = (value: string | null): string | null => value?.trimEnd() ?? null;
@@ -89,7 +91,7 @@ export class Workload {
     const { verdict, reason, operationsInvolved } = checkLinearizable(this.history, kv, limits);
     if (verdict === 'ok') return undefined;
     const lastUs = Math.max(0, ...(operationsInvolved ?? []).map((o) => o.return ?? o.invoke));
-    return { why: `the history is no right one: ${verdict}: ${reason ?? ''}`, lastUs };
+    return { why: `the history is not linearizable: ${verdict}: ${reason ?? ''}`, lastUs };
   }
 
   /** One client, until the end. */
@@ -110,11 +112,8 @@ export class Workload {
       const kind = random.below(10);
       if (kind < 3) await this.put(by, client, key);
       else if (kind < 6) await this.putIf(by, client, key, seen.get(key) ?? null);
-      else if (kind < 7) {
-        await this.call(by, { op: 'get', key, eventual: true }, () =>
-          client.eventualGet(key).then(textOf),
-        );
-      } else {
+      else if (kind < 7) await this.eventualGet(by, client, key);
+      else {
         const { status, result } = await this.get(by, client, key);
         if (status === 'ok') seen.set(key, result as string | null);
       }
@@ -124,6 +123,12 @@ export class Workload {
 
   get(by: string, client: KeyClient, key: string): Promise<Outcome> {
     return this.call(by, { op: 'get', key }, () => client.get(key).then(textOf));
+  }
+
+  eventualGet(by: string, client: KeyClient, key: string): Promise<Outcome> {
+    return this.call(by, { op: 'get', key, eventual: true }, () =>
+      client.eventualGet(key).then(textOf),
+    );
   }
 
   put(by: string, client: KeyClient, key: string): Promise<Outcome> {
@@ -157,8 +162,9 @@ export class Workload {
 
   /** Now and then the value that is easily taken for none; null: none. */
   #next(): string | null {
-    const { random, repeats } = this.#o;
+    const { random, repeats, deletes = 0 } = this.#o;
     if (repeats) return random.pick(repeated);
+    if (deletes > 0 && random.chance(deletes)) return null;
     if (random.chance(0.02)) return '';
     return `v${(this.#written += 1)}`;
   }

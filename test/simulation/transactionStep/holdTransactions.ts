@@ -4,11 +4,7 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import {
-  createOracle,
-  StepRefused,
-  type StepOracle,
-} from '../../../conformance/validate/createOracle.ts';
+import { createOracle, StepRefused, type StepOracle } from 'bisim';
 import { root } from '../../../src/recorded/memberStep/binding.ts';
 import { stepsTaken } from '../../../src/services/node/serving/stepsOrder.ts';
 import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';

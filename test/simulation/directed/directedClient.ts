@@ -1,0 +1,99 @@
+/**
+ * A real client whose requests go where a behaviour says. Every node but the chosen one refuses its
+ * connections, which the client takes for attempts without effect. It therefore keeps trying until
+ * the behaviour admits it somewhere.
+ */
+import { readRequest, readResponse } from '../../../src/services/requests/requestCodec.ts';
+import { ByteReader } from '../../../src/world/bytes.ts';
+import type { Arrival } from '../network.ts';
+import type { ProcessLife } from '../processLife.ts';
+import { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+import type { SimulatedRegion } from '../simulatedRegion.ts';
+import type { KeyClient } from '../workload.ts';
+import { directedTable, keysOfEndpoint } from './endpointKeys.ts';
+
+export interface DirectedClientOptions {
+  readonly region: SimulatedRegion;
+  readonly host: string;
+  readonly timeoutMs: number;
+  /** If given, it is a DynamoDB endpoint instead of the native client, and begins with this read. */
+  readonly firstRead: number | undefined;
+}
+
+export class DirectedClient {
+  readonly keys: KeyClient;
+  readonly life: ProcessLife;
+  readonly endpoint: SimulatedEndpoint | undefined;
+  /** How many of its requests have reached a node or were intercepted. */
+  requests = 0;
+  /** By node: delivers the last request that was sent to it once more. */
+  readonly copies = new Map<string, () => void>();
+  readonly #o: DirectedClientOptions;
+  /** Undefined: it may connect anywhere. */
+  #admitted: ReadonlySet<string> | undefined;
+  #isIntercepted = false;
+  readonly #greeted = new WeakSet<object>();
+  readonly #closers: (() => void)[] = [];
+
+  constructor(o: DirectedClientOptions) {
+    const { region, host, timeoutMs, firstRead } = o;
+    this.#o = o;
+    if (firstRead === undefined) {
+      ({ client: this.keys, life: this.life } = region.clientOn(host, timeoutMs));
+      return;
+    }
+    this.endpoint = new SimulatedEndpoint(region, host, false);
+    Object.assign(this.endpoint, { timeoutMs, hasWorkers: false });
+    this.endpoint.start();
+    this.keys = keysOfEndpoint(this.endpoint, firstRead);
+    this.life = this.endpoint.life;
+  }
+
+  /** An endpoint caches the table's definition, so that only the behaviour's calls need a leader. */
+  async prepare(): Promise<void> {
+    await this.endpoint?.context.tables.find(directedTable.TableName);
+  }
+
+  isRefusedBy(node: string): boolean {
+    return this.#admitted?.has(node) === false;
+  }
+
+  /** Lets one attempt reach this node. If `isIntercepted`, the request is only kept in `copies`. */
+  admitTo(node: string, isIntercepted = false): void {
+    this.#admitted = new Set([node]);
+    this.#isIntercepted = isIntercepted;
+  }
+
+  /** Ends its connections on its own side only, so that the nodes still accept delayed copies. */
+  disconnect(): void {
+    const { region, host } = this.#o;
+    this.#admitted = new Set();
+    for (const node of region.hosts) this.#closers.push(region.network.strand(host, node));
+  }
+
+  /** From now on it is an ordinary client. */
+  release(): void {
+    this.#admitted = undefined;
+    this.#isIntercepted = false;
+    this.life.synchronizeWallClock();
+    for (const close of this.#closers.splice(0)) close();
+  }
+
+  requestArrived({ to, link, frame, deliver }: Arrival): void {
+    const isHello = !this.#greeted.has(link);
+    this.#greeted.add(link);
+    // Group 0 answers questions about the node's clock.
+    if (isHello || readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
+    this.requests += 1;
+    this.copies.set(to, () => deliver(frame));
+    if (this.#isIntercepted) this.disconnect();
+    else deliver(frame);
+  }
+
+  responseArrived({ frame, deliver }: Arrival): void {
+    deliver(frame);
+    if (this.#admitted === undefined) return;
+    if (readResponse(new ByteReader(frame)).status === 'noGroup') return;
+    this.#o.region.events.in(1, () => this.disconnect());
+  }
+}

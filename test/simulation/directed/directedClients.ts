@@ -1,0 +1,177 @@
+/**
+ * The clients of a behaviour: one for each of its calls, and one observer for each storage node,
+ * which asks only that node for consistent reads. Together they record one history.
+ */
+import type { Operation } from '../../../conformance/history.ts';
+import type { Arrival } from '../network.ts';
+import { SeededRandom } from '../seededRandom.ts';
+import { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+import type { SimulatedRegion } from '../simulatedRegion.ts';
+import { Workload } from '../workload.ts';
+import type { KeyClient } from '../workload.ts';
+import { DirectedClient } from './directedClient.ts';
+import { directedTable } from './endpointKeys.ts';
+import { none } from './specValues.ts';
+import type { SpecOperation } from './specValues.ts';
+
+const callTimeoutMs = 10_000;
+/** An observer that is refused gives up instead of retrying. */
+const observerTimeoutMs = 5;
+/** Enough for an election to leave out what the candidate has already. */
+const largeValueBytes = 70_000;
+const retryUs = 100_000;
+
+export class DirectedClients {
+  readonly #region: SimulatedRegion;
+  readonly #operations: ReadonlyMap<string, SpecOperation>;
+  readonly #keys: readonly string[];
+  readonly #workload: Workload;
+  readonly #random: SeededRandom;
+  readonly #usesEndpoints: boolean;
+  readonly #valueBytes: number;
+  readonly #byHost = new Map<string, DirectedClient>();
+  readonly #calls = new Map<string, 'open' | 'returned'>();
+  #reads = 0;
+
+  constructor(
+    region: SimulatedRegion,
+    operations: ReadonlyMap<string, SpecOperation>,
+    seed: number,
+  ) {
+    const random = new SeededRandom(seed, 50);
+    this.#region = region;
+    this.#random = random;
+    this.#operations = operations;
+    this.#keys = [...new Set(['k', ...[...operations.values()].map(({ key }) => key)])];
+    this.#usesEndpoints = random.chance(0.6);
+    this.#valueBytes = random.chance(0.25) ? largeValueBytes : 0;
+    const { events } = region;
+    this.#workload = new Workload({
+      events,
+      random,
+      keys: [],
+      restUs: 0,
+      repeats: false,
+      valueBytes: 0,
+    });
+  }
+
+  get history(): readonly Operation[] {
+    return this.#workload.history;
+  }
+
+  get wrong(): string | undefined {
+    const clients = [...this.#byHost.values()];
+    return this.#workload.wrong ?? clients.find((each) => each.endpoint?.wrong)?.endpoint?.wrong;
+  }
+
+  /** Needs a serving leader. Afterwards no client can reach a node until it is admitted. */
+  async prepare(observed: readonly string[]): Promise<void> {
+    if (this.#usesEndpoints) {
+      const creator = new SimulatedEndpoint(this.#region, 'creator', false);
+      creator.hasWorkers = false;
+      creator.start();
+      await creator.ask('CreateTable', directedTable);
+      creator.life.end(true);
+    }
+    for (const call of this.#operations.keys()) this.#add(call, callTimeoutMs);
+    for (const node of observed) this.#add(`observer of ${node}`, observerTimeoutMs);
+    await Promise.all([...this.#byHost.values()].map((client) => client.prepare()));
+    for (const client of this.#byHost.values()) client.disconnect();
+  }
+
+  #add(host: string, timeoutMs: number): DirectedClient {
+    const firstRead = this.#usesEndpoints ? this.#random.below(3) : undefined;
+    const client = new DirectedClient({ region: this.#region, host, timeoutMs, firstRead });
+    this.#byHost.set(host, client);
+    return client;
+  }
+
+  of(call: string): DirectedClient {
+    return this.#byHost.get(call)!;
+  }
+
+  /** Returns false if the frame is not to or from one of these clients. */
+  takes(arrival: Arrival): boolean {
+    const [sender, receiver] = [this.#byHost.get(arrival.from), this.#byHost.get(arrival.to)];
+    sender?.requestArrived(arrival);
+    receiver?.responseArrived(arrival);
+    return sender !== undefined || receiver !== undefined;
+  }
+
+  isRefused(host: string, node: string): boolean {
+    return this.#byHost.get(host)?.isRefusedBy(node) === true;
+  }
+
+  hasReturned(call: string): boolean {
+    return this.#calls.get(call) === 'returned';
+  }
+
+  /** Begins the call, unless it has begun. */
+  invoke(call: string): void {
+    if (this.#calls.has(call)) return;
+    this.#calls.set(call, 'open');
+    void this.#perform(call, this.#operations.get(call)!).then(() =>
+      this.#calls.set(call, 'returned'),
+    );
+  }
+
+  /** Keys are prefixed, because the clients of the fault phase use the same group. */
+  #perform(call: string, { kind, key: name, expected }: SpecOperation): Promise<unknown> {
+    const { keys } = this.of(call);
+    const key = `directed-${name}`;
+    const padded = (value: string): string => value.padEnd(this.#valueBytes);
+    const workload = this.#workload;
+    switch (kind) {
+      case 'put':
+        return workload.call(call, { op: 'put', key, value: call }, () =>
+          keys.put(key, padded(call)),
+        );
+      case 'delete':
+        return workload.call(call, { op: 'delete', key }, () => keys.delete(key));
+      case 'cas': {
+        const old = expected === none ? null : expected;
+        return workload.call(call, { op: 'cas', key, value: [old, call] }, () =>
+          keys.putIf(key, padded(call), old && padded(old)),
+        );
+      }
+      case 'read':
+        return workload.get(call, keys, key);
+      default:
+        return workload.eventualGet(call, keys, key);
+    }
+  }
+
+  /** Asks this node for a consistent read. A node that must not serve has to refuse it. */
+  observe(node: string): void {
+    const observer = this.#byHost.get(`observer of ${node}`);
+    observer?.admitTo(node);
+    if (observer !== undefined) void this.#read(observer.keys, this.#random.pick(this.#keys));
+  }
+
+  async #read(keys: KeyClient, key: string): Promise<boolean> {
+    const process = `read ${(this.#reads += 1)}`;
+    return (await this.#workload.get(process, keys, `directed-${key}`)).status === 'ok';
+  }
+
+  /** No time passes for the clients until the returned function is called, so none times out. */
+  freeze(): () => void {
+    const resumers = [...this.#byHost.values()].map(({ life }) => life.freeze());
+    return () => resumers.forEach((resume) => resume());
+  }
+
+  release(): void {
+    for (const client of this.#byHost.values()) client.release();
+  }
+
+  /** Reads every key, so that a write that was lost, or applied despite its answer, is in the history. */
+  async readAll(): Promise<void> {
+    const { keys, life } = this.#add('last reader', callTimeoutMs);
+    while ([...this.#calls.values()].includes('open')) await life.wait(retryUs);
+    for (const key of this.#keys) while (!(await this.#read(keys, key))) await life.wait(retryUs);
+  }
+
+  judge(): ReturnType<Workload['judge']> {
+    return this.#workload.judge();
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * The specs' network, laid over the simulated one: protocol messages between nodes are held, and
+ * each can then be delivered at any time, any number of times, or never. They remain the bytes that
+ * the sender wrote. Handshakes, heartbeats and copies of the log pass at once.
+ */
+import type { EpochMessage } from '../../../src/protocol/membership/state.ts';
+import type { Message } from '../../../src/protocol/replication/state.ts';
+import { LeaseReader } from '../../../src/services/node/links/leaseRounds.ts';
+import { received } from '../../../src/services/replica/actions.ts';
+import {
+  contentOf,
+  readMessage,
+  writeMessage,
+} from '../../../src/services/replica/messageCodec.ts';
+import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
+import { readHello } from '../../../src/services/requests/hello.ts';
+import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
+import type { Arrival } from '../network.ts';
+
+/** The one group that behaviours are about. */
+export const directedGroup = 1;
+
+export interface HeldMessage {
+  readonly from: string;
+  readonly to: string;
+  readonly message: Message | EpochMessage;
+  readonly deliver: () => void;
+}
+
+interface PeerLink {
+  readonly leases: LeaseReader;
+  /** The lease lists that were sent, and the last that was delivered, for renewals and grants. */
+  readonly sentLists: Set<object>;
+  readonly deliveredList: Map<string, object>;
+  readonly deliver: Arrival['deliver'];
+}
+
+/** Undefined for a message that the specs do not have. */
+function protocolMessageIn(message: GroupMessage): HeldMessage['message'] | undefined {
+  if (message.type === 'partly') return message.message;
+  const isProtocol = message.type === 'epoch' || message.type in received;
+  return isProtocol ? (message as HeldMessage['message']) : undefined;
+}
+
+export class HeldMessages {
+  /** Oldest first. */
+  readonly all: HeldMessage[] = [];
+  /** Which messages are held. The others are delivered at once. */
+  holds: (type: GroupMessage['type']) => boolean = () => false;
+  /** Null for a connection that does not carry messages of groups. */
+  readonly #links = new WeakMap<object, PeerLink | null>();
+  readonly #newestLinks = new Map<string, PeerLink>();
+
+  /** Must see every frame between two nodes, from the start of their connection. */
+  arrived(arrival: Arrival): void {
+    const { frame, deliver } = arrival;
+    const link = this.#links.get(arrival.link);
+    if (link === undefined) this.#opened(arrival);
+    if (link === undefined || link === null) return deliver(frame);
+    const reader = new ByteReader(frame);
+    const content = contentOf(reader);
+    if (content === 'leases') this.#leasesArrived(arrival, link, reader);
+    else if (content === 'messages') this.#messagesArrived(arrival, reader);
+    else deliver(frame);
+  }
+
+  #opened({ from, to, link, frame, deliver }: Arrival): void {
+    const peerLink: PeerLink | null = isPeerHello(frame)
+      ? { leases: new LeaseReader(), sentLists: new Set(), deliveredList: new Map(), deliver }
+      : null;
+    this.#links.set(link, peerLink);
+    if (peerLink !== null) this.#newestLinks.set(`${from} ${to}`, peerLink);
+  }
+
+  #newestLink({ from, to }: Arrival): PeerLink {
+    return this.#newestLinks.get(`${from} ${to}`)!;
+  }
+
+  #messagesArrived(arrival: Arrival, reader: ByteReader): void {
+    const { frame } = arrival;
+    while (reader.left > 0) {
+      const start = frame.length - reader.left;
+      const { group, message } = readMessage(reader);
+      const bytes = frame.subarray(start, frame.length - reader.left);
+      const deliver = (): void => this.#newestLink(arrival).deliver(bytes);
+      if (group !== directedGroup || !this.holds(message.type)) deliver();
+      else this.#hold(arrival, message, deliver);
+    }
+  }
+
+  /**
+   * A lease frame may refer to the list of groups in an earlier frame of its connection. If the
+   * receiver does not have that list, it gets the same lease as an ordinary message.
+   */
+  #leasesArrived(arrival: Arrival, link: PeerLink, reader: ByteReader): void {
+    const { type, round, each } = link.leases.read(reader);
+    const carriesList = !link.sentLists.has(round);
+    link.sentLists.add(round);
+    each((group, message) => {
+      const deliver = (): void => {
+        const newest = this.#newestLink(arrival);
+        if (newest === link && (carriesList || link.deliveredList.get(type) === round)) {
+          link.deliveredList.set(type, round);
+          return link.deliver(arrival.frame);
+        }
+        const writer = new ByteWriter();
+        writeMessage(writer, group, message);
+        newest.deliver(writer.take());
+      };
+      if (this.holds(type)) this.#hold(arrival, message, deliver);
+      else deliver();
+    });
+  }
+
+  #hold({ from, to }: Arrival, sent: GroupMessage, deliver: () => void): void {
+    const message = protocolMessageIn(sent);
+    if (message !== undefined) this.all.push({ from, to, message, deliver });
+  }
+}
+
+function isPeerHello(frame: Buffer): boolean {
+  try {
+    return readHello(frame).role === 'peer';
+  } catch {
+    // The accepting end of a connection sends no hello.
+    return false;
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * A simulated region in which nothing happens unless a behaviour asks for it: protocol messages,
+ * fsyncs, long timers and clients are all held. Each of these is a delay that a real network, disk
+ * or scheduler may cause, so every check of the simulator stays valid.
+ */
+import type { Replica } from '../../../src/services/replica/replica.ts';
+import { isAtRest } from '../atRest.ts';
+import type { Until } from '../events.ts';
+import type { Machine } from '../machine.ts';
+import type { SimulatedRegion } from '../simulatedRegion.ts';
+import type { DirectedClients } from './directedClients.ts';
+import { directedGroup, HeldMessages } from './heldMessages.ts';
+import type { HeldMessage } from './heldMessages.ts';
+
+/** The nodes did not take a step of the behaviour. */
+export class NotFollowed extends Error {}
+
+const quickNetwork = { delayUs: 20, jitterUs: 0, lost: 0 };
+const quickArchive = { answerUs: 500, failing: 0 };
+const quickDisk = { cachedUs: 5, syncUs: 20 };
+/** Enough for a node to handle a message, sync its log and respond. */
+const stepUs = 600;
+const startUs = 20_000_000;
+/** Peers redial a node that restarted within this time. */
+const redialUs = 110_000;
+
+/** Copies of the log, and what replicas report for truncation, are not messages of the specs. */
+const unheldTypes = ['copyAsk', 'copy', 'takeUp', 'itemsAsk', 'items', 'holds', 'kept', 'floor'];
+const isHeld = (type: string): boolean => !unheldTypes.includes(type);
+
+export interface StageOptions {
+  readonly region: SimulatedRegion;
+  readonly clients: DirectedClients;
+  readonly until: Until;
+  readonly holdsSyncs: boolean;
+}
+
+export class Stage {
+  readonly region: SimulatedRegion;
+  readonly clients: DirectedClients;
+  readonly #o: StageOptions;
+  readonly #messages = new HeldMessages();
+
+  /** Must be created before the nodes start. */
+  constructor(o: StageOptions) {
+    const { region, clients } = o;
+    this.#o = o;
+    this.region = region;
+    this.clients = clients;
+    region.network.times = quickNetwork;
+    region.objects.times = quickArchive;
+    for (const { state } of this.#machines) state.times = quickDisk;
+    region.network.interceptor = {
+      refusesConnection: (from, to) => clients.isRefused(from, to),
+      arrived: (arrival) => {
+        if (clients.takes(arrival)) return;
+        const isBetweenNodes = region.machines.has(arrival.from) && region.machines.has(arrival.to);
+        if (isBetweenNodes) this.#messages.arrived(arrival);
+        else arrival.deliver(arrival.frame);
+      },
+    };
+  }
+
+  get #machines(): Machine[] {
+    return [...this.region.machines.values()];
+  }
+
+  replicaOn(node: string): Replica | undefined {
+    const machine = this.region.machine(node);
+    return machine.runs ? machine.node?.replicas.get(directedGroup) : undefined;
+  }
+
+  nowMs(node: string): number {
+    return this.region.machine(node).life!.clock.nowMs();
+  }
+
+  /** Lets the nodes finish what was just begun. */
+  settle(): Promise<void> {
+    return this.#o.until(stepUs);
+  }
+
+  /** Throws `NotFollowed` with `otherwise` if the condition does not become true in time. */
+  async waitFor(condition: () => boolean, withinUs: number, otherwise: string): Promise<void> {
+    await this.#o.until(withinUs, condition);
+    if (!condition()) throw new NotFollowed(otherwise);
+  }
+
+  /** Waits until `leader` serves and all replicas have its log. Messages must not be held. */
+  async establish(leader: string): Promise<void> {
+    const isSteady = (): boolean =>
+      this.replicaOn(this.region.leader)?.serving === true &&
+      isAtRest(directedGroup, this.#machines);
+    await this.waitFor(isSteady, startUs, 'the region does not start');
+    if (this.region.leader === leader) return;
+    this.replicaOn(leader)!.campaign();
+    const hasTakenOver = (): boolean => this.region.leader === leader && isSteady();
+    await this.waitFor(hasTakenOver, startUs, `${leader} does not become the leader`);
+  }
+
+  /** From now on messages, timers and fsyncs wait for the behaviour. */
+  hold(): void {
+    this.#messages.holds = isHeld;
+    for (const machine of this.#machines) {
+      machine.clocks.postponed = [];
+      this.#holdSyncs(machine);
+    }
+  }
+
+  #holdSyncs({ state }: Machine): void {
+    if (this.#o.holdsSyncs) state.heldSyncs = [];
+  }
+
+  /** The held messages for a node, oldest first. */
+  messagesTo(node: string): HeldMessage[] {
+    return this.#messages.all.filter(({ to }) => to === node);
+  }
+
+  async deliver(held: HeldMessage): Promise<void> {
+    held.deliver();
+    await this.settle();
+  }
+
+  /** Returns false if no fsync is waiting. */
+  async completeSync(node: string): Promise<boolean> {
+    const complete = this.region.machine(node).state.heldSyncs?.shift();
+    complete?.();
+    await this.settle();
+    return complete !== undefined;
+  }
+
+  /** Time passes for the nodes, but not for the clients. */
+  async pass(forUs: number): Promise<void> {
+    const resume = this.clients.freeze();
+    await this.#o.until(forUs);
+    resume();
+  }
+
+  async restart(node: string): Promise<void> {
+    const machine = this.region.machine(node);
+    machine.state.heldSyncs = undefined;
+    this.region.start(node);
+    // Its peers would notice their dead connections only by heartbeats, which are postponed.
+    for (const peer of this.region.hosts) this.region.network.strand(peer, node);
+    await this.pass(redialUs);
+    this.#holdSyncs(machine);
+  }
+
+  /** Runs the nodes' periodic work, with the leases that it needs, until the condition holds. */
+  async runTimers(condition: () => boolean, withinUs: number, otherwise: string): Promise<void> {
+    if (condition()) return;
+    const resume = this.clients.freeze();
+    this.#messages.holds = (type) => isHeld(type) && type !== 'renew' && type !== 'grant';
+    this.#releaseTimers();
+    try {
+      await this.waitFor(condition, withinUs, otherwise);
+    } finally {
+      this.#messages.holds = isHeld;
+      for (const { clocks } of this.#machines) clocks.postponed = [];
+      resume();
+    }
+  }
+
+  #releaseTimers(): void {
+    for (const { clocks } of this.#machines) {
+      const { postponed = [] } = clocks;
+      clocks.postponed = undefined;
+      for (const fire of postponed) fire();
+    }
+  }
+
+  /**
+   * Returns the region to its own schedule. Held messages are lost. Nodes assume that only a broken
+   * connection loses messages, so the connections between them break.
+   */
+  release(): void {
+    const { network, objects } = this.region;
+    objects.times = objects.calm;
+    network.interceptor = undefined;
+    network.times = network.calm;
+    this.clients.release();
+    this.#releaseTimers();
+    for (const { id, state } of this.#machines) {
+      const { heldSyncs = [] } = state;
+      state.heldSyncs = undefined;
+      state.times = state.calm;
+      for (const complete of heldSyncs) complete();
+      network.reset(id);
+    }
+  }
+}
