@@ -9,7 +9,6 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import type { ValidatedTrace, ValidateOutcome } from 'bisim';
 import { lowerGroups } from './lowerGroups.ts';
 import type { LoweredGroup } from './lowerGroups.ts';
@@ -53,7 +52,7 @@ interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems'> {
 
 async function runToolkit(files: readonly string[], o: ValidateRegionOptions): Promise<ToolkitRun> {
   const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
-  const binding = fileURLToPath(new URL('membershipTrace/binding.js', import.meta.url));
+  const binding = join(root, 'dist/src/recorded/membershipTrace/binding.js');
   const scratch = await mkdtemp(join(tmpdir(), 'triad-validate-'));
   try {
     const json = join(scratch, 'report.json');
