@@ -8,7 +8,7 @@ import { importsOf, isCode } from './fileSet.ts';
 
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   main: ['services', 'recorded', 'api', 'world'],
-  recorded: ['protocol'],
+  recorded: ['protocol', 'storage'],
   api: ['services', 'item', 'world'],
   services: ['protocol', 'item', 'storage', 'world'],
   storage: ['protocol', 'item', 'world'],
@@ -107,7 +107,7 @@ function isDeclared(target: string, declared: readonly string[], room: string): 
   if (target.startsWith('node:')) return true;
   // An installed triad runs from bundles, which contain it: see rolldown.config.js.
   if (['services', 'api'].includes(room) && target === 'prom-client') return true;
-  if (room === 'main' && target === 'bisim/recorder') return true;
+  if (room === 'main' && /^bisim(\/recorder|\/history)?$/.test(target)) return true;
   if (room === 'recorded' && /^bisim(\/recorder)?$/.test(target)) return true;
   return declared.some((name) => target === name || target.startsWith(`${name}/`));
 }

@@ -13,7 +13,7 @@ export function isSameImage(a: Image, b: Image): boolean {
 }
 
 export class Writes {
-  /** The durable image, and then one after each write that is not known to be. */
+  /** The durable image, followed by the image after each write that may not be durable yet. */
   #images: Image[] = [emptyImage];
 
   get image(): Image {
@@ -28,7 +28,7 @@ export class Writes {
     this.#images.splice(0, count);
   }
 
-  /** How many more writes were durable when the process ended, given what it began with again. */
+  /** How many more writes were durable at the crash, given the image that was recovered. */
   survived(found: Image): number | undefined {
     const at = this.#images.findLastIndex((image) => isSameImage(image, found));
     return at < 0 ? undefined : at;

@@ -71,8 +71,14 @@ const plainVariables = new Set([
 ]);
 /** Actions whose only parameter is the replica. */
 const plainActions = new Set([
-  ...['Promise', 'Join', 'Accept', 'ReceiveAccepted', 'LearnCommit'],
-  ...['Resend', 'Relinquish', 'Truncate'],
+  'Promise',
+  'Join',
+  'Accept',
+  'ReceiveAccepted',
+  'LearnCommit',
+  'Resend',
+  'Relinquish',
+  'Truncate',
 ]);
 /** Obsolete messages are discarded once they span this many slots. */
 const discardSlots = 8;

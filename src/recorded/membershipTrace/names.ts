@@ -61,7 +61,7 @@ function planOf(fields: Fields): Plan {
   return { epoch, members: [...members].sort(), storage: [...storage].sort() };
 }
 
-/** The changes that leaders proposed: what stands in a log and nobody proposed has no name. */
+/** The changes that leaders proposed. Any other change in a log gets a name that the spec lacks. */
 export class Plans {
   readonly #all = new Map<string, { readonly name: string; readonly plan: Plan }>();
 
@@ -80,7 +80,7 @@ export class Plans {
     return this.#all.get(key)?.name ?? key;
   }
 
-  /** Those that apply the log, as the changes say. */
+  /** The storage replicas that any change names. */
   get storage(): readonly string[] {
     return [...this.#all.values()].flatMap(({ plan }) => plan.storage);
   }

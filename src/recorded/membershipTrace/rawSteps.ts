@@ -1,9 +1,8 @@
 /**
- * What the nodes of a region recorded (src/services/replica/replicationTrace.ts), as the steps of one group
- * in one order. What must hold: a step stands after each that it depends on. All nodes ran on one
- * machine, and so by one clock: steps are ordered by the time that the code used. Two processors may
- * read that clock a little apart; so no step is earlier than what its process had heard of, by the
- * tokens that nodes send one another. At equal times the recorders' logical clock decides.
+ * Merges what the nodes recorded (src/services/replica/replicationTrace.ts) into one sequence of steps per
+ * group, in which each step follows its causes. All nodes ran on one machine, so steps are ordered by the
+ * time that the code used. Two processors may read that clock slightly apart, so a step is never placed
+ * before one that its process had heard of. Logical clocks break ties.
  */
 import { basename } from 'node:path';
 import type { PartChange } from 'bisim';
@@ -16,7 +15,7 @@ export type Fields = Readonly<Record<string, TlaValue>>;
 export interface RawStep {
   readonly action: string;
   readonly r: string;
-  /** Milliseconds of the machine's clock, and parts of them. */
+  /** The machine's clock, in fractional milliseconds. */
   readonly atMs: number;
   readonly clock: number;
   readonly process: string;
@@ -63,8 +62,8 @@ function causeOf(steps: readonly RawStep[] | undefined, token: number): RawStep 
 }
 
 /**
- * Steps at times that agree with their causes: what came before a step in its own process, and what
- * that process had heard of, came before it. The logical clock is greater than that of each cause.
+ * Delays each step until after its causes: the earlier steps of its process, and the steps that the
+ * process had heard of. The logical clock is greater than that of each cause.
  */
 function inCausalTime(steps: readonly RawStep[]): RawStep[] {
   const taken = new Map<string, RawStep[]>();
@@ -81,7 +80,7 @@ function inCausalTime(steps: readonly RawStep[]): RawStep[] {
   });
 }
 
-/** The steps of each group, in order, by its number; the files are those of all its nodes. */
+/** The ordered steps of each group, by group number, from the files of all nodes. */
 export async function readGroups(files: readonly string[]): Promise<Map<number, RawStep[]>> {
   const steps: RawStep[] = [];
   for (const file of files) {

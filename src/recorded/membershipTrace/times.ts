@@ -1,15 +1,12 @@
 /**
- * The run's milliseconds as the spec's ticks. What must hold: what right code does is allowed by the
- * ticks, and what the ticks allow is safe.
+ * Converts a run's milliseconds to the spec's ticks, so that correct code is never rejected and rounding
+ * hides less than the allowed clock drift.
  *
- * A tick is a part of the drift that the code reckons with; time t is in tick floor(t / tick). Of two
- * instants that lie d apart, the ticks lie between floor(d / tick) and ceil(d / tick) apart. So a
- * lease that the code holds for less than `leaseMs` after it asked lasts `Lease` ticks here, rounded
- * up and one more: a read that the code may serve, the spec may. A lease that a new leader waits out
- * for `leaseMs + driftMs`, told in a promise as what is left of it, lasts `Lease + Drift` ticks,
- * rounded down: where the code may show something, the spec may. `Drift` is at least 0, so the spec
- * with these constants, in which no clock is slow (all processes ran by one), is a spec that is
- * checked: nobody serves while another shows. What the rounding gives away is less than the drift.
+ * Time t is in tick floor(t / tick), so two instants that are d apart are between floor(d / tick) and
+ * ceil(d / tick) ticks apart. A holder uses its lease for less than `leaseMs`, which is rounded up to
+ * `lease` ticks: the spec allows every read that the code may serve. A new leader waits for
+ * `leaseMs + driftMs`, which is rounded down to `lease + drift` ticks. Since `drift` is at least 0, the
+ * spec's wait of `lease` ticks is over whenever the code's is.
  */
 export interface Ticks {
   readonly tickMs: number;

@@ -1,6 +1,6 @@
 -------------------------- MODULE RecordedReplication --------------------------
 (***************************************************************************)
-(* Replication for recorded runs.  The constants come with each recording. *)
+(* Replication for the steps of running replicas; see ReplicationStep.     *)
 (* Replication drops a message once no receiver's answer to it can matter; *)
 (* a real network delivers it all the same, and the receiver may promise   *)
 (* to a candidate that has long given up.  So here messages stay; those    *)
