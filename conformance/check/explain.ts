@@ -8,6 +8,7 @@ import { namedSteps, nameSteps, readStates, stateFormula } from '../spec/stepNam
 import { askTlc, ownBehaviours } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep, TlcViolation } from '../tlc/result.ts';
 import { type TlcOptions, runTlc } from '../tlc/run.ts';
+import { specOf } from './counterexample.ts';
 import type { ModelFiles } from './modelInput.ts';
 
 export interface Named {
@@ -72,6 +73,7 @@ const askMsMax = 60_000;
 /**
  * Adds what TLC omits from an evaluation error, by running it once more. TLC 2.18 reports the location
  * in an invariant only for initial states, and the failing initial state only in simulations.
+ * A simulation also omits the location in an action.
  */
 export async function locateEvaluationError(
   found: TlcResult,
@@ -79,13 +81,15 @@ export async function locateEvaluationError(
   o: TlcOptions,
 ): Promise<TlcResult> {
   const isEvaluation = found.kind === 'evaluation' || found.kind === 'assert';
-  if (!isEvaluation || cfg.invariants.length === 0 || o.signal?.aborted) return found;
+  const isSimulation = typeof o.mode === 'object' && 'simulate' in o.mode;
+  if (!isEvaluation || o.signal?.aborted) return found;
+  if (cfg.invariants.length === 0 && !isSimulation) return found;
   const last = found.trace?.at(-1);
   const timeoutMs = Math.min(o.timeoutMs, askMsMax);
   const { checkpoints: _, ...rest } = o;
   const plain = { ...rest, workers: 1, coverage: false, timeoutMs };
   if (last === undefined) {
-    if (found.initial > 0) return found;
+    if (found.initial > 0 || cfg.invariants.length === 0) return found;
     const simulate = { num: 1, depth: 1, seed: 0 };
     const { trace } = await runTlc({ ...plain, mode: { simulate } });
     return trace?.length === 1 ? { ...found, trace } : found;
@@ -94,9 +98,12 @@ export async function locateEvaluationError(
   const variables = Object.keys(last.state);
   const rows = readStates([last], variables);
   if (rows === undefined) return found;
+  const next = isSimulation ? (await specOf({ ...o, cfg }))?.next.name : undefined;
+  // A Next without a name would be copied here, and reported with a location in the query.
+  const step = /^\w+$/.test(next ?? '') ? next : `UNCHANGED <<${variables.join(', ')}>>`;
   const definitions = [
     `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
-    `BisimNext == UNCHANGED <<${variables.join(', ')}>>`,
+    `BisimNext == BisimInit /\\ ${step}`,
   ];
   const sections = { ...ownBehaviours, invariants: cfg.invariants };
   const again = await askTlc(
