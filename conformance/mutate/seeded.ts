@@ -22,7 +22,7 @@ import { replaySettings } from '../replay/shards/shard.ts';
 import { failedObligations, obligationTitle } from '../report/proofText.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { MutantReport } from '../report/schemas/verifyReport.ts';
-import { Cache } from '../sources/cache.ts';
+import type { Cache } from '../sources/cache.ts';
 import { hashParts, isStill } from '../sources/contentHash.ts';
 import { unrepeatable } from '../sources/repeatable.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';

@@ -13,6 +13,7 @@ import type {
   VerifyReport,
 } from '../report/schemas/verifyReport.ts';
 import type { Project } from '../model/project.ts';
+import { withControls } from '../mutate/judge/verdict.ts';
 import type { TaskResult } from './task.ts';
 import type { TaskError } from '../model/runContext.ts';
 import { neverEnabled } from '../replay/coverage.ts';
@@ -151,28 +152,6 @@ function sum<T>(list: readonly T[], of: (one: T) => number): number {
 
 function inOrder<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
   return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
-}
-
-// Killing proves nothing where the unpatched model fails as well.
-function withControls(
-  mutants: readonly MutantReport[],
-  project: Project,
-  models: readonly ModelReport[],
-): MutantReport[] {
-  const controls = new Map(
-    project.mutants.map(({ row, control }) => [`${row.id} ${row.file}`, control.name]),
-  );
-  const order = [...controls.keys()];
-  const place = ({ id, file }: MutantReport): number => order.indexOf(`${id} ${file}`);
-  return [...mutants]
-    .sort((a, b) => place(a) - place(b))
-    .map((mutant) => {
-      const name = controls.get(`${mutant.id} ${mutant.file}`);
-      const control = models.find((model) => model.name === name);
-      if (mutant.verdict !== 'killed' || control?.verdict === 'ok') return mutant;
-      const reason = `its control ${name ?? ''} did not pass (${control?.verdict ?? 'not run'})`;
-      return { ...mutant, verdict: 'error' as const, reason };
-    });
 }
 
 function isProblem({ verdict }: MutantReport): boolean {

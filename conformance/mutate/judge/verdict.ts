@@ -1,5 +1,5 @@
 /** The verdicts on mutants and when they are cached. */
-import type { Mutant } from '../../model/project.ts';
+import type { Mutant, Project } from '../../model/project.ts';
 import type { Breach, ModelReport, MutantReport } from '../../report/schemas/verifyReport.ts';
 import type { Cache } from '../../sources/cache.ts';
 
@@ -63,6 +63,28 @@ export async function judgeOnce<Verdict extends object>(
   const judged = { ...verdict, seconds: (performance.now() - started) / 1_000, cached: false };
   if (key !== undefined && isReusable(verdict)) await cache.putJson(key, judged);
   return judged;
+}
+
+/** Puts the reports in the project's order. A kill is an error if the mutant's control did not pass. */
+export function withControls(
+  mutants: readonly MutantReport[],
+  project: Project,
+  models: readonly ModelReport[],
+): MutantReport[] {
+  const controls = new Map(
+    project.mutants.map(({ row, control }) => [`${row.id} ${row.file}`, control.name]),
+  );
+  const order = [...controls.keys()];
+  const place = ({ id, file }: MutantReport): number => order.indexOf(`${id} ${file}`);
+  return [...mutants]
+    .sort((a, b) => place(a) - place(b))
+    .map((mutant) => {
+      const name = controls.get(`${mutant.id} ${mutant.file}`);
+      const control = models.find((model) => model.name === name);
+      if (mutant.verdict !== 'killed' || control?.verdict === 'ok') return mutant;
+      const reason = `its control ${name ?? ''} did not pass (${control?.verdict ?? 'not run'})`;
+      return { ...mutant, verdict: 'error' as const, reason };
+    });
 }
 
 /** The reports of code mutants that are not run, because their model did not pass. */

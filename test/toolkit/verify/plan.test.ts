@@ -32,6 +32,7 @@ describe('the tasks of verify', () => {
     mutants,
     proofs: [],
     combinations: [],
+    harnesses: [],
   } as Partial<Project> as Project;
 
   it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
@@ -112,6 +113,7 @@ describe('--only', () => {
     mutants: [],
     proofs: [],
     combinations: [],
+    harnesses: [],
   } as Partial<Project> as Project;
   const names = (options: Partial<PlanOptions>): string[] =>
     plan(project, { tier: 'fast', java: false, ...options }).tasks.map(({ task }) => task.name);
