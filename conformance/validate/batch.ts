@@ -7,6 +7,9 @@ import type { GeneratedModule } from '../tlc/stage.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import type { TlcLocation, TlcResult } from '../tlc/result.ts';
 import { toolsModule } from './tools.ts';
+import type { LoadedModel } from './loadModel.ts';
+import { traceModule, type ModuleTrace } from './traceModule.ts';
+import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 
 export type TlcLimits = Pick<
   TlcOptions,
@@ -143,4 +146,62 @@ function refused(tlc: TlcResult): Error {
     message,
     'Check the spec and its cfg: bisim check SPEC --config CFG.',
   );
+}
+
+/** For one validation, and at least one for each evaluator. */
+const corruptedTraces = 3;
+const corruptedEvents = 20;
+
+export interface BatchRun {
+  readonly batch: readonly PlannedTrace[];
+  readonly reached: Reached;
+  readonly corrupted: readonly Corrupted[];
+}
+
+export interface Corrupted {
+  /** Position in the batch of the trace it is a copy of. */
+  readonly of: number;
+  readonly trace: ModuleTrace;
+}
+
+/** Copies of the beginnings of some traces, their last event corrupted. */
+export function corruptedCopies(
+  batch: readonly PlannedTrace[],
+  plan: TracePlan,
+  count = corruptedTraces,
+): Corrupted[] {
+  const order = [...batch.keys()].sort((a, b) => batch[a]!.events.length - batch[b]!.events.length);
+  return [...new Set([...order.slice(0, count - 1), ...order.slice(-1)])].map((of) => {
+    const { start, events } = batch[of]!;
+    const prefix = events.slice(0, corruptedEvents);
+    const last = plan.corrupt(prefix.at(-1)!);
+    return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
+  });
+}
+
+interface BatchOptions {
+  readonly plan: TracePlan;
+  readonly model: LoadedModel;
+  readonly limits: TlcLimits;
+  /** How many copies were corrupted for others. */
+  readonly corruptedBefore: number;
+}
+
+export async function runBatch(
+  batch: readonly PlannedTrace[],
+  { plan, model, limits, corruptedBefore }: BatchOptions,
+): Promise<BatchRun> {
+  const corrupted = corruptedCopies(batch, plan, Math.max(1, corruptedTraces - corruptedBefore));
+  const all: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
+  const reached = await reachAll(all.length, (numbers) =>
+    runGenerated(
+      limits,
+      traceModule(
+        plan,
+        numbers.map((i) => all[i]!),
+        { ...model, run: batch[0]! },
+      ),
+    ),
+  );
+  return { batch, reached, corrupted };
 }

@@ -5,8 +5,8 @@ import { LimitReached } from '../engine/refused.ts';
 import { ActionError } from '../system/transitionSystem.ts';
 import { limitAdvice } from '../tlc/limitAdvice.ts';
 import {
-  reachAll,
-  runGenerated,
+  runBatch,
+  type BatchRun,
   type Failure,
   type Reached,
   type TlcLimits,
@@ -16,21 +16,11 @@ import { diagnose, ownWords } from './diagnose.ts';
 import type { LoadedModel } from './loadModel.ts';
 import { settleOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
-import { traceModule, type ModuleTrace } from './traceModule.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 import { specErrorText, type Judgement } from './verdict.ts';
 
 /** A batch is one JVM: traces of one set of constants, not many more events than this. */
 const batchEventsMax = 60_000;
-/** Of one run of validation, and at least one for each who judges. */
-const corruptedTraces = 3;
-const corruptedEvents = 20;
-
-export interface BatchRun {
-  readonly batch: readonly PlannedTrace[];
-  readonly reached: Reached;
-  readonly corrupted: readonly Corrupted[];
-}
 
 const eventCount = (batch: readonly PlannedTrace[]): number =>
   batch.reduce((sum, { events }) => sum + events.length, 0);
@@ -49,54 +39,6 @@ function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
     last.events += trace.events.length;
   }
   return batches;
-}
-
-export interface Corrupted {
-  /** Position in the batch of the trace it is a copy of. */
-  readonly of: number;
-  readonly trace: ModuleTrace;
-}
-
-/** Copies of the beginnings of some traces, their last event corrupted. */
-export function corruptedCopies(
-  batch: readonly PlannedTrace[],
-  plan: TracePlan,
-  count = corruptedTraces,
-): Corrupted[] {
-  const order = [...batch.keys()].sort((a, b) => batch[a]!.events.length - batch[b]!.events.length);
-  return [...new Set([...order.slice(0, count - 1), ...order.slice(-1)])].map((of) => {
-    const { start, events } = batch[of]!;
-    const prefix = events.slice(0, corruptedEvents);
-    const last = plan.corrupt(prefix.at(-1)!);
-    return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
-  });
-}
-
-interface BatchOptions {
-  readonly plan: TracePlan;
-  readonly model: LoadedModel;
-  readonly limits: TlcLimits;
-  /** How many copies were corrupted for others. */
-  readonly corruptedBefore: number;
-}
-
-export async function runBatch(
-  batch: readonly PlannedTrace[],
-  { plan, model, limits, corruptedBefore }: BatchOptions,
-): Promise<BatchRun> {
-  const corrupted = corruptedCopies(batch, plan, Math.max(1, corruptedTraces - corruptedBefore));
-  const all: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
-  const reached = await reachAll(all.length, (numbers) =>
-    runGenerated(
-      limits,
-      traceModule(
-        plan,
-        numbers.map((i) => all[i]!),
-        { ...model, run: batch[0]! },
-      ),
-    ),
-  );
-  return { batch, reached, corrupted };
 }
 
 export interface Place {

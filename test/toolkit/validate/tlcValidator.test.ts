@@ -1,12 +1,12 @@
 // How traces share TLC's time. TLC is replaced, because real timeouts are slow and depend on load.
 import { expect, it, vi } from 'vitest';
-import * as batchRuns from '../../../conformance/validate/tlcValidator.ts';
+import * as batches from '../../../conformance/validate/batch.ts';
 import { TlcValidator } from '../../../conformance/validate/tlcValidator.ts';
 import type { PlannedTrace } from '../../../conformance/validate/tracePlan.ts';
 
 it('reruns a batch that timed out trace by trace, each with a share of the time', async () => {
   const runs: string[] = [];
-  vi.spyOn(batchRuns, 'runBatch').mockImplementation((batch, { limits }) => {
+  vi.spyOn(batches, 'runBatch').mockImplementation((batch, { limits }) => {
     const names = batch.map(({ trace }) => trace.name);
     runs.push(`${names.join()} in ${limits.timeoutMs}`);
     const isHard = names.includes('hard');
