@@ -13,7 +13,7 @@ import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
-import { onEndSignal } from '../runtime/signals.ts';
+import { onEndSignal } from '../sources/signals.ts';
 
 /** The process, as the body of a subcommand sees it. */
 export interface CommandContext {

@@ -110,7 +110,10 @@ class HistoryCheck {
         : undefined;
     return {
       verdict: failed ? 'violation' : reason === undefined ? 'ok' : 'unknown',
-      ...{ reason, paths, steps: 0, failures: [] },
+      reason,
+      paths,
+      steps: 0,
+      failures: [],
       knownBad: failed ? [] : this.#controls(),
       histories: { count, problems, shown: this.#shown },
     };

@@ -70,7 +70,11 @@ export async function replay(given: ReplayTarget, request: ReplayRequest): Promi
     // Together the threads take every `count`th path, as one thread would.
     shard: { index: shard.index + i * shard.count, count: shard.count * parallel },
     facts: { constants, parameterNames, boundedLeaves },
-    ...{ subjects, graph, guided, traces: traces?.traces, probes: traces?.probes },
+    subjects,
+    graph,
+    guided,
+    traces: traces?.traces,
+    probes: traces?.probes,
   }));
   const done = jobs.map(() => 0);
   const onProgress = (index: number, now: number, total: number | undefined): void => {

@@ -101,7 +101,11 @@ async function replayWithCache(
   const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
   const settings = settingsOf(bound, options);
   const { target, key, model } = await targetOf(files, settings.mode, options, {
-    ...{ jar, timeoutMs, signal, seed: settings.seed, cache: folder },
+    jar,
+    timeoutMs,
+    signal,
+    seed: settings.seed,
+    cache: folder,
     memoryMb: options.memoryMb ?? memoryMbDefault,
     ...(onDetail && { onDetail }),
     ...(onWarning && { onWarning }),
@@ -116,7 +120,11 @@ async function replayWithCache(
   const run = known
     ? mergeResults(known, target, { settings, shard, binding })
     : await replay(target, {
-        ...{ binding, settings, shard, signal, onDetail },
+        binding,
+        settings,
+        shard,
+        signal,
+        onDetail,
         ...threadsOf(binding, settings, options),
         path: options.here === true ? undefined : bound.path,
         timeoutMs,
@@ -127,7 +135,11 @@ async function replayWithCache(
   if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
     await cache.put(entry, packed(run.shards));
   const report = replayReport(run, {
-    ...{ bound, settings, shard, source: model?.source ?? null, cached: known !== undefined },
+    bound,
+    settings,
+    shard,
+    source: model?.source ?? null,
+    cached: known !== undefined,
     traceFlags: traceFlags(settings.mode, options),
     save: options.save === undefined ? undefined : resolve(from, options.save),
     seconds: (performance.now() - begun) / 1000,

@@ -267,7 +267,11 @@ async function sampled(work: Work): Promise<TaskResult> {
   const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
   const report: ModelReport = {
     ...emptyReport(model),
-    ...{ verdict, cached, behaviours: paths, histories, ...(guided && { guided }) },
+    verdict,
+    cached,
+    behaviours: paths,
+    histories,
+    ...(guided && { guided }),
     ...(isGuided ? { replaySeconds: seconds } : { source: 'tlc', modelChecked: true, seconds }),
     problems: [...rest.problems],
     warnings: [...rest.warnings],

@@ -78,8 +78,14 @@ export async function replayModel(
     else warnings.push(`${left} edges were not taken`);
   }
   return {
-    ...{ verdict, edges, replayed, problems, warnings },
-    ...{ paths: run.paths, seconds: run.seconds, knownBad: run.knownBad },
+    verdict,
+    edges,
+    replayed,
+    problems,
+    warnings,
+    paths: run.paths,
+    seconds: run.seconds,
+    knownBad: run.knownBad,
     ...(guided && { guided: { ...guided, steps: run.steps } }),
     actions: run.actions.map(({ ignored: _, ...counts }) => counts),
     histories: histories?.count ?? 0,

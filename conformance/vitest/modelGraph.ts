@@ -55,7 +55,9 @@ export async function modelGraph({ binding, from, model }: ModelOf): Promise<Mod
 async function checked(files: SpecFiles): Promise<ModelGraph> {
   const { timeoutMs, memoryMb, seed } = await settings(files.root);
   const explored = await exploreFiles(files, {
-    ...{ timeoutMs, memoryMb, seed },
+    timeoutMs,
+    memoryMb,
+    seed,
     cache: cacheFolder('results'),
     signal: new AbortController().signal,
     engineFirst: process.env['VITEST_MODE'] === 'WATCH',

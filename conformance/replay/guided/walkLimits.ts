@@ -1,5 +1,5 @@
 /** When guided walks end. */
-import { timerMsMax } from '../../runtime/watchdog.ts';
+import { timerMsMax } from '../../sources/watchdog.ts';
 
 /** The walks end at whichever of `steps` and `seconds` comes first. With neither, they take 10 seconds. */
 export interface GuidedBudget {

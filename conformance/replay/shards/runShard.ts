@@ -80,14 +80,22 @@ function contextOf(job: ShardJob, binding: CodeBinding, tools: ShardTools): Repl
   const { seed, offers, maxFailures } = settings;
   const options = {
     ...modelOptions(graph, facts),
-    ...{ labels: (unpacked ?? graph).labels, seed, offers, maxFailures, signal },
+    labels: (unpacked ?? graph).labels,
+    seed,
+    offers,
+    maxFailures,
+    signal,
     ...(subjects !== undefined && { lanes: subjects }),
     ...(onProgress && { onProgress: (done: number) => onProgress(done, traces?.length) }),
     ...(part?.offered && { offered: part.offered }),
     ...(part?.onPath && { onPath: part.onPath }),
   };
   return {
-    ...{ graph, binding, options, settings, shard },
+    graph,
+    binding,
+    options,
+    settings,
+    shard,
     coverage: part?.coverage ?? new EdgeCoverage(graph, binding.ignored),
     ...(traces && { traces: [...shardOf(traces, shard)] }),
     ...(guided && { guided }),

@@ -60,8 +60,14 @@ export function replaySettings(
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const allPhases = given.mode === undefined;
   return {
-    ...{ mode: 'tours', coverage: 'edge', inRow: 2, seed: 1, steps: 10_000, depth: 200 },
-    ...{ offers: true, maxFailures: given.firstFailureOnly === true ? 1 : 10 },
+    mode: 'tours',
+    coverage: 'edge',
+    inRow: 2,
+    seed: 1,
+    steps: 10_000,
+    depth: 200,
+    offers: true,
+    maxFailures: given.firstFailureOnly === true ? 1 : 10,
     ...(allPhases && { allPhases }),
     ...(allPhases && given.steps === undefined && { budgetMs: 20_000 }),
     ...Object.fromEntries(defined),

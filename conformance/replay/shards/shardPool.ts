@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
 import { real } from '../../runtime/realTimers.ts';
-import { TimeLimitError, timerMsMax, withWatchdog } from '../../runtime/watchdog.ts';
+import { TimeLimitError, timerMsMax, withWatchdog } from '../../sources/watchdog.ts';
 import type { CodeBinding } from '../driver.ts';
 import { adapterOf } from '../exec/adapterDriver.ts';
 import { closing } from '../running/instance.ts';

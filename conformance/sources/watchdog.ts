@@ -3,8 +3,11 @@
  * or a binding that exists only in memory. A timer cannot fire while that code loops, so a second
  * thread interrupts it. Code that can be loaded from a file runs in a worker instead, which is safer.
  */
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { isMainThread, Worker } from 'node:worker_threads';
-import { real } from './realTimers.ts';
+
+/** Captured at load, because the code may install fake timers. */
+const real = { clearTimeout, setImmediate, setTimeout };
 
 export class TimeLimitError extends Error {
   override readonly name = 'TimeLimitError';
