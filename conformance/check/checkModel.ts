@@ -150,7 +150,15 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
   const notes = [...(found.notes ?? []), ...modelNotes(final, decidedBy, context)];
   return {
     ...found,
-    ...{ verdict, kind, property, distinct, generated, depth, seconds, decidedBy, notes },
+    verdict,
+    kind,
+    property,
+    distinct,
+    generated,
+    depth,
+    seconds,
+    decidedBy,
+    notes,
     tlc: { ...final, warnings },
     trace: stepsOf(final),
     parameterNames: found.parameterNames ?? {},
@@ -308,8 +316,16 @@ class ResultCache {
     const { options: o, jar } = this.#context;
     const { mode = 'check', output, forReplay, workers = 1, continueAfter, deadlock, liveness } = o;
     return checkKey(model, jar, {
-      ...{ mode, output, forReplay, workers, continueAfter, deadlock, liveness },
-      ...{ coverage: o.coverage ?? true, alias: o.alias ?? true, explain: o.explain ?? true },
+      mode,
+      output,
+      forReplay,
+      workers,
+      continueAfter,
+      deadlock,
+      liveness,
+      coverage: o.coverage ?? true,
+      alias: o.alias ?? true,
+      explain: o.explain ?? true,
       distributed: o.run !== undefined,
     });
   }

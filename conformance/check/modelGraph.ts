@@ -126,7 +126,10 @@ function checkOptions(o: Omit<GraphSettings, 'seed'>): CheckOptions {
   const { timeoutMs, memoryMb, signal, jar } = o;
   let shownAt = 0;
   return {
-    ...{ timeoutMs, memoryMb, signal, coverage: false },
+    timeoutMs,
+    memoryMb,
+    signal,
+    coverage: false,
     ...(jar !== undefined && { jar: { jar } }),
     cache: new Cache({ folder: o.cache, warn: o.onWarning ?? (() => undefined) }),
     onProgress: ({ phase, distinct, queue }) => {
@@ -296,7 +299,13 @@ function summaryOf(result: ModelResult): ModelCheckResult {
     ...(property !== null && { property }),
     ...(shown && { message: [behaviourText(shown), ...checker].join('\n') }),
     ...(shown && shown.steps.length > 0 && { shown }),
-    ...{ distinct, generated, depth, seconds, constants, parameterNames, boundedLeaves },
+    distinct,
+    generated,
+    depth,
+    seconds,
+    constants,
+    parameterNames,
+    boundedLeaves,
     ...(warnings.length > 0 && { warnings }),
   };
 }

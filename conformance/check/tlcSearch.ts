@@ -53,7 +53,10 @@ function tlcOptions({ options: o, model, jar }: CheckContext): GraphOptions & Tl
   return {
     ...o.tlcDefaults,
     ...o.files,
-    ...{ workers, timeoutMs, memoryMb, coverage },
+    workers,
+    timeoutMs,
+    memoryMb,
+    coverage,
     ...toolsOf(o),
     cfg: `${model.cfgText}\n`,
     jar: { ...o.jar, jar: jar.path },
@@ -94,7 +97,8 @@ async function search(run: TlcOptions, context: CheckContext): Promise<Search> {
     return { ...found, tlc: { ...found.tlc, traceFiles: [] } };
   } catch (error) {
     // Only the cfg as it was read from its file knows the lines.
-    throw (error instanceof SpecError && (await cfgMistake(context))) || error;
+    const mayBeCfg = error instanceof SpecError && error.code !== 'parse';
+    throw (mayBeCfg && (await cfgMistake(context))) || error;
   }
 }
 

@@ -45,15 +45,16 @@ export async function askTlc(
   const head = [`---- MODULE ${moduleName} ----`, `EXTENDS ${basename(module, '.tla')}, TLC`];
   const text = [...head, ...lines, ...definitions, '====', ''].join('\n');
   return runTlc({
-    ...{
-      module,
-      libraryPaths,
-      jar,
-      allowOverrides,
-      ...(signal && { signal }),
-      ...(dataFiles && { dataFiles }),
-    },
-    ...{ ...limits, deadlock: false, tiny: true, ...overrides },
+    module,
+    libraryPaths,
+    jar,
+    allowOverrides,
+    ...(signal && { signal }),
+    ...(dataFiles && { dataFiles }),
+    ...limits,
+    deadlock: false,
+    tiny: true,
+    ...overrides,
     modules: [...modules, { name: moduleName, text }],
     root: moduleName,
     cfg: formatCfg({ ...parseCfg(''), ...sections, constants }),

@@ -50,14 +50,20 @@ export const sectionList = (Object.keys(cfgSections) as CfgField[]).map(
 export const sectionOf = (keyword: string): (typeof sectionList)[number] | undefined =>
   sectionList.find(({ keywords }) => keywords.includes(keyword));
 
-/** Blanks the optional sections that this TLC does not know. Everything else keeps its line and column. */
+/**
+ * Blanks what the parser accepts and this TLC does not: optional sections that it lacks, and commas between
+ * the entries of a section. Everything else keeps its line and column.
+ */
 export function cfgForJar(text: string, { rolling }: Pick<Jar, 'rolling'>): string {
-  if (rolling) return text;
   const lines = text.split(/(?<=\r\n|\r(?!\n)|\n)/);
   let section: CfgSection | undefined;
+  let depth = 0;
   for (const { text: token, line, column } of cfgTokens(text, 'the cfg')) {
     section = sectionOf(token) ?? section;
-    if (!section?.needsRolling || !section.isOptional) continue;
+    if (['{', '(', '[', '<<'].includes(token)) depth += 1;
+    if (['}', ')', ']', '>>'].includes(token)) depth -= 1;
+    const isUnknown = !rolling && section?.needsRolling && section.isOptional;
+    if (!isUnknown && (token !== ',' || depth > 0)) continue;
     const old = lines[line - 1]!;
     lines[line - 1] =
       old.slice(0, column - 1) + ' '.repeat(token.length) + old.slice(column - 1 + token.length);

@@ -33,7 +33,10 @@ export function checkWithFlags(
   options: Partial<CheckOptions>,
 ): Promise<ModelResult> {
   return checkModel(files, {
-    ...{ signal, cwd, environment, coverage: false },
+    signal,
+    cwd,
+    environment,
+    coverage: false,
     timeoutMs: timeout === undefined ? defaultLimits.longTimeoutMs : timeout * 1000,
     memoryMb: memory ?? defaultMemoryMb(),
     ...(jar !== undefined && { jar: { jar } }),

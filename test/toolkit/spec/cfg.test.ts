@@ -1,6 +1,7 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { formatCfg, parseCfg, type Cfg } from '../../../conformance/spec/cfg.ts';
+import { cfgForJar } from '../../../conformance/tlc/cfgSections.ts';
 
 describe('parseCfg', () => {
   it('reads every section, with comments and values of every form', () => {
@@ -55,6 +56,19 @@ CHECK_DEADLOCK FALSE
     );
   });
 
+  it('reads the keywords of TLC 1.8, symbols, and TRUE or FALSE as a replacement', () => {
+    expect(
+      parseCfg('POSTCONDITION A B _PERIODIC C CONSTANTS Up <- FALSE \\o <- Join'),
+    ).toMatchObject({
+      postcondition: 'A B',
+      periodic: 'C',
+      constants: [
+        { name: 'Up', kind: '=', value: 'FALSE' },
+        { name: '\\o', kind: '<-', value: 'Join' },
+      ],
+    });
+  });
+
   const name = fc.stringMatching(/^[A-Z][a-z0-9]{0,8}$/);
   const value = fc.oneof(
     name,
@@ -83,4 +97,11 @@ CHECK_DEADLOCK FALSE
   property.prop([aCfg])('gives back what formatCfg wrote', (cfg) => {
     expect(parseCfg(formatCfg(cfg as Cfg))).toEqual(cfg);
   });
+});
+
+it('hides from TLC what it cannot read, and moves nothing else', () => {
+  const text = 'ALIAS A INVARIANTS B, C\r\nCONSTANTS S = {1, 2}, N = 1';
+  const rest = 'INVARIANTS B  C\r\nCONSTANTS S = {1, 2}  N = 1';
+  expect(cfgForJar(text, { rolling: false })).toBe(`        ${rest}`);
+  expect(cfgForJar(text, { rolling: true })).toBe(`ALIAS A ${rest}`);
 });
