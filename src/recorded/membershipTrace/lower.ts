@@ -141,7 +141,8 @@ class Lowering {
     this.#inherited = origin === undefined ? [] : this.#entries.inherit(origin);
     this.#lastSlot = this.#inherited.length;
     this.#withRecording = new Set(steps.map(({ r }) => r));
-    for (const r of [...this.#first.members, ...this.#withRecording])
+    const named = [...this.#plans.members, ...this.#ballots.owners.values()];
+    for (const r of [...this.#first.members, ...this.#withRecording, ...named])
       this.#replicas.set(r, new Known());
     for (const r of this.#first.members) this.#initialize(this.#of(r));
   }

@@ -80,6 +80,10 @@ export class Plans {
     return this.#all.get(key)?.name ?? key;
   }
 
+  get members(): readonly string[] {
+    return [...this.#all.values()].flatMap(({ plan }) => plan.members);
+  }
+
   /** The storage replicas that any change names. */
   get storage(): readonly string[] {
     return [...this.#all.values()].flatMap(({ plan }) => plan.storage);
