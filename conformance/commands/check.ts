@@ -118,14 +118,14 @@ export const checkCommand = defineCommand({
   positional: specArgument,
   flags,
   load: async () => {
-    const { checkVerb } = await import('./check/checkVerb.ts');
+    const { runCheck } = await import('./check/runCheck.ts');
     return async (given, context, spec) => {
-      if (!given.watch) return checkVerb(spec, given, context);
-      const { watchVerb } = await import('./check/watchVerb.ts');
+      if (!given.watch) return runCheck(spec, given, context);
+      const { runWatch } = await import('./check/runWatch.ts');
       if (given.json || (given.reporter ?? []).some(({ kind }) => kind !== 'text'))
         throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
       const print = (output: string): void => void process.stdout.write(output);
-      return watchVerb(spec, given, { ...context, print });
+      return runWatch(spec, given, { ...context, print });
     };
   },
 });

@@ -25,7 +25,7 @@ export const graphCommand = defineCommand({
   positional: specArgument,
   flags,
   load: async () => {
-    const { graphVerb } = await import('./check/graphVerb.ts');
-    return (given, context, spec) => graphVerb(spec, given, context);
+    const { runGraph } = await import('./check/runGraph.ts');
+    return (given, context, spec) => runGraph(spec, given, context);
   },
 });

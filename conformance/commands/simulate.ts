@@ -36,7 +36,7 @@ export const simulateCommand = defineCommand({
   positional: specArgument,
   flags,
   load: async () => {
-    const { simulateVerb } = await import('./check/simulateVerb.ts');
-    return (given, context, spec) => simulateVerb(spec, given, context);
+    const { runSimulate } = await import('./check/runSimulate.ts');
+    return (given, context, spec) => runSimulate(spec, given, context);
   },
 });

@@ -34,7 +34,7 @@ export const workerCommand = defineCommand({
   positional: argument('HOST', 'Host name or address of the coordinator'),
   flags,
   load: async () => {
-    const { workerVerb } = await import('./check/workerVerb.ts');
-    return (given, context, host) => workerVerb(host, given, context);
+    const { runWorker } = await import('./check/runWorker.ts');
+    return (given, context, host) => runWorker(host, given, context);
   },
 });

@@ -7,7 +7,7 @@ import type { ReportCase } from '../../report/outcome.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
 import type { GraphFlags } from '../graph.ts';
-import type { CommandEnvironment } from './checkVerb.ts';
+import type { CommandEnvironment } from './runCheck.ts';
 
 const megabyte = 2 ** 20;
 

@@ -11,7 +11,7 @@ import {
   readNdjsonTraces,
 } from '../../../conformance/graph/traces/ndjsonTrace.ts';
 import { decodeGraph } from '../../../conformance/graph/saved/savedGraph.ts';
-import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
 import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import {
   requireGraphFormat,
@@ -199,7 +199,7 @@ describe('bisim fetch', () => {
 /** What stands for every verb that takes a file is in badInput.test.ts. */
 describe('flags that do not go together', () => {
   const check = (flags: Partial<CheckFlags>): Promise<unknown> =>
-    checkVerb(
+    runCheck(
       model,
       { config: [good], continue: false, allowOverrides: false, cache: false, ...flags },
       {

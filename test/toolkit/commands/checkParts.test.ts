@@ -13,7 +13,7 @@ import {
   type Sample,
 } from '../../../conformance/commands/check/checkProgress.ts';
 import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
-import { requireHost } from '../../../conformance/commands/check/workerVerb.ts';
+import { requireHost } from '../../../conformance/commands/check/runWorker.ts';
 import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';
 import { TlcReader } from '../../../conformance/tlc/reading.ts';

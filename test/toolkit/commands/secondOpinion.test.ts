@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
 import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { compareWithTlc, secondOpinion } from '../../../conformance/check/crossCheck.ts';
 import { asModule, checkWithTlc, seededVerdict } from '../../../conformance/mutate/judge/spec.ts';
@@ -49,7 +49,7 @@ async function checked(cfg: string, flags: Partial<CheckFlags> = {}) {
   await written();
   await writeFile(join(folder, 'Model.cfg'), cfg);
   const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
-  const { report, text } = await checkVerb(
+  const { report, text } = await runCheck(
     'Model.tla',
     { continue: false, allowOverrides: false, cache: false, ...flags },
     around,

@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
+import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
 import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { withTlcInputs } from '../../../conformance/check/tlcInputs.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
@@ -74,7 +74,7 @@ async function check(cfg: string, log: string | undefined, flags: Partial<CheckF
   writeFileSync(join(folder, 'log'), log ?? '');
   const environment = { SECRET: 'hunter2', MAX: '1', ...(log !== undefined && { LOG: 'log' }) };
   const { signal } = new AbortController();
-  const { report, text } = await checkVerb(
+  const { report, text } = await runCheck(
     'Follow.tla',
     { continue: false, allowOverrides: false, cache: true, ...flags },
     { signal, cwd: folder, environment, progress: { write: () => true } },

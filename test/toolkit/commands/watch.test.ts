@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { differenceOf, safetyOf, type Safety } from '../../../conformance/check/safety.ts';
-import { checkVerb } from '../../../conformance/commands/check/checkVerb.ts';
-import { fileChange, watchVerb } from '../../../conformance/commands/check/watchVerb.ts';
+import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
+import { fileChange, runWatch } from '../../../conformance/commands/check/runWatch.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import type { CheckReport, CheckRun } from '../../../conformance/report/schemas/checkReport.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -60,7 +60,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const printed = new Printed();
     const progress = { write: () => true };
     const around = { signal, cwd: folder, environment: {}, progress, print: printed.print };
-    const watching = watchVerb('Counter.tla', flags, around);
+    const watching = runWatch('Counter.tla', flags, around);
     const first = await printed.until(/watching for changes/);
     expect(first).toMatch(
       /Counter.cfg: safe, says the engine \(6 distinct.*\n\nTLC:\nCounter.cfg: ok/,
@@ -84,7 +84,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const progress = { write: () => true };
     const { signal } = ending;
     const around = { signal, cwd: folder, environment: {}, progress, print: printed.print };
-    const watching = watchVerb('Twice.tla', { ...flags, liveness: 'off' }, around);
+    const watching = runWatch('Twice.tla', { ...flags, liveness: 'off' }, around);
     const text = await printed.until(/watching for changes/);
     expect(text).toMatch(/safe, says the engine \(2 distinct states, 3 generated[^]*Twice.cfg: ok/);
     expect(text).not.toContain('differ');
@@ -135,7 +135,7 @@ describe.skipIf(!hasJava)('a difference to TLC', () => {
     await specIn('Counted', counter);
     const { signal } = limits;
     const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
-    const { report } = await checkVerb('Counted.tla', flags, around);
+    const { report } = await runCheck('Counted.tla', flags, around);
     expect((await differenceOf(safety, report as CheckReport, asked))?.split('\n')).toEqual([
       'error: the engine and TLC differ on Counted.cfg: 5 distinct states, says the engine; 6, says TLC.',
       'They part at Counted.tla:6:13, `n < 4`: TLC takes this step, the engine refuses it as one of Step(1).',

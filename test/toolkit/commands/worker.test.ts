@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { workerVerb } from '../../../conformance/commands/check/workerVerb.ts';
+import { runWorker } from '../../../conformance/commands/check/runWorker.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 
 describe.skipIf(!hasJava)('a worker', () => {
@@ -18,7 +18,7 @@ describe.skipIf(!hasJava)('a worker', () => {
     const { port } = server.address() as AddressInfo;
     const around = { signal: new AbortController().signal, progress: { write: () => true } };
     const flags = { port, workers: 1, memory: 256, timeout: 60 };
-    const { exitCode, text } = await workerVerb('127.0.0.1', flags, around);
+    const { exitCode, text } = await runWorker('127.0.0.1', flags, around);
     server.close();
     expect([exitCode, text]).toEqual([3, expect.stringContaining('the worker failed: ')]);
   }, 90_000);

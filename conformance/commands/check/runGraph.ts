@@ -16,11 +16,11 @@ import { warningText } from '../../report/warningText.ts';
 import { Cache } from '../../sources/cache.ts';
 import type { GraphFlags } from '../graph.ts';
 import { checksProgress } from './checkProgress.ts';
-import type { CommandEnvironment } from './checkVerb.ts';
+import type { CommandEnvironment } from './runCheck.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
 import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 
-export async function graphVerb(
+export async function runGraph(
   spec: string,
   flags: GraphFlags,
   around: CommandEnvironment,

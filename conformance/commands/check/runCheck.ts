@@ -25,7 +25,7 @@ import { checkText } from './checkText.ts';
 import { keepCounterexamples } from './keepCounterexamples.ts';
 import { defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
 import { runChecks, worst, type Checked } from './checkRun.ts';
-import { requireHost } from './workerVerb.ts';
+import { requireHost } from './runWorker.ts';
 
 export interface CommandEnvironment {
   readonly signal: AbortSignal;
@@ -38,7 +38,7 @@ const memoryMbMin = 512;
 /** A day: no search runs for ever because nobody watched it. */
 const timeoutSecondsDefault = defaultLimits.searchTimeoutMs / 1_000;
 
-export async function checkVerb(
+export async function runCheck(
   spec: string,
   flags: CheckFlags,
   around: CommandEnvironment,

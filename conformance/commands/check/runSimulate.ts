@@ -20,10 +20,10 @@ import { warningText } from '../../report/warningText.ts';
 import { Cache } from '../../sources/cache.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
 import type { SimulateFlags } from '../simulate.ts';
-import type { CommandEnvironment } from './checkVerb.ts';
+import type { CommandEnvironment } from './runCheck.ts';
 import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 
-export async function simulateVerb(
+export async function runSimulate(
   spec: string,
   flags: SimulateFlags,
   around: CommandEnvironment,

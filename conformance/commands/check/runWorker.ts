@@ -28,7 +28,7 @@ export function requireHost(host: string): string {
   );
 }
 
-export async function workerVerb(
+export async function runWorker(
   host: string,
   flags: WorkerFlags,
   { signal, progress }: { signal: AbortSignal; progress: ProgressSink },

@@ -21,7 +21,7 @@ import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, readCfg } from '../../spec/cfg.ts';
 import type { CheckFlags } from '../check.ts';
 import { delayOptimization } from '../v8Tuning.ts';
-import { checkVerb, type CommandEnvironment } from './checkVerb.ts';
+import { runCheck, type CommandEnvironment } from './runCheck.ts';
 import { filesOf } from './oneModel.ts';
 
 delayOptimization();
@@ -35,7 +35,7 @@ const engineMs = 60_000;
 const engineMb = 1_024;
 
 /** Ends only by the signal. */
-export async function watchVerb(
+export async function runWatch(
   spec: string,
   flags: CheckFlags,
   around: WatchSurroundings,
@@ -78,7 +78,7 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
     said.set(basename(files.cfg), { files, safety });
     print(engineText(basename(files.cfg), safety, (performance.now() - begun) / 1_000));
   }
-  const { report, text } = withExploreCommands(await checkVerb(spec, flags, around), around);
+  const { report, text } = withExploreCommands(await runCheck(spec, flags, around), around);
   signal.throwIfAborted();
   const { runs, ...only } = report as CheckReport;
   // The text itself says where the engine decided in TLC's place.
