@@ -4,11 +4,10 @@ import type { Model } from '../../conformance/model/project.ts';
 import type * as GuidedModel from '../../conformance/replay/guided/guidedModel.ts';
 import type * as GuidedWalks from '../../conformance/replay/guided/guidedWalks.ts';
 import type * as Novelty from '../../conformance/replay/guided/novelty.ts';
-import type * as Pure from '../../conformance/replay/guided/pureWalker.ts';
 import type * as Stepped from '../../conformance/replay/guided/steppedModel.ts';
 import type * as Strategy from '../../conformance/replay/guided/strategy.ts';
 import { walkLimits } from '../../conformance/replay/guided/walkLimits.ts';
-import type * as Run from '../../conformance/replay/guided/walkRun.ts';
+import type * as Walks from '../../conformance/replay/guided/walker.ts';
 import { Random } from '../../conformance/runtime/random.ts';
 import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
 
@@ -17,10 +16,9 @@ const load = async <T>(name: string): Promise<T> => (await import(`${built}${nam
 const { guidedModel } = await load<typeof GuidedModel>('guidedModel');
 const { replayOptionsOf, startsOf } = await load<typeof GuidedWalks>('guidedWalks');
 const { NoveltyStrategy } = await load<typeof Novelty>('novelty');
-const { PureWalker } = await load<typeof Pure>('pureWalker');
 const { loadSteppedModel } = await load<typeof Stepped>('steppedModel');
 const { uniformStrategy } = await load<typeof Strategy>('strategy');
-const { WalkRun } = await load<typeof Run>('walkRun');
+const { Walker } = await load<typeof Walks>('walker');
 
 export const strategies = ['guided', 'uniform'] as const;
 
@@ -57,7 +55,6 @@ export async function raceOn(
   );
   const model = await loadSteppedModel(given);
   const starts = startsOf(model);
-  const options = replayOptionsOf(given);
   const limits = walkLimits({ seconds: Infinity });
   const race: Race = async (binding, o) => {
     const begun = process.cpuUsage();
@@ -72,16 +69,18 @@ export async function raceOn(
       o.strategy === 'guided'
         ? new NoveltyStrategy(model, random, { starts, isRunning: false })
         : uniformStrategy(random);
-    const run = new WalkRun({
+    const options = { ...replayOptionsOf(given), signal: spent.signal };
+    const run = new Walker({
       model,
       starts,
+      binding,
+      options,
       strategy,
       random,
       limits,
-      signal: spent.signal,
       onProgress,
     });
-    const finding = await run.run(new PureWalker(run, binding, options));
+    const finding = await run.run();
     if (finding !== undefined && !('failure' in finding))
       throw new Error(`${from.name} violates its cfg`);
     return finding ? { steps: run.steps, cpuMs: cpuMs() } : { steps: Infinity, cpuMs: Infinity };

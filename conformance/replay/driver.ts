@@ -16,6 +16,7 @@ import type { Nodes } from './compare.ts';
 import type { EdgeCoverage } from './coverage.ts';
 import { AdapterDriver, adapterOf } from './exec/adapterDriver.ts';
 import type { Failure } from './failure.ts';
+import type { PathEdge } from './failureLocator.ts';
 import { PureDriver } from './pure/pureDriver.ts';
 import type { Awaitable } from './running/answerLimit.ts';
 import { RunningDriver } from './running/runningDriver.ts';
@@ -85,12 +86,14 @@ export interface Driver {
 
 /** One instance of the code on its way through the graph. A mismatch throws, and ends `execute`. */
 export interface Execution {
-  /** If the code obeys the model, its node is among these. */
-  readonly nodes: Nodes;
+  /** If the code obeys the model, its node is among these. A growing graph renumbers them. */
+  nodes: Nodes;
   /** Whether the code may refuse what the model allows. */
   readonly mayDecline: boolean;
   /** Must be called once, before any step. */
   checkInitial(): Awaitable<void>;
+  /** Checks that the code began in the requested node, unless `checkInitial` covers all of them. */
+  checkRequestedStart?(): boolean;
   /** Checks that the code refuses everything that the model disables here. */
   checkDisabled(): Awaitable<unknown>;
   /** Calls the action of `edge`. `order` says in which order to try that many choices. */
@@ -102,6 +105,15 @@ export interface Execution {
    * Absent for pure code, whose calls are atomic.
    */
   begin?(label: number, choice: unknown): OpenCall;
+  /** Takes and compares every step of the current state. Only for code with immutable states. */
+  branches?(): readonly Branch[];
+  /** Moves to the result of a branch, even of an earlier execution, without calling the code. */
+  continueWith?(branch: Branch): void;
+}
+
+/** A step of pure code that matches an edge, and the code's state after it. */
+export interface Branch extends PathEdge {
+  readonly state: unknown;
 }
 
 /**

@@ -5,11 +5,15 @@
  * Invariant: correct code fails every control, so what is corrupted is always run and always visible.
  */
 import { isRunning } from '../binding/loadBinding.ts';
+import { model as modelValue } from '../engine/value/value.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { type Path, shortestPath } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { edgesOf } from './compare.ts';
 import { type CodeBinding, type Driver, driverFor, type PathResult } from './driver.ts';
+import { fingerprintOf, type Visit } from './guided/steppedModel.ts';
+import { type Strategy, uniformStrategy } from './guided/strategy.ts';
+import { Walker } from './guided/walker.ts';
 import { traceOf, tracePrefix } from './pure/behaviours.ts';
 import { replayGraph } from './pure/replayGraph.ts';
 import { RowReader } from './rows.ts';
@@ -35,9 +39,9 @@ export function negativeControl(
 
 /** Code that chooses at random may need several tries to take the corrupted step. */
 const refiningTries = 20;
+const guidedTries = 200;
 const corruptedStepsMax = 10;
 
-/** Guided walks have no stored graph to corrupt, and run controls of their own. */
 export async function runNegativeControls(context: ReplayContext): Promise<NegativeControl[]> {
   const { graph, traces, binding, settings } = context;
   const { name, hidden, ignored } = binding;
@@ -87,6 +91,39 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   if (lacking === undefined) return controls;
   const what = `${name} on a model that lacks a step of ${lacking.action}`;
   return [...controls, ...(await run(what, lacking.graph, (on) => on.follow(lacking.path)))];
+}
+
+/** Guided walks have no stored graph, so they are repeated with one of the model's steps corrupted or missing. */
+export async function runGuidedControls({ setting, witness }: Walker): Promise<NegativeControl[]> {
+  if (witness === undefined) return [];
+  const { model, binding, options, random } = setting;
+  const { action } = model.labels[witness.label]!;
+  const strategy: Strategy = {
+    resume: () => undefined,
+    next: (at, successors, steps) =>
+      steps.find(({ label }) => label === witness.label) ??
+      uniformStrategy(random).next(at, successors, steps),
+  };
+  const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
+  const run = async (what: string, change: (step: Visit) => Visit[]): Promise<NegativeControl> => {
+    const corrupt = (step: Visit): Visit[] =>
+      step.label === witness.label ? change(step) : [step];
+    const walker = new Walker({ ...setting, strategy, limits, corrupt, onProgress: undefined });
+    let rejected = false;
+    for (let tries = 0; tries < guidedTries && !rejected && !walker.isOver; tries++)
+      rejected = 'failure' in ((await walker.walk(witness.parent)) ?? {});
+    return { check: 'replay', what: `guided walks of ${binding.name} ${what}`, rejected };
+  };
+  const visible = model.variables.findIndex((name) => binding.hidden?.includes(name) !== true);
+  const corrupted = await run(`with a corrupted result of ${action}`, (step) => {
+    const state = step.state.with(visible, modelValue('bisimCorrupted'));
+    return [{ ...step, state, fingerprint: fingerprintOf(state), isInside: true }];
+  });
+  // A call with several outcomes is not asked for one of them while another is enabled.
+  const { actions } = binding;
+  const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
+  if (isRunning(binding) && (options.offers === false || !isOwnCall)) return [corrupted];
+  return [corrupted, await run(`without a step of ${action}`, () => [])];
 }
 
 /** A copy in which one visible variable of these states has a value that no code shows. */

@@ -56,11 +56,6 @@ export class GrowingGraph implements StateGraph {
     return this.#edges[edge]!;
   }
 
-  edgesOf(node: number): number[] {
-    const first = this.edgeOffset[node]!;
-    return Array.from({ length: this.edgeOffset[node + 1]! - first }, (_, i) => first + i);
-  }
-
   /** Forgets everything but the initial states. */
   reset(): void {
     for (const start of this.#begun.splice(0)) this.initial[start] = start;
@@ -74,17 +69,22 @@ export class GrowingGraph implements StateGraph {
     return (this.initial[start] = this.#open(this.starts[start]!, steps));
   }
 
-  /** Enters the target of `edge`, which has these steps. Returns its node. */
-  enter(edge: number, steps: readonly Visit[]): number {
-    const node = this.#open(this.stepOf(edge), steps);
-    return (this.edgeTarget[edge] = node);
-  }
-
-  /** The same for several edges that lead to one state. */
-  enterAll(edges: readonly number[], steps: readonly Visit[]): number {
-    const node = this.enter(edges[0]!, steps);
+  /** Enters the common target of these edges, which has these steps. Returns its node. */
+  enter(edges: readonly number[], steps: readonly Visit[]): number {
+    const node = this.#open(this.stepOf(edges[0]!), steps);
     for (const edge of edges) this.edgeTarget[edge] = node;
     return node;
+  }
+
+  /** Adds a path without the other steps of its states. Returns its edges; the last is not entered. */
+  addPath(start: number, steps: readonly Visit[]): number[] {
+    const edges: number[] = [];
+    for (const step of steps) {
+      const node =
+        edges.length === 0 ? this.begin(start, [step]) : this.enter(edges.slice(-1), [step]);
+      edges.push(this.edgeOffset[node]!);
+    }
+    return edges;
   }
 
   /** Edges are stored in the order of their sources, so an entered state becomes a new last node. */

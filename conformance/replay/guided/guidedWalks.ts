@@ -1,6 +1,5 @@
 /** One run of guided walks, from a model and a binding to an answer: walk, then shrink a failure or run the negative controls. */
 import { isRunning } from '../../binding/loadBinding.ts';
-import { model as modelValue } from '../../engine/value/value.ts';
 import { LimitReached, EvaluationError, UnsupportedError } from '../../engine/refused.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { ValueTable } from '../../value/table.ts';
@@ -9,17 +8,13 @@ import { Random } from '../../runtime/random.ts';
 import { type CodeBinding, modelOptions } from '../driver.ts';
 import { emptyFailure } from '../failureText.ts';
 import type { ShardResult, ShardFailure } from '../shards/shard.ts';
-import type { NegativeControl } from '../negativeControls.ts';
-import { type Strategy, uniformStrategy } from './strategy.ts';
+import { runGuidedControls } from '../negativeControls.ts';
 import type { GuidedModel } from './guidedModel.ts';
 import { NoveltyStrategy } from './novelty.ts';
-import { PureWalker } from './pureWalker.ts';
-import { RunningWalker } from './runningWalker.ts';
 import { shrinkMismatch, shrinkViolation } from './shrinkWalk.ts';
-import { fingerprintOf, loadSteppedModel } from './steppedModel.ts';
-import type { SteppedModel, StepSource, Visit } from './steppedModel.ts';
+import { loadSteppedModel, type SteppedModel, type Visit } from './steppedModel.ts';
 import type { WalkLimits } from './walkLimits.ts';
-import { type Finding, type Walker, WalkRun } from './walkRun.ts';
+import { type Finding, Walker } from './walker.ts';
 
 interface GuidedOptions extends WalkLimits {
   readonly seed: number;
@@ -80,34 +75,20 @@ async function walkModel(
   o: GuidedOptions,
 ): Promise<ShardResult> {
   const { offers, signal, onProgress } = o;
-  const options = { ...replayOptionsOf(given), seed: o.seed };
+  const options = { ...replayOptionsOf(given), seed: o.seed, offers, signal };
   const starts = startsOf(model);
   const random = new Random(o.seed, o.stream);
   const strategy = new NoveltyStrategy(model, random, { starts, isRunning: isRunning(binding) });
-  const walkerFor = (on: WalkRun): Walker =>
-    isRunning(binding)
-      ? new RunningWalker(on, binding, { ...options, offers, signal })
-      : new PureWalker(on, binding, options);
-  const run = new WalkRun({
-    model,
-    starts,
-    strategy,
-    random,
-    limits: o,
-    signal,
-    ...(onProgress && { onProgress }),
-  });
-  const finding = starts.length === 0 ? undefined : await run.run(walkerFor(run));
-  const shrunk = (found: Finding): Promise<ShardFailure> => {
-    const setting = { model, starts, binding, options, signal };
-    return 'failure' in found ? shrinkMismatch(setting, found) : shrinkViolation(setting, found);
-  };
+  const setting = { model, starts, binding, options, strategy, random, limits: o, onProgress };
+  const run = new Walker(setting);
+  const finding = starts.length === 0 ? undefined : await run.run();
+  const shrunk = (found: Finding): Promise<ShardFailure> =>
+    'failure' in found ? shrinkMismatch(setting, found) : shrinkViolation(setting, found);
   const failures = finding === undefined ? [] : [await shrunk(finding)];
   if (finding === undefined && run.steps === 0 && !signal.aborted)
     failures.push({ failure: emptyFailure('no walk took a step') });
   const failed = failures.length > 0;
-  const knownBad =
-    failed || signal.aborted ? [] : await negativeControls(run, binding, { offers, walkerFor });
+  const knownBad = failed || signal.aborted ? [] : await runGuidedControls(run);
   const isStopped = !failed && signal.aborted;
   const endedBy = failed
     ? 'failure'
@@ -125,57 +106,4 @@ async function walkModel(
     knownBad: isStopped ? [] : knownBad,
     guided: { ...run.coverage.report(binding.ignored), endedBy },
   };
-}
-
-/** Nondeterministic code may need several attempts to take the step again. */
-const attemptsMax = 200;
-
-/** Repeats walks on a model in which a step that the code took is corrupted or missing. */
-async function negativeControls(
-  { setting, witness }: WalkRun,
-  binding: CodeBinding,
-  o: { readonly offers: boolean; readonly walkerFor: (run: WalkRun) => Walker },
-): Promise<NegativeControl[]> {
-  if (witness === undefined) return [];
-  const { model, random } = setting;
-  const { action } = model.labels[witness.label]!;
-  const rejects = async (
-    what: string,
-    change: (step: Visit) => Visit[],
-  ): Promise<NegativeControl> => {
-    const source: StepSource = (from) => {
-      const successors = model.successors(from);
-      const steps = successors.steps.flatMap((step) =>
-        step.label === witness.label ? change(step) : [step],
-      );
-      return { ...successors, steps };
-    };
-    const strategy: Strategy = {
-      resume: () => undefined,
-      next: (at, successors, options) =>
-        options.find(({ label }) => label === witness.label) ??
-        uniformStrategy(random).next(at, successors, options),
-    };
-    const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
-    const { starts, signal } = setting;
-    const walker = o.walkerFor(
-      new WalkRun({ model, starts, random, signal, strategy, limits, source }),
-    );
-    let rejected = false;
-    for (let attempt = 0; attempt < attemptsMax && !rejected && !signal.aborted; attempt++)
-      rejected = 'failure' in ((await walker.walk(witness.parent)) ?? {});
-    return { check: 'replay', what: `guided walks of ${binding.name} ${what}`, rejected };
-  };
-  const visible = model.variables.findIndex((name) => binding.hidden?.includes(name) !== true);
-  const corrupted = (step: Visit): Visit[] => {
-    const state = step.state.with(visible, modelValue('bisimCorrupted'));
-    return [{ ...step, state, fingerprint: fingerprintOf(state), isInside: true }];
-  };
-  const cases = [await rejects(`with a corrupted result of ${action}`, corrupted)];
-  // A call with several outcomes is not asked for one of them while another is enabled.
-  const { actions } = binding;
-  const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
-  if (!isRunning(binding) || (o.offers && isOwnCall))
-    cases.push(await rejects(`without a step of ${action}`, () => []));
-  return cases;
 }

@@ -2,28 +2,19 @@
  * Shrinks what a walk found, by dropping steps and letting the model take the rest from wherever it
  * then is. Every result is a behaviour of the model, and did fail when it was run on its own.
  */
-import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
 import { isRunning } from '../../binding/loadBinding.ts';
 import { hashOf } from '../../engine/value/value.ts';
+import { edgesOf } from '../compare.ts';
 import type { Failure, FailingCase } from '../failure.ts';
 import { withText } from '../failureText.ts';
-import type { ReplayOptions } from '../pure/subject.ts';
 import { RowReader } from '../rows.ts';
 import { caseRunner, savedCase } from '../failingCase.ts';
 import { notReproduced, Shrinker } from '../shrink.ts';
 import type { ShardFailure } from '../shards/shard.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { GrowingGraph } from './growingGraph.ts';
-import { isSameState, pathOf, type SteppedModel, type Visit } from './steppedModel.ts';
-import type { Mismatch, ModelViolation } from './walkRun.ts';
-
-export interface ShrinkSetting {
-  readonly model: SteppedModel;
-  readonly starts: readonly Visit[];
-  readonly binding: AnyBinding | AnyRunningBinding;
-  readonly options: ReplayOptions;
-  readonly signal: AbortSignal;
-}
+import { isSameState, looksAlike, pathOf, type SteppedModel, type Visit } from './steppedModel.ts';
+import type { Mismatch, ModelViolation, WalkSetting } from './walker.ts';
 
 type Path = readonly Visit[];
 
@@ -47,8 +38,8 @@ function continued(model: SteppedModel, prefix: Path, steps: Path): Path {
   return path;
 }
 
-async function shortest(o: ShrinkSetting, found: Path, fails: Fails): Promise<Path> {
-  const shrinker = new Shrinker(found, { runsMax: 2_000, signal: o.signal }, fails);
+async function shortest(o: WalkSetting, found: Path, fails: Fails): Promise<Path> {
+  const shrinker = new Shrinker(found, { runsMax: 2_000, signal: o.options.signal }, fails);
   await shrinker.dropSteps(
     (path) => path.length - 1,
     (path, from, count) =>
@@ -66,17 +57,12 @@ interface PathGraph {
  * A graph in which the path can be replayed. Running code may take other steps than it is asked for,
  * and with hidden variables it may be in any state that looks the same: `isWide` includes all those.
  */
-function graphOf(o: ShrinkSetting, path: Path, isWide: boolean): PathGraph {
+function graphOf(o: WalkSetting, path: Path, isWide: boolean): PathGraph {
   const { model, binding } = o;
   const [first, ...steps] = path as [Visit, ...Visit[]];
-  const { hidden = [] } = binding;
-  const looksLike = (a: Visit, b: Visit): boolean =>
-    model.variables.every(
-      (name, i) => hidden.includes(name) || hashOf(a.state[i]!) === hashOf(b.state[i]!),
-    );
   /** `wanted`, followed by the other distinct states that the code might be in. */
   const possible = (wanted: Visit, all: Path): Path =>
-    (isWide ? all.filter((each) => looksLike(each, wanted)) : []).reduce<Path>(
+    (isWide ? all.filter((each) => looksAlike(model, binding, each, wanted)) : []).reduce<Path>(
       (kept, each) => (kept.some((other) => isSameState(other, each)) ? kept : [...kept, each]),
       [wanted],
     );
@@ -87,9 +73,7 @@ function graphOf(o: ShrinkSetting, path: Path, isWide: boolean): PathGraph {
   let nodes = graph.starts.map((start, number) => graph.begin(number, stepsFrom(start, 0)));
   const start = nodes[0]!;
   const edges = steps.map((step, i) => {
-    const alike = nodes
-      .flatMap((node) => graph.edgesOf(node))
-      .filter((edge) => graph.stepOf(edge).label === step.label);
+    const alike = edgesOf({ graph }, nodes, step.label);
     const targets = possible(
       step,
       alike.map((edge) => graph.stepOf(edge)),
@@ -97,15 +81,15 @@ function graphOf(o: ShrinkSetting, path: Path, isWide: boolean): PathGraph {
     const entering = targets.map((target) =>
       alike.filter((edge) => isSameState(graph.stepOf(edge), target)),
     );
-    nodes = entering.map((same, n) => graph.enterAll(same, stepsFrom(targets[n]!, i + 1)));
+    nodes = entering.map((same, n) => graph.enter(same, stepsFrom(targets[n]!, i + 1)));
     return entering[0]![0]!;
   });
   return { graph, failing: { start, edges } };
 }
 
-export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise<ShardFailure> {
+export async function shrinkMismatch(o: WalkSetting, found: Mismatch): Promise<ShardFailure> {
   const { failure: original, path, probe } = found;
-  if (path === undefined || o.signal.aborted) return { failure: original };
+  if (path === undefined || o.options.signal?.aborted === true) return { failure: original };
   const { binding, options } = o;
   let last: (PathGraph & { readonly failure: Failure }) | undefined;
   const fails: Fails = async (candidate) => {
@@ -129,7 +113,7 @@ export async function shrinkMismatch(o: ShrinkSetting, found: Mismatch): Promise
 
 /** The code plays no part here, so the report shows hidden variables too. */
 export async function shrinkViolation(
-  o: ShrinkSetting,
+  o: WalkSetting,
   found: ModelViolation,
 ): Promise<ShardFailure> {
   const { model } = o;
@@ -143,12 +127,8 @@ export async function shrinkViolation(
   };
   const [first, ...steps] = await shortest(o, pathOf(visit), fails);
   const graph = new GrowingGraph(model, [first!]);
-  let node = graph.begin(0, steps.slice(0, 1));
-  const edges = steps.map((_, i) => {
-    const edge = graph.edgeOffset[node]!;
-    node = graph.enter(edge, steps.slice(i + 1, i + 2));
-    return { edge };
-  });
+  const edges = graph.addPath(0, steps).map((edge) => ({ edge }));
+  const node = edges.length === 0 ? 0 : graph.edgeTarget[edges.at(-1)!.edge]!;
   const { columns } = new RowReader(graph.values, graph.variables);
   const where = new FailureLocator(graph, o.options.parameterNames, columns);
   const { enabled: _, failing: __, ...place } = where.of(node, edges);

@@ -5,12 +5,12 @@
 import { type ArgumentFilter, leafRoute } from '../../engine/actionSteps.ts';
 import { exactly } from '../../engine/filters.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
-import { withPlace, type Program } from '../../engine/program.ts';
+import { withPlace, type Program, type State } from '../../engine/program.ts';
 import { isForTlc, LimitReached, UnsupportedError } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
-import { hashOf, order, type Value } from '../../engine/value/value.ts';
+import { hashOf, order } from '../../engine/value/value.ts';
 import { type Cfg, formatCfg } from '../../spec/cfg.ts';
 import { contentKey } from '../../spec/contentKey.ts';
 import { leavesOf } from '../../spec/declarations.ts';
@@ -18,8 +18,6 @@ import type { ActionInstance } from '../../spec/instances.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { GuidedModel } from './guidedModel.ts';
-
-export type State = readonly Value[];
 
 /** A state, and the path by which a walk can reach it. */
 export interface Visit {
@@ -35,7 +33,7 @@ export interface Visit {
   /** False beyond a CONSTRAINT or an ACTION_CONSTRAINT: the step is compared, but not followed. */
   readonly isInside: boolean;
   /** Set once the code has taken the last step: its choice, and the resulting state of pure code. */
-  taken?: { readonly code?: unknown; readonly choice?: unknown; readonly choiceIndex?: number };
+  taken?: { readonly state?: unknown; readonly choice?: unknown; readonly choiceIndex?: number };
 }
 
 export interface Successors {
@@ -59,9 +57,6 @@ export interface Preview {
   }[];
 }
 
-/** Where a walk gets its steps from. The negative controls substitute a corrupted source. */
-export type StepSource = (from: Visit) => Successors;
-
 /** One action with its arguments. */
 interface Label {
   /** The disjuncts of Next that it appears in. */
@@ -84,6 +79,17 @@ export function fingerprintOf(state: State): number {
 
 export const isSameState = (a: Visit, b: Visit): boolean =>
   a.fingerprint === b.fingerprint && a.state.every((value, i) => order(value, b.state[i]!) === 0);
+
+/** Whether code with these hidden variables shows both states alike, as far as hashes can tell. */
+export const looksAlike = (
+  { variables }: SteppedModel,
+  { hidden = [] }: { readonly hidden?: readonly string[] | undefined },
+  a: Visit,
+  b: Visit,
+): boolean =>
+  variables.every(
+    (name, i) => hidden.includes(name) || hashOf(a.state[i]!) === hashOf(b.state[i]!),
+  );
 
 /** From the initial state to `visit`. */
 export function pathOf(visit: Visit): Visit[] {

@@ -3,8 +3,10 @@ import type { AnyBinding } from '../../binding/loadBinding.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
+import type { Nodes } from '../compare.ts';
 import { EdgeCoverage } from '../coverage.ts';
-import type { Driver, DriverOptions, Execution, PathResult, Probe, Step } from '../driver.ts';
+import type { Branch, Driver, DriverOptions, Execution } from '../driver.ts';
+import type { PathResult, Probe, Step } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
@@ -65,10 +67,6 @@ export class PureDriver implements Driver {
   release(): void {}
 }
 
-interface Match extends PathEdge {
-  readonly state: unknown;
-}
-
 /** Ends an execution whose failure is in the subject's log. */
 class Logged extends Error {}
 
@@ -78,7 +76,7 @@ class Logged extends Error {}
  */
 class PureExecution implements Execution {
   readonly mayDecline = false;
-  nodes = [0];
+  nodes: Nodes = [0];
   readonly #expansion: Expansion<unknown>;
   readonly #row: Int32Array;
   #starts: readonly { readonly state: unknown; readonly node: number }[] | undefined;
@@ -86,7 +84,7 @@ class PureExecution implements Execution {
   #state: unknown;
   #path: PathEdge[] = [];
   /** Undefined until the current state is expanded. */
-  #matches: Match[] | undefined;
+  #matches: Branch[] | undefined;
 
   constructor(
     private readonly subject: Subject<unknown>,
@@ -121,7 +119,11 @@ class PureExecution implements Execution {
     this.#state = matching[this.#runs++ % matching.length]!.state;
   }
 
-  checkDisabled(): readonly Match[] {
+  checkDisabled(): void {
+    this.branches();
+  }
+
+  branches(): readonly Branch[] {
     if (this.#matches !== undefined) return this.#matches;
     const { subject } = this;
     const node = this.nodes[0]!;
@@ -134,11 +136,14 @@ class PureExecution implements Execution {
   }
 
   take(edge: number, order: (count: number) => readonly number[]): Step {
-    const matches = this.checkDisabled().filter((match) => match.edge === edge);
-    const { state, choice } = matches[order(matches.length)[0]!]!;
+    const matches = this.branches().filter((match) => match.edge === edge);
+    this.continueWith(matches[order(matches.length)[0]!]!);
+    return { edges: [edge] };
+  }
+
+  continueWith({ edge, state, choice }: Branch): void {
     this.#path.push({ edge, choice });
     this.nodes = [this.subject.graph.edgeTarget[edge]!];
     [this.#state, this.#matches] = [state, undefined];
-    return { edges: [edge] };
   }
 }

@@ -54,7 +54,7 @@ async function compare(model: Model, libraryPaths: readonly string[]): Promise<v
     const { steps, isBound } = stepped.successors(visit);
     graph.reset();
     graph.begin(0, [visit]);
-    const node = graph.enter(0, isBound ? [] : steps);
+    const node = graph.enter([0], isBound ? [] : steps);
     const text = stateText(graph, node);
     if (!unseen.has(text)) continue;
     expect(edgeTexts(graph, node), model.name).toEqual(edgeTexts(whole, unseen.get(text)!));

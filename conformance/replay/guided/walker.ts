@@ -1,0 +1,296 @@
+/**
+ * Guided walks of any kind of code. A walk evaluates the model in each state that it reaches, adds
+ * the steps to a growing graph, and lets a `Driver` run and compare the code on that graph.
+ */
+import { performance } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers/promises';
+import type { Random } from '../../runtime/random.ts';
+import { edgesOf } from '../compare.ts';
+import { ignoredLabels } from '../coverage.ts';
+import type { CodeBinding, Driver, DriverOptions, Execution } from '../driver.ts';
+import { driverFor } from '../driver.ts';
+import type { Failure } from '../failure.ts';
+import { GrowingGraph } from './growingGraph.ts';
+import { isSameState, looksAlike, pathOf } from './steppedModel.ts';
+import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
+import type { Strategy } from './strategy.ts';
+import { WalkCoverage } from './walkCoverage.ts';
+import type { WalkLimits } from './walkLimits.ts';
+
+export interface WalkSetting {
+  readonly model: SteppedModel;
+  readonly starts: readonly Visit[];
+  readonly binding: CodeBinding;
+  readonly options: DriverOptions;
+  readonly strategy: Strategy;
+  readonly random: Random;
+  readonly limits: WalkLimits;
+  /** Lets a negative control replace a step of the model. */
+  readonly corrupt?: (step: Visit) => readonly Visit[];
+  readonly onProgress?: ((steps: number) => void) | undefined;
+}
+
+/** Code and model differ. */
+export interface Mismatch {
+  readonly failure: Failure;
+  /** From an initial state to the failure; absent where there is no such path. */
+  readonly path?: readonly Visit[];
+  /** The label that the code was asked for after the path, if any. */
+  readonly probe?: number;
+}
+
+/** The model violates its own cfg. `property` is absent for a deadlock. */
+export interface ModelViolation {
+  readonly visit: Visit;
+  readonly property: string | undefined;
+}
+
+export type Finding = Mismatch | ModelViolation;
+
+/** Values are interned for comparison. Beyond this many, the next walk gets an empty table. */
+const valuesMax = 1_000_000;
+/** After this many walks without any step, no initial state seems to have one. */
+const idleWalksMax = 1_000;
+/** A walk ends where hidden variables leave more states possible than this. */
+const possibleStatesMax = 1_000;
+const turnMs = 50;
+
+/** The walks of one run, which share a budget, their coverage and a driver. */
+export class Walker {
+  readonly coverage: WalkCoverage;
+  walks = 0;
+  steps = 0;
+  /** A step that the code took and that visibly changed its state, for the negative controls. */
+  witness: Visit | undefined;
+  readonly #startNumbers: ReadonlyMap<Visit, number>;
+  readonly #deadline: number;
+  #driver: Driver | undefined;
+  #turnEnd = performance.now() + turnMs;
+
+  constructor(readonly setting: WalkSetting) {
+    this.coverage = new WalkCoverage(setting.model);
+    this.#startNumbers = new Map(setting.starts.map((start, i) => [start, i]));
+    this.#deadline = performance.now() + setting.limits.budgetMs;
+  }
+
+  /** A slow start must not use up the budget: a run without a step would fail. */
+  get isOver(): boolean {
+    const { limits, options } = this.setting;
+    const isLate = this.steps > 0 && performance.now() >= this.#deadline;
+    return this.steps >= limits.steps || isLate || options.signal?.aborted === true;
+  }
+
+  /** Walks until the budget is spent or something is found. */
+  async run(): Promise<Finding | undefined> {
+    while (!this.isOver && (this.steps > 0 || this.walks < idleWalksMax)) {
+      this.walks += 1;
+      const finding = await this.walk(this.setting.strategy.resume());
+      if (finding !== undefined) return finding;
+      await this.pause();
+    }
+    return undefined;
+  }
+
+  /** One walk: continues from `resume`, or starts in an initial state. */
+  async walk(resume: Visit | undefined): Promise<Finding | undefined> {
+    const { model, starts, binding, options, random } = this.setting;
+    if (this.#driver === undefined || this.#driver.graph.values.size > valuesMax)
+      this.#driver = driverFor(new GrowingGraph(model, starts), binding, options);
+    const driver = this.#driver;
+    const graph = driver.graph as GrowingGraph;
+    const [first = random.pick(starts), ...script] = resume === undefined ? [] : pathOf(resume);
+    const start = this.#startNumbers.get(first)!;
+    let violation: ModelViolation | undefined;
+    graph.reset();
+    const { failure } = await driver.execute(start, async (execution) => {
+      violation = await new Walk(this, driver, execution, script).run(start);
+    });
+    if (failure?.failing === undefined) return failure ? { failure } : violation;
+    const { failing, ...rest } = failure;
+    const path = [graph.visitAt(failing.start), ...failing.edges.map((edge) => graph.stepOf(edge))];
+    return { failure: rest, path, ...(failing.probe !== undefined && { probe: failing.probe }) };
+  }
+
+  /** Returns a promise now and then, so that progress and cancellation get through. */
+  pause(): Promise<void> | undefined {
+    if (performance.now() < this.#turnEnd) return undefined;
+    this.#turnEnd = performance.now() + turnMs;
+    this.setting.onProgress?.(this.steps);
+    return setImmediate();
+  }
+
+  /** Checks the cfg's invariants and properties in a state that a walk reached, and returns its steps. */
+  expand(visit: Visit): Successors | ModelViolation {
+    const { model, corrupt } = this.setting;
+    const property = model.violation(visit);
+    if (property !== undefined) return { visit, property };
+    const successors = model.successors(visit);
+    if (successors.isDeadlock) return { visit, property: undefined };
+    this.coverage.reached(visit, successors);
+    return corrupt ? { ...successors, steps: successors.steps.flatMap(corrupt) } : successors;
+  }
+
+  /** The code took this step, and the result matched the model's. */
+  took(step: Visit): void {
+    const { model, binding } = this.setting;
+    this.coverage.took(step.label);
+    if (this.witness === undefined && !looksAlike(model, binding, step, step.parent!))
+      this.witness = step;
+  }
+}
+
+/** A state, and the function that adds it to the graph with its steps and returns its node. */
+type Arrival = readonly [Visit, (steps: readonly Visit[]) => number];
+
+class Walk {
+  readonly #graph: GrowingGraph;
+  readonly #ignored: Uint8Array;
+  /** By node: the states that the code may be in. There is one unless variables are hidden. */
+  #possible = new Map<number, Successors>();
+
+  /** `script` has the steps of an earlier walk that this one resumes. */
+  constructor(
+    private readonly walker: Walker,
+    private readonly driver: Driver,
+    private readonly execution: Execution,
+    private script: Visit[],
+  ) {
+    this.#graph = driver.graph as GrowingGraph;
+    this.#ignored = ignoredLabels(driver.graph, driver.binding.ignored);
+  }
+
+  async run(start: number): Promise<ModelViolation | undefined> {
+    const { walker, execution } = this;
+    // Running code cannot be copied, so it must repeat the script.
+    const skips = execution.continueWith !== undefined && this.script.length > 0;
+    let violation = skips ? this.#skipScript(start) : await this.#begin();
+    while (violation === undefined && this.#isWithinBounds()) {
+      if (this.script.length === 0 && this.driver.offers) await execution.checkDisabled();
+      this.#recordBranches();
+      const edges = walker.isOver ? undefined : await this.#step();
+      if (edges === undefined) break;
+      violation = this.#arrive(edges);
+      await walker.pause();
+    }
+    return violation;
+  }
+
+  async #begin(): Promise<ModelViolation | undefined> {
+    const [graph, { execution }] = [this.#graph, this];
+    await execution.checkInitial();
+    execution.checkRequestedStart?.();
+    return this.#enter(
+      execution.nodes.map((start) => [graph.starts[start]!, (steps) => graph.begin(start, steps)]),
+    );
+  }
+
+  /** The path is added to the graph for reports only. */
+  #skipScript(start: number): ModelViolation | undefined {
+    const edges = this.#graph.addPath(start, this.script.splice(0));
+    for (const edge of edges) this.#continueWith(edge);
+    return this.#arrive(edges.slice(-1));
+  }
+
+  #continueWith(edge: number): void {
+    const { state, choice } = this.#graph.stepOf(edge).taken!;
+    this.execution.continueWith!({ edge, state, choice });
+  }
+
+  /** Pure code has now taken every step of this state, and any walk can continue after one of them. */
+  #recordBranches(): void {
+    const { walker } = this;
+    for (const { edge, state, choice } of this.execution.branches?.() ?? []) {
+      const step = this.#graph.stepOf(edge);
+      if (step.taken === undefined) walker.took(step);
+      // Several code states may have the same view. Any of them can be the one that continues.
+      if (step.taken === undefined || walker.setting.random.below(2) === 1)
+        step.taken = { state, choice };
+    }
+  }
+
+  #arrive(edges: readonly number[]): ModelViolation | undefined {
+    const graph = this.#graph;
+    const groups: number[][] = [];
+    for (const edge of edges) {
+      const same = groups.find(([other]) => isSameState(graph.stepOf(other!), graph.stepOf(edge)));
+      if (same === undefined) groups.push([edge]);
+      else same.push(edge);
+    }
+    this.walker.steps += 1;
+    return this.#enter(
+      groups.map((same) => [graph.stepOf(same[0]!), (steps) => graph.enter(same, steps)]),
+    );
+  }
+
+  #enter(states: readonly Arrival[]): ModelViolation | undefined {
+    this.#possible = new Map();
+    if (states.length > possibleStatesMax || states.some(([{ isInside }]) => !isInside))
+      return undefined;
+    for (const [visit, enter] of states) {
+      const successors = this.walker.expand(visit);
+      if ('property' in successors) return successors;
+      this.#possible.set(enter(successors.steps), successors);
+    }
+    this.execution.nodes = [...this.#possible.keys()];
+    return undefined;
+  }
+
+  #isWithinBounds(): boolean {
+    return this.#possible.size > 0 && [...this.#possible.values()].every(({ isBound }) => !isBound);
+  }
+
+  /** Returns the edges that match the code's step, or undefined where the walk ends. */
+  async #step(): Promise<readonly number[] | undefined> {
+    const { edgeLabel } = this.#graph;
+    const refused = new Set<number>();
+    for (;;) {
+      const edges = edgesOf(this.driver, this.execution.nodes).filter(
+        (edge) => this.#ignored[edgeLabel[edge]!] !== 1 && !refused.has(edgeLabel[edge]!),
+      );
+      const scripted = this.script.shift();
+      const edge = this.#like(scripted, edges) ?? this.#chosen(edges);
+      if (edge === undefined) return undefined;
+      const taken = await this.#take(edge, scripted?.taken?.choiceIndex);
+      if (taken !== undefined) return taken;
+      refused.add(edgeLabel[edge]!);
+    }
+  }
+
+  #like(step: Visit | undefined, edges: readonly number[]): number | undefined {
+    if (step === undefined) return undefined;
+    const graph = this.#graph;
+    const alike = edges.filter((edge) => graph.edgeLabel[edge] === step.label);
+    if (alike.length === 0) this.script = [];
+    return alike.find((edge) => isSameState(graph.stepOf(edge), step)) ?? alike[0];
+  }
+
+  /** Lets the strategy choose among the steps that stay within the model's bounds. */
+  #chosen(edges: readonly number[]): number | undefined {
+    const { strategy, limits } = this.walker.setting;
+    const node = this.execution.nodes[0]!;
+    const at = this.#graph.visitAt(node);
+    const steps = edges.map((edge) => this.#graph.stepOf(edge));
+    const options = at.depth < limits.depth ? steps.filter(({ isInside }) => isInside) : [];
+    const chosen = strategy.next(at, this.#possible.get(node)!, options);
+    return chosen && edges[steps.indexOf(chosen)];
+  }
+
+  /** Asks for the action of `edge`. Undefined if the code refuses it, and is allowed to. */
+  async #take(edge: number, firstChoice?: number): Promise<readonly number[] | undefined> {
+    const { walker, execution } = this;
+    if (execution.continueWith !== undefined) {
+      this.#continueWith(edge);
+      return [edge];
+    }
+    const isFirst = (index: number): number => Number(index === firstChoice);
+    const step = await execution.take(edge, (count) =>
+      walker.setting.random.permutation(count).sort((a, b) => isFirst(b) - isFirst(a)),
+    );
+    if (typeof step === 'string') return undefined;
+    const { edges, choiceIndex } = step;
+    if (choiceIndex !== undefined)
+      for (const each of edges) this.#graph.stepOf(each).taken = { choiceIndex };
+    walker.took(this.#graph.stepOf(edges[0]!));
+    return edges;
+  }
+}
