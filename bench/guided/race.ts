@@ -1,6 +1,7 @@
 /** Walks one model on one binding until the first failure, with the toolkit as it is built. */
 import type { AnyBinding } from '../../conformance/binding/loadBinding.ts';
 import type { Model } from '../../conformance/model/project.ts';
+import type * as Driver from '../../conformance/replay/driver.ts';
 import type * as GuidedModel from '../../conformance/replay/guided/guidedModel.ts';
 import type * as GuidedWalks from '../../conformance/replay/guided/guidedWalks.ts';
 import type * as Novelty from '../../conformance/replay/guided/novelty.ts';
@@ -10,11 +11,14 @@ import { walkLimits } from '../../conformance/replay/guided/walkLimits.ts';
 import type * as Walks from '../../conformance/replay/guided/walker.ts';
 import { Random } from '../../conformance/runtime/random.ts';
 import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
+import type * as Table from '../../conformance/value/table.ts';
 
 const built = new URL('../../dist/conformance/replay/guided/', import.meta.url).href;
 const load = async <T>(name: string): Promise<T> => (await import(`${built}${name}.js`)) as T;
+const { modelOptions } = await load<typeof Driver>('../driver');
+const { ValueTable } = await load<typeof Table>('../../value/table');
 const { guidedModel } = await load<typeof GuidedModel>('guidedModel');
-const { replayOptionsOf, startsOf } = await load<typeof GuidedWalks>('guidedWalks');
+const { startsOf } = await load<typeof GuidedWalks>('guidedWalks');
 const { NoveltyStrategy } = await load<typeof Novelty>('novelty');
 const { loadSteppedModel } = await load<typeof Stepped>('steppedModel');
 const { uniformStrategy } = await load<typeof Strategy>('strategy');
@@ -55,6 +59,7 @@ export async function raceOn(
   );
   const model = await loadSteppedModel(given);
   const starts = startsOf(model);
+  const replayOptions = modelOptions({ values: new ValueTable() }, given.facts);
   const limits = walkLimits({ seconds: Infinity });
   const race: Race = async (binding, o) => {
     const begun = process.cpuUsage();
@@ -69,7 +74,7 @@ export async function raceOn(
       o.strategy === 'guided'
         ? new NoveltyStrategy(model, random, { starts, isRunning: false })
         : uniformStrategy(random);
-    const options = { ...replayOptionsOf(given), signal: spent.signal };
+    const options = { ...replayOptions, signal: spent.signal };
     const run = new Walker({
       model,
       starts,

@@ -6,11 +6,11 @@
  */
 import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
+import { stateText } from '../graph/graph.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { printed, records } from '../spec/arguments.ts';
 import { behaviourSpec, type BehaviourSpec } from '../spec/behaviourSpec.ts';
 import { formatCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readSources } from '../spec/sourceText.ts';
@@ -65,10 +65,7 @@ async function withEvaluatedLasso(
   if (kind !== 'liveness' || o.isTlcOnly) return tlc;
   try {
     const { readProperties } = await import('../engine/readProgram.ts');
-    const holds = await readProperties(
-      { ...o, cfgText: formatCfg(o.cfg) },
-      await loadSyntax(o, await contentKey(o)),
-    );
+    const holds = await readProperties({ ...o, cfgText: formatCfg(o.cfg) }, await loadSyntax(o));
     const states = trace.map(({ state }) => state);
     const loopStart = (typeof lasso === 'number' ? lasso : trace.length) - 1;
     if (lasso === undefined || !within(budgetOf(lassoAllowance), () => holds(states, loopStart)))
@@ -185,7 +182,7 @@ async function stateAfter(
 /** What the cfg says the behaviours are, where the spec has one of the usual forms. */
 export async function specOf(o: ConfirmOptions): Promise<BehaviourSpec | undefined> {
   try {
-    const syntax = await loadSyntax(o, await contentKey(o));
+    const syntax = await loadSyntax(o);
     return behaviourSpec(syntax, await readSources({ ...o, names: syntax.modules }), o.cfg);
   } catch (error) {
     if (error instanceof SpecError) return undefined;
@@ -193,12 +190,10 @@ export async function specOf(o: ConfirmOptions): Promise<BehaviourSpec | undefin
   }
 }
 
-export function walkOf({ variables, values, states, length }: Trace): Walk {
-  const width = variables.length;
-  const stateAt = (row: number): [string, string][] =>
-    variables.map((name, i) => [name, values.format(states[row * width + i]!)]);
-  const trace = Array.from({ length }, (_, row) => ({ state: Object.fromEntries(stateAt(row)) }));
-  return { trace };
+export function walkOf(trace: Trace): Walk {
+  return {
+    trace: Array.from({ length: trace.length }, (_, i) => ({ state: stateText(trace, i) })),
+  };
 }
 
 export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;

@@ -5,7 +5,6 @@
 import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { readStates, stateFormula } from '../spec/stepNames.ts';
@@ -109,7 +108,7 @@ function merged(found: TlcResult, again: TlcResult, remark: string): TlcResult {
 /** The name of the next-state relation, which a SPECIFICATION hides. */
 async function nextOf(cfg: Cfg, o: TlcOptions): Promise<string> {
   if (cfg.next !== undefined) return cfg.next;
-  const syntax = await loadSyntax(o, await contentKey(o));
+  const syntax = await loadSyntax(o);
   const text = await readSources({ ...o, names: syntax.modules });
   return behaviourSpec(syntax, text, cfg).next.name;
 }

@@ -16,7 +16,6 @@ import { runYielding, type Limits } from '../engine/turns.ts';
 import { GraphError } from '../graph/graphError.ts';
 import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import type { GraphOptions } from '../spec/graphOf.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
@@ -120,6 +119,6 @@ async function told(parting: Parting, program: Program, asked: TlcAsked): Promis
 /** Or the specification that holds it. */
 async function initialPredicate(asked: TlcAsked): Promise<Span> {
   const { init, specification } = parseCfg(cfgText(asked.cfg));
-  const syntax = await loadSyntax(asked, await contentKey(asked));
+  const syntax = await loadSyntax(asked);
   return syntax.named((init ?? specification)!)!.span;
 }

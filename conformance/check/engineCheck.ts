@@ -9,7 +9,6 @@ import { runYielding } from '../engine/turns.ts';
 import { grouped } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
 import { resultWithoutTlc, type TlcReading, type TlcResult } from '../tlc/result.ts';
@@ -136,7 +135,7 @@ export async function engineCheck(
     refuseOtherSearches(o);
     const source = { ...o.files, jar: { ...o.jar, jar: jar.path } };
     // Only this cfg knows its lines.
-    checkCfg(cfg, await loadSyntax(source, await contentKey(source)));
+    checkCfg(cfg, await loadSyntax(source));
     model = await load(o, cfgText);
     outcome = await search(model, o, cfg.checkDeadlock ?? true);
   } catch (error) {

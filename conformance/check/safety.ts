@@ -6,7 +6,7 @@ import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import type { Program } from '../engine/program.ts';
 import { isForTlc } from '../engine/refused.ts';
-import { textOf } from '../engine/tlaValues.ts';
+import { formatState, textOf } from '../engine/tlaValues.ts';
 import type { Limits } from '../engine/turns.ts';
 import type { Value } from '../engine/value/value.ts';
 import type { ModelFiles } from './modelInput.ts';
@@ -95,7 +95,7 @@ function stepOf(
   before: readonly Value[] | undefined,
   after: readonly Value[],
 ): TlcTraceStep {
-  const state = Object.fromEntries(program.variables.map((name, i) => [name, textOf(after[i]!)]));
+  const state = formatState(program.variables, after);
   const step = before && program.judge(before, after);
   return step === undefined
     ? { state }

@@ -5,7 +5,6 @@ import { assertComplete, type StateGraph } from '../graph/graph.ts';
 import { SimulationReader } from '../graph/traces/simulation.ts';
 import { formatCfg, readCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { againstReplay } from '../spec/declarations.ts';
 import { graphOfModel, isCut, prepareModel, simulate, type GraphOptions } from '../spec/graphOf.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
@@ -105,7 +104,7 @@ async function search(run: TlcOptions, context: CheckContext): Promise<Search> {
 async function cfgMistake({ options: o, model }: CheckContext): Promise<SpecError | undefined> {
   const source = { ...o.files, ...toolsOf(o) };
   try {
-    checkCfg(model.cfg, await loadSyntax(source, await contentKey(source)));
+    checkCfg(model.cfg, await loadSyntax(source));
     return undefined;
   } catch (error) {
     if (!(error instanceof SpecError)) throw error;

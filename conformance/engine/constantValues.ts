@@ -1,7 +1,6 @@
 // What constants are under a cfg, as text: without a start of Java once the spec was read. Invariants: it answers as
 // TLC would, or not at all.
 
-import { contentKey } from '../spec/contentKey.ts';
 import type { ConstantsBy } from '../spec/arguments.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
@@ -14,7 +13,7 @@ const msMax = 2_000;
 export const constantValues: ConstantsBy = async (o, names) => {
   const { readConstants } = await import('./readProgram.ts');
   const source = { ...o, cfgText: formatCfg(o.cfg) };
-  const syntax = await loadSyntax(o, await contentKey(o));
+  const syntax = await loadSyntax(o);
   try {
     const find = await readConstants(source, syntax, names);
     const budget = { until: performance.now() + msMax, heapMax: Infinity };

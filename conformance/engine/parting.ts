@@ -3,14 +3,12 @@
 
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
-import { fromTla } from './fromTla.ts';
 import { calledText, falseIn, isOf, nearestReason, type Called } from './oracle.ts';
-import { withPlace, type Program } from './program.ts';
+import { withPlace, type Program, type State } from './program.ts';
 import { StateTable } from './stateTable.ts';
-import { parseValue } from './tlaValues.ts';
-import type { Value } from './value/value.ts';
+import { parseState } from './tlaValues.ts';
+import { ValueIds } from './valueIds.ts';
 
-type State = readonly Value[];
 type Property = Program['invariants'][number];
 
 export interface Parting {
@@ -127,7 +125,7 @@ export function* partingAlong(
   let now: State | undefined;
   for (const step of trace) {
     if (program.variables.some((name) => step.state[name] === undefined)) return undefined;
-    const next = program.variables.map((name) => parseValue(step.state[name]!));
+    const next = parseState(program.variables, step.state);
     const found = compared.from(now).get(compared.idOf(next));
     if (found === undefined) return compared.refused(now, next, step);
     const states = between(now, next);
@@ -176,10 +174,8 @@ export function statesOf(
   { values, variables, states }: StateGraph,
 ): (node: number) => State {
   const columns = program.variables.map((name) => variables.indexOf(name));
-  const read = new Map<number, Value>();
-  const valueOf = (id: number): Value =>
-    read.get(id) ?? read.set(id, fromTla(values.value(id))).get(id)!;
-  return (node) => columns.map((column) => valueOf(states[node * variables.length + column]!));
+  const ids = new ValueIds(values);
+  return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
 }
 
 /** Of a model in which TLC finds nothing wrong, and takes no states for one: nearest to an initial state first. */

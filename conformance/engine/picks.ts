@@ -1,8 +1,7 @@
 // Evaluates which values an action can pick with `\E`, such as `m` in `\E m \in msgs : Receive(m)`, and
 // where each choice leads. TLC's edges name only constant arguments, so this supplies the others.
 
-import { formatCfg, type Cfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
+import { formatCfg, withoutChecks } from '../spec/cfg.ts';
 import { leavesOf, readBehaviour, type BehaviourSource } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { Leaf } from '../spec/nextLeaves.ts';
@@ -10,7 +9,7 @@ import type { ParameterNames } from '../spec/parameterNames.ts';
 import { levelOf } from '../spec/syntax.ts';
 import { accepts, builtin, parameter, leafRoute, type Action } from './actionSteps.ts';
 import { exactly } from './filters.ts';
-import type { Program } from './program.ts';
+import type { Program, State } from './program.ts';
 import { EvaluationError } from './refused.ts';
 import { TermReader, type Operator, type Parameter, type Term } from './term.ts';
 import { asFunction } from './value/functions.ts';
@@ -192,7 +191,7 @@ export class Picks {
   }
 
   /** Every combination that the action's quantifiers range over, possibly with repeats. */
-  candidates(action: string, args: readonly Value[], now: readonly Value[]): (readonly Value[])[] {
+  candidates(action: string, args: readonly Value[], now: State): (readonly Value[])[] {
     const found: (readonly Value[])[] = [];
     const take = (): void => void found.push(asFunction(this.program.next[0]!).values);
     try {
@@ -205,8 +204,8 @@ export class Picks {
   }
 
   /** The states to which the action leads, given its constant and then its picked arguments. */
-  successors(action: string, args: readonly Value[], now: readonly Value[]): (readonly Value[])[] {
-    const found: (readonly Value[])[] = [];
+  successors(action: string, args: readonly Value[], now: State): State[] {
+    const found: State[] = [];
     this.#run('steps', action, { args, now }, () => void found.push([...this.program.next]));
     return found;
   }
@@ -214,7 +213,7 @@ export class Picks {
   #run(
     search: Search,
     action: string,
-    { args, now }: { readonly args: readonly Value[]; readonly now: readonly Value[] },
+    { args, now }: { readonly args: readonly Value[]; readonly now: State },
     found: () => void,
   ): void {
     const given = args.map(exactly);
@@ -231,7 +230,7 @@ export async function loadPicks(
   except: readonly string[],
 ): Promise<Picks | undefined> {
   const { disjuncts, actions } = await readBehaviour(o);
-  const syntax = await loadSyntax(o, await contentKey(o));
+  const syntax = await loadSyntax(o);
   const reader = new TermReader(syntax);
   const terms = new PickTerms(new Set(o.cfg.constants.map(({ name }) => name)));
   const all = leavesOf(syntax, o).flatMap((leaf, i): PickingLeaf[] => {
@@ -264,10 +263,6 @@ export async function loadPicks(
     picking.map(({ action }) => action),
     program,
   );
-}
-
-function withoutChecks(cfg: Cfg): Cfg {
-  return { ...cfg, invariants: [], properties: [], constraints: [], actionConstraints: [] };
 }
 
 /**

@@ -10,7 +10,7 @@ import type { ModelSource } from './loadProgram.ts';
 import { started, startProgram, type Program, type CompiledSpec } from './program.ts';
 import { UnsupportedError } from './refused.ts';
 import type { Instead } from './term.ts';
-import { parseValue } from './tlaValues.ts';
+import { parseState } from './tlaValues.ts';
 import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { Value } from './value/value.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
@@ -40,9 +40,7 @@ export async function readProperties(
   const written = writeProperties(syntax, parseCfg(o.cfgText));
   const { made } = started(written, { order: new MetOrder(await orderRules(o)) });
   return (states, loopStart) => {
-    const rows = states.map((state) =>
-      written.variables.map((name) => parseValue(state[name] ?? '')),
-    );
+    const rows = states.map((state) => parseState(written.variables, state));
     return made['holds']!(new Lasso(rows, loopStart, made['setStep']!)) === true;
   };
 }

@@ -1,5 +1,6 @@
 // The engine's values as those that the toolkit hands out, and as text.
 
+import type { StateText } from '../value/stepText.ts';
 import { ValueTable } from '../value/table.ts';
 import { modelValue, type TlaValue } from '../value/value.ts';
 import { fromTla } from './fromTla.ts';
@@ -29,3 +30,10 @@ export function parseValue(text: string): Value {
   const table = new ValueTable();
   return fromTla(table.value(table.parse(text)));
 }
+
+/** Throws `ValueError` if a variable is missing. */
+export const parseState = (variables: readonly string[], state: StateText): Value[] =>
+  variables.map((name) => parseValue(state[name] ?? ''));
+
+export const formatState = (variables: readonly string[], state: readonly Value[]): StateText =>
+  Object.fromEntries(variables.map((name, i) => [name, textOf(state[i]!)]));

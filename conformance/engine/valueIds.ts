@@ -1,7 +1,8 @@
-// Interns the engine's values in a ValueTable, where they can be compared with the views of code.
+// Converts between the engine's values and those of a ValueTable, which graphs and views of code use.
 
 import type { ValueId, ValueTable } from '../value/table.ts';
 import { modelValue } from '../value/value.ts';
+import { fromTla } from './fromTla.ts';
 import { asFunction } from './value/functions.ts';
 import { elements } from './value/sets.ts';
 import { Atom, FcnLike, type Composite, type Value } from './value/value.ts';
@@ -11,9 +12,17 @@ export class ValueIds {
   readonly #table: ValueTable;
   /** Not the table itself, which constants of the program would then keep alive. */
   readonly #mark = {};
+  readonly #values = new Map<ValueId, Value>();
 
   constructor(table: ValueTable) {
     this.#table = table;
+  }
+
+  /** The inverse of `of`. Each value is converted once. */
+  value(id: ValueId): Value {
+    let value = this.#values.get(id);
+    if (value === undefined) this.#values.set(id, (value = fromTla(this.#table.value(id))));
+    return value;
   }
 
   of(value: Value): ValueId {

@@ -3,7 +3,6 @@
 // edited files, or the variant is refused: an edit must stay within one definition.
 
 import { basename } from 'node:path';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -162,7 +161,7 @@ class ReadTogether {
   }
 
   static async read(o: SpecSource, variants: readonly Variant[]): Promise<ReadTogether> {
-    const original = await loadSyntax(o, await contentKey(o));
+    const original = await loadSyntax(o);
     let pieces: readonly Placed[] = variants.flatMap((variant, index): readonly Placed[] => {
       const piece = changedPiece(original, moduleName(variant), variant);
       return piece === undefined ? [] : [{ ...piece, variant, index }];
@@ -171,7 +170,7 @@ class ReadTogether {
       const modules = modulesOf(pieces);
       const source = { ...o, modules: [...(o.modules ?? []), ...(modules ?? [])] };
       try {
-        return new ReadTogether(o, variants, await loadSyntax(source, await contentKey(source)));
+        return new ReadTogether(o, variants, await loadSyntax(source));
       } catch (error) {
         if (!(error instanceof SpecError)) throw error;
         pieces = without(pieces, modules, error);

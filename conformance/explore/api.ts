@@ -3,11 +3,12 @@
 
 import type { ShownStep } from '../report/reportPage.ts';
 import type { Span } from '../spec/syntax.ts';
+import type { StateText } from '../value/stepText.ts';
 
 /** A node of the tree of visited paths. 0 is the root, whose children are the first states. */
 export type NodeId = number;
 
-export type StateText = Readonly<Record<string, string>>;
+export type { StateText };
 
 /** Identifies a step by its content, so that a path survives edits of the spec and fits in a URL. */
 export type StepKey = string;

@@ -5,6 +5,7 @@
  * kept; every node number is below nodeCount; equal states have one number.
  */
 import type { TlaValue } from '../value/value.ts';
+import type { StateText } from '../value/stepText.ts';
 import type { ValueTable } from '../value/table.ts';
 import { GraphError } from './graphError.ts';
 
@@ -89,6 +90,20 @@ export function edgeSource(graph: StateGraph, edge: number): number {
     else high = middle;
   }
   return low;
+}
+
+/** The states of a graph or of a trace. */
+export type StateRows = Pick<StateGraph, 'variables' | 'values' | 'states'>;
+
+/** The value IDs of one state, without a copy. */
+export function rowOf({ variables: { length }, states }: StateRows, index: number): Int32Array {
+  return states.subarray(index * length, (index + 1) * length);
+}
+
+/** A state, given by its index or by its value IDs. */
+export function stateText(rows: StateRows, state: number | Int32Array): StateText {
+  const row = typeof state === 'number' ? rowOf(rows, state) : state;
+  return Object.fromEntries(rows.variables.map((name, i) => [name, rows.values.format(row[i]!)]));
 }
 
 /** The state of a node as a record of frozen JavaScript values. */

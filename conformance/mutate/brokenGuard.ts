@@ -8,7 +8,6 @@ import { parseValue } from '../engine/tlaValues.ts';
 import type { FailureReport } from '../replay/failure.ts';
 import type { Breach } from '../report/schemas/verifyReport.ts';
 import { parseCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { readBehaviour } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { RecordableActions } from '../spec/recordableActions.ts';
@@ -28,7 +27,7 @@ export async function brokenGuard(
   const breach = (what: Breach['what'], at: Breach['location'] | undefined): Breach | undefined =>
     at && { action, what, location: { file: at.file, line: at.line, column: at.column } };
   try {
-    const syntax = await loadSyntax(source, await contentKey(source));
+    const syntax = await loadSyntax(source);
     const model = { ...source, cfg: parseCfg(source.cfgText) };
     const actions = new RecordableActions(syntax, await readBehaviour(model), model);
     const expression = actions.named(action)?.routes[0]?.expression;

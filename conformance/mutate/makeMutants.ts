@@ -7,7 +7,6 @@ import { specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import { parseCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { codeEdits, codeOperators } from './codeEdits.ts';
@@ -75,7 +74,7 @@ async function editsOfSpec(
   const { module, libraryPaths } = files;
   const source = { module, libraryPaths, signal, ...(jar !== undefined && { jar: { jar } }) };
   const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
-  const syntax = await loadSyntax(source, await contentKey(source));
+  const syntax = await loadSyntax(source);
   const sources = new Map<string, SourceText>();
   for (const path of specClosure(module, libraryPaths).files) {
     const text = await readFile(path, 'utf8');

@@ -1,6 +1,5 @@
 import { basename } from 'node:path';
 import { parseCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
@@ -11,5 +10,5 @@ export async function loadInput(
   cfgPath: string,
 ): Promise<Pick<ProofRequest, 'source' | 'syntax' | 'cfg'>> {
   const cfg = parseCfg(readCfgText(cfgPath), basename(cfgPath));
-  return { source, cfg, syntax: await loadSyntax(source, await contentKey(source)) };
+  return { source, cfg, syntax: await loadSyntax(source) };
 }

@@ -3,6 +3,7 @@
  * does allow. All values are TLA+ text, so a failure is plain JSON and survives the run.
  */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
+import type { NamedArgument, StateText } from '../value/stepText.ts';
 import { withText } from './failureText.ts';
 import type { OverlapReport } from './overlap/overlapReport.ts';
 
@@ -28,11 +29,6 @@ export type FailureKind =
   /** There was nothing to replay. */
   | 'empty';
 
-export interface NamedArgument {
-  readonly name: string;
-  readonly value: string;
-}
-
 export interface FailureStep {
   readonly label: string;
   readonly action: string;
@@ -43,7 +39,7 @@ export interface FailureStep {
   /** The same for hidden variables, which only the model has. */
   readonly hiddenChanges?: readonly PartDifference[];
   /** After the step. */
-  readonly state?: Readonly<Record<string, string>>;
+  readonly state?: StateText;
 }
 
 /** The failing case in numbers of the graph: what is shrunk, kept, and run again. */
@@ -64,13 +60,13 @@ export interface FailureReport {
   /** Number of the node it happened in; in a behaviour, of the step. */
   readonly node?: number;
   readonly step?: number;
-  readonly initial?: Readonly<Record<string, string>>;
+  readonly initial?: StateText;
   /** From `initial` to where it happened; left out where no initial state leads there. */
   readonly path?: readonly FailureStep[];
   /** The state it happened in. */
-  readonly state?: Readonly<Record<string, string>>;
+  readonly state?: StateText;
   /** What the code shows after the step, where it took one. */
-  readonly after?: Readonly<Record<string, string>>;
+  readonly after?: StateText;
   readonly differences: readonly VariableDifference[];
   /** What the `model` side of the differences is. */
   readonly comparedWith?: string;

@@ -1,7 +1,8 @@
 /** Describes a place in a graph for a report: its state, the path there, and what the model allows. */
 import { inspect } from 'node:util';
-import { type EdgeLabel, edgeSource, type StateGraph } from '../graph/graph.ts';
+import { type EdgeLabel, edgeSource, rowOf, type StateGraph, stateText } from '../graph/graph.ts';
 import { pathTree } from '../graph/tour.ts';
+import type { NamedArgument, StateText } from '../value/stepText.ts';
 import type { TlaValue } from '../value/value.ts';
 import { edgesOf, type Nodes } from './compare.ts';
 import { argumentTexts, labelText } from './coverage.ts';
@@ -11,7 +12,7 @@ import {
   rowDifferences,
   type VariableDifference,
 } from '../value/rowDifference.ts';
-import type { FailureReport, FailureStep, NamedArgument } from './failure.ts';
+import type { FailureReport, FailureStep } from './failure.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 
 /** A step of a path: an edge, and the choice it was taken with where that is known. */
@@ -29,18 +30,15 @@ export class FailureLocator {
   ) {}
 
   row(node: number): Int32Array {
-    const width = this.graph.variables.length;
-    return this.graph.states.subarray(node * width, (node + 1) * width);
+    return rowOf(this.graph, node);
   }
 
   isSameView(a: Int32Array, b: Int32Array): boolean {
     return this.columns.every((column) => a[column] === b[column]);
   }
 
-  state(node: number): Record<string, string> {
-    const { variables, values } = this.graph;
-    const row = this.row(node);
-    return Object.fromEntries(variables.map((name, i) => [name, values.format(row[i] as number)]));
+  state(node: number): StateText {
+    return stateText(this.graph, node);
   }
 
   /** What the code shows: hidden variables are not in it. */

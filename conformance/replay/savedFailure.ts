@@ -3,6 +3,7 @@
  * code did what the model forbids, the trace ends before that call, and `probe` describes it.
  */
 import { z } from 'zod';
+import { stateText } from '../graph/graph.ts';
 import { writeItf } from '../graph/traces/itf.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
@@ -34,16 +35,13 @@ export function savedTrace(
   { kind, action, summary }: Failure,
   probe?: Probe,
 ): string {
-  const { variables, values } = trace;
-  const stateOf = (row: Int32Array): Record<string, string> =>
-    Object.fromEntries(variables.map((name, i) => [name, values.format(row[i]!)]));
   const saved: KeptFacts = {
     binding,
     kind,
     action,
     probe: probe && {
       label: { action: probe.label.action, args: argumentTexts(trace, probe.label) },
-      allowed: probe.allowed.map(stateOf),
+      allowed: probe.allowed.map((row) => stateText(trace, row)),
     },
   };
   const facts = { description: `${kind}: ${summary}`, [factName]: JSON.stringify(saved) };

@@ -2,49 +2,15 @@
  * A failing replay as a behaviour for the report: the way to the state where code and model part, and
  * the step at which they do, with what each of them has after it.
  */
-import type { ModelStep, ShownBehaviour, ShownStep } from '../report/reportPage.ts';
+import type { ShownBehaviour, ShownStep } from '../report/reportPage.ts';
+import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { shownSteps, type PlainStep } from '../report/shownSteps.ts';
+import type { GivenStep } from '../value/stepText.ts';
 import { overlapLabel } from './overlap/overlapReport.ts';
-import { extraInitialState } from './failure.ts';
-
-type State = Readonly<Record<string, string>>;
-type Arguments = readonly { readonly name: string; readonly value: string }[];
+import { extraInitialState, type Failure } from './failure.ts';
 
 /** A failure as replay has it, or as its report in JSON. */
-interface FailedReplay {
-  readonly kind: string;
-  readonly summary: string;
-  readonly text: string;
-  readonly action?: string | undefined;
-  readonly args?: Arguments | undefined;
-  readonly initial?: State | undefined;
-  readonly path?:
-    | readonly {
-        readonly action: string;
-        readonly args: Arguments;
-        readonly state?: State | undefined;
-      }[]
-    | undefined;
-  readonly state?: State | undefined;
-  readonly after?: State | undefined;
-  readonly differences: readonly {
-    readonly variable: string;
-    readonly code: string;
-    readonly model: string;
-    readonly parts: readonly {
-      readonly at: string;
-      readonly code?: string | undefined;
-      readonly model?: string | undefined;
-    }[];
-  }[];
-  readonly comparedWith?: string | undefined;
-  readonly overlap?:
-    | {
-        readonly calls: readonly { readonly label: string }[];
-        readonly orders?: readonly string[] | undefined;
-      }
-    | undefined;
-}
+type FailedReplay = Failure | Omit<ReplayReport['failures'][number], 'repeat'>;
 
 export function shownFailure(
   failure: FailedReplay,
@@ -68,10 +34,10 @@ export function shownFailure(
 
 /** Ends in the state that only one side reaches, since the explorer asks the other side for it. */
 function modelPath(
-  before: readonly ModelStep[],
-  call: ModelStep,
+  before: readonly GivenStep[],
+  call: GivenStep,
   failure: FailedReplay,
-): ModelStep[] {
+): GivenStep[] {
   const { summary: problem, state, after, differences, kind } = failure;
   if (problem === extraInitialState) return [{ state: after, problem }];
   const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
@@ -84,7 +50,7 @@ function modelPath(
 /** The last step says what the model has in place of what the code did. */
 function parted(steps: readonly ShownStep[], failure: FailedReplay): ShownStep[] {
   const { differences, comparedWith = 'its state' } = failure;
-  const parts = differences.flatMap((each) => each.parts);
+  const parts = differences.map((each) => each.parts).flat();
   const last = steps.at(-1);
   if (last === undefined || parts.length === 0) return [...steps];
   const apart = {

@@ -169,18 +169,11 @@ const traceStrategy: Strategy = {
   },
 };
 
-/** Each shard takes walks of its own, and its part of the steps. */
 const guidedStrategy: Strategy = {
   name: 'walk',
   modes: ['guided'],
   title: 'guided walks find no mismatch (not exhaustive)',
-  run({ guided, binding, options, settings, shard, onProgress }) {
-    const { seed, depth, offers, budgetMs = Infinity } = settings;
-    const { signal = new AbortController().signal } = options;
-    const limits = { steps: Math.ceil(settings.steps / shard.count), budgetMs, depth };
-    const run = { seed, stream: shard.index, offers, signal, ...(onProgress && { onProgress }) };
-    return guidedWalks(guided!, binding, { ...limits, ...run });
-  },
+  run: guidedWalks,
 };
 
 export const strategies: readonly Strategy[] = [

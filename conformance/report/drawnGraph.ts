@@ -2,7 +2,7 @@
  * A state graph as the report shows it: states and steps of small ones, of large ones the steps by
  * action and how many steps leave a state.
  */
-import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
+import { type EdgeLabel, type StateGraph, stateText } from '../graph/graph.ts';
 import type { DrawnGraph, GraphNode } from './reportPage.ts';
 
 /** Graphs beyond this are summarised, not drawn. */
@@ -42,13 +42,14 @@ function degreesOf({ nodeCount, edgeOffset }: StateGraph): NonNullable<DrawnGrap
   return [...byDegree].sort(([a], [b]) => a - b).map(([degree, states]) => ({ degree, states }));
 }
 
-function nodesOf({ nodeCount, variables, states, values, initial }: StateGraph): GraphNode[] {
-  const first = new Set(initial);
-  return Array.from({ length: nodeCount }, (_, id) => {
-    const row = states.subarray(id * variables.length);
-    const state = variables.map((name, at) => [name, values.format(row[at] ?? 0)] as const);
-    return { id, initial: first.has(id), state: Object.fromEntries(state) };
+function nodesOf(graph: StateGraph): GraphNode[] {
+  const first = new Set(graph.initial);
+  const nodeOf = (id: number): GraphNode => ({
+    id,
+    initial: first.has(id),
+    state: stateText(graph, id),
   });
+  return Array.from({ length: graph.nodeCount }, (_, id) => nodeOf(id));
 }
 
 function arrowsOf(graph: StateGraph): NonNullable<DrawnGraph['arrows']> {

@@ -2,6 +2,7 @@
  * What the HTML report shows, as plain data: any verb fills the sections it has. Values are TLA+
  * text; the page escapes everything.
  */
+import type { GivenStep, StepText } from '../value/stepText.ts';
 import type { ReportVerdict } from './outcome.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
@@ -69,13 +70,9 @@ export interface CoverageRow {
   readonly reached: number;
 }
 
-export interface ShownStep {
-  /** Absent for the initial state. */
-  readonly action?: string;
+export interface ShownStep extends StepText {
   /** Describes a first state that need not be an initial state. */
   readonly label?: string;
-  readonly args: readonly { readonly name: string; readonly value: string }[];
-  readonly state: Readonly<Record<string, string>>;
   /** Names of the variables that this step changed. */
   readonly changed: readonly string[];
   /** What it changed inside them; absent for the initial state, and where nobody took it apart. */
@@ -106,12 +103,6 @@ export interface ShownChange {
   readonly after?: string;
 }
 
-/** A step for the explorer to take. Whatever it omits, the spec chooses. */
-export interface ModelStep extends Partial<Pick<ShownStep, 'action' | 'args' | 'label'>> {
-  readonly state?: ShownStep['state'] | undefined;
-  readonly problem?: string;
-}
-
 /** A counterexample, a failing replay, a rejected trace: steps with what each changed. */
 export interface ShownBehaviour {
   readonly title: string;
@@ -128,7 +119,7 @@ export interface ShownBehaviour {
   /** Present if the explorer can open it. */
   readonly origin?: FailureOrigin | undefined;
   /** The path for the explorer, if it differs from `steps`. */
-  readonly modelSteps?: readonly ModelStep[];
+  readonly modelSteps?: readonly GivenStep[];
 }
 
 export interface ShownHistory {

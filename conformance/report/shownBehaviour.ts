@@ -2,6 +2,7 @@
  * What TLC found, or a trace, as a behaviour for people: the actions with named arguments, and what
  * each step changed.
  */
+import { stateText } from '../graph/graph.ts';
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { TlcResult } from '../tlc/result.ts';
@@ -100,11 +101,10 @@ export function shownTrace(
   trace: Trace & Partial<Pick<NamedTrace, 'named' | 'loop'>>,
   o: ShownOptions & { readonly title: string; readonly reason: string },
 ): ShownBehaviour {
-  const { values, variables, length } = trace;
+  const { values, length } = trace;
   const text = (value: Parameters<typeof values.intern>[0]) => values.format(values.intern(value));
   const steps = Array.from({ length }, (_, k): PlainStep => {
-    const row = trace.states.subarray(k * variables.length);
-    const state = Object.fromEntries(variables.map((name, i) => [name, values.format(row[i]!)]));
+    const state = stateText(trace, k);
     const [label, named] = [trace.labels[k - 1], trace.named?.[k - 1]];
     const isWhole = label !== undefined && (label.args.length > 0 || !named?.args.size);
     if (isWhole) return plainStep(label.action, label.args.map(text), state, o);

@@ -1,7 +1,8 @@
 // A failed proof obligation as a behaviour, for the text and HTML reports.
 
+import type { NamedArgument } from '../value/stepText.ts';
 import type { ShownBehaviour } from './reportPage.ts';
-import type { NamedValue, ProofCounterexample } from './schemas/proofCounterexample.ts';
+import type { ProofCounterexample } from './schemas/proofCounterexample.ts';
 import { shownSteps } from './shownSteps.ts';
 
 const advice: Readonly<Record<ProofCounterexample['reachability'], string>> = {
@@ -10,7 +11,7 @@ const advice: Readonly<Record<ProofCounterexample['reachability'], string>> = {
   unknown: 'State 1 may be unreachable. If so, add a lemma that excludes it.',
 };
 
-const listed = (values: readonly NamedValue[]): string =>
+const listed = (values: readonly NamedArgument[]): string =>
   values.map(({ name, value }) => `${name} = ${value}`).join(', ');
 
 function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>): string {

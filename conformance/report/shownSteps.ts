@@ -5,16 +5,15 @@
  */
 import { isMessage, messagesIn } from '../value/message.ts';
 import { partDifferences, type ValueDifference } from '../value/rowDifference.ts';
+import type { StateText, StepText } from '../value/stepText.ts';
 import { ValueTable } from '../value/table.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { ShownChange, ShownStep } from './reportPage.ts';
 
 /** A step as it came from TLC, a trace or a replay; values are TLA+ text. */
-export interface PlainStep {
-  readonly action?: string;
-  readonly args?: readonly { readonly name: string; readonly value: string }[];
-  readonly state: Readonly<Record<string, string>>;
+export interface PlainStep extends Partial<StepText> {
+  readonly state: StateText;
   /** Messages that it needs and leaves where they are. */
   readonly reads?: readonly string[];
 }
@@ -48,7 +47,7 @@ export class TextReader {
     }
   }
 
-  canonical(state: PlainStep['state']): PlainStep['state'] {
+  canonical(state: StateText): StateText {
     const texts = Object.entries(state).map(([name, text]) => {
       const value = this.value(text);
       return [name, value === undefined ? text : this.text(value)] as const;
@@ -117,11 +116,7 @@ interface Difference {
   readonly after?: string | undefined;
 }
 
-function differences(
-  before: PlainStep['state'],
-  after: PlainStep['state'],
-  reader: TextReader,
-): Difference[] {
+function differences(before: StateText, after: StateText, reader: TextReader): Difference[] {
   return Object.entries(after).flatMap(([variable, text]): Difference[] => {
     const was = Object.hasOwn(before, variable) ? before[variable] : undefined;
     if (was === text) return [];
@@ -154,8 +149,8 @@ const channelName = /msg|mess|net|chan|box|queue|mail|wire|flight|transit|packet
 
 /** The messages that a step put onto the network and took off it, by what lies there before and after. */
 function passages(
-  before: PlainStep['state'],
-  after: PlainStep['state'],
+  before: StateText,
+  after: StateText,
   reader: TextReader,
 ): { readonly sent: string[]; readonly taken: string[] } {
   const [sent, taken]: [string[], string[]] = [[], []];

@@ -4,7 +4,6 @@
  */
 import { type Cfg, type CfgConstant, isOwnModelValue } from './cfg.ts';
 import { declarationsOf, type SpecDeclarations } from './declarations.ts';
-import { contentKey } from './contentKey.ts';
 import { loadSyntax } from './loadSpec.ts';
 import type { SpecSource } from './sany.ts';
 import { SpecError } from './specError.ts';
@@ -42,7 +41,7 @@ async function declaredConstants(
   given: ReadonlySet<string>,
 ): Promise<ReadonlySet<string>> {
   try {
-    const { constants, operators } = declarationsOf(await loadSyntax(o, await contentKey(o)));
+    const { constants, operators } = declarationsOf(await loadSyntax(o));
     // `None = None` may override a definition, whose name then denotes the model value.
     return new Set([
       ...constants,

@@ -38,6 +38,17 @@ export interface Cfg
   readonly places?: ReadonlyMap<string, TlcLocation>;
 }
 
+/** SYMMETRY and VIEW merge the states of a search, and POSTCONDITION follows one. Stepping needs none. */
+export function withoutSearch(cfg: Cfg): Cfg {
+  const { symmetry: _symmetry, view: _view, postcondition: _postcondition, ...rest } = cfg;
+  return rest;
+}
+
+/** Properties and bounds concern model checking, not which steps are possible. */
+export function withoutChecks(cfg: Cfg): Cfg {
+  return { ...cfg, invariants: [], properties: [], constraints: [], actionConstraints: [] };
+}
+
 /** TLC predefines these as values, so `Action <- FALSE` means `Action = FALSE`. */
 const predefined = new Map([
   ['TRUE', 'TRUE'],

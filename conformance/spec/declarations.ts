@@ -5,7 +5,6 @@ import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.t
 import { behaviourSpec, type BehaviourSpec, standIn } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { checkCfg } from './checkCfg.ts';
-import { contentKey } from './contentKey.ts';
 import { loadSyntax } from './loadSpec.ts';
 import { nextLeaves, type Leaf, type Names } from './nextLeaves.ts';
 import { orUntranslated } from './untranslated.ts';
@@ -82,7 +81,7 @@ export function declarationsOf(syntax: SpecSyntax): SpecDeclarations {
 
 /** Parses a spec with SANY and returns the root module's declarations. Requires Java. */
 export async function readSpec(o: SpecSource): Promise<SpecDeclarations> {
-  return declarationsOf(await loadSyntax(o, await contentKey(o)));
+  return declarationsOf(await loadSyntax(o));
 }
 
 export type BehaviourSource = SpecSource & {
@@ -93,7 +92,7 @@ export type BehaviourSource = SpecSource & {
 
 /** The spec under a cfg: declarations, and Next taken apart into actions. One start of Java. */
 export async function readBehaviour(o: BehaviourSource): Promise<SpecBehaviour> {
-  const syntax = await loadSyntax(o, await contentKey(o));
+  const syntax = await loadSyntax(o);
   return behaviourIn(syntax, o).catch((error: unknown) => {
     throw orUntranslated(error, o.module);
   });

@@ -2,7 +2,7 @@
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../sources/cache.ts';
-import { hasContent } from './contentKey.ts';
+import { contentKey, hasContent } from './contentKey.ts';
 import { exportXml, type SpecSource } from './sany.ts';
 import { SpecSyntax } from './syntax.ts';
 import { SpecError } from './specError.ts';
@@ -11,8 +11,12 @@ import { parseXml, XmlError } from './xml.ts';
 const syntaxesMax = 8;
 const syntaxes = new Map<string, Promise<SpecSyntax>>();
 
-/** The spec as SANY sees it. A refused spec is asked again the next time. */
-export function loadSyntax(o: SpecSource, key: string): Promise<SpecSyntax> {
+/**
+ * The spec as SANY sees it. A refused spec is read again the next time. `content` saves a second
+ * `contentKey` for a caller that has one.
+ */
+export async function loadSyntax(o: SpecSource, content?: string): Promise<SpecSyntax> {
+  const key = content ?? (await contentKey(o));
   let syntax = syntaxes.get(key);
   if (!syntax) {
     syntax = exported(o, key);

@@ -15,8 +15,7 @@ import {
   UnsupportedError,
 } from '../engine/refused.ts';
 import type { Value } from '../engine/value/value.ts';
-import { formatCfg, parseCfg } from '../spec/cfg.ts';
-import { contentKey } from '../spec/contentKey.ts';
+import { formatCfg, parseCfg, withoutChecks, withoutSearch } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { RecordableAction, RecordableActions } from '../spec/recordableActions.ts';
 import { readSources, type TextAt } from '../spec/sourceText.ts';
@@ -89,17 +88,9 @@ export class EngineSystem implements TransitionSystem {
 
   /** Throws `UnsupportedError` for what the engine does not support. */
   static async load(source: ModelSource, table: ActionTable): Promise<EngineSystem> {
-    const syntax = await loadSyntax(source, await contentKey(source));
-    // The rest of the cfg concerns model checking, not which steps are possible.
-    const {
-      symmetry: _s,
-      view: _v,
-      alias: _a,
-      postcondition: _p,
-      ...cfg
-    } = parseCfg(source.cfgText);
-    const unchecked = { invariants: [], properties: [], constraints: [], actionConstraints: [] };
-    const cfgText = formatCfg({ ...cfg, ...unchecked });
+    const syntax = await loadSyntax(source);
+    const { alias: _alias, ...cfg } = withoutChecks(withoutSearch(parseCfg(source.cfgText)));
+    const cfgText = formatCfg(cfg);
     const stringOrder = (await orderRules(source)).words;
     const read = await readProgram({ ...source, cfgText, stringOrder, actions: [] }, syntax);
     return new EngineSystem(read, table, await readSources({ ...source, names: syntax.modules }));

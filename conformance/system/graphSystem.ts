@@ -1,10 +1,10 @@
 // A stored state graph as a transition system. Its states are converted only when they are visited.
 
 import { isSame } from '../engine/filters.ts';
-import { fromTla } from '../engine/fromTla.ts';
 import { StateTable } from '../engine/stateTable.ts';
 import { setOf, type Value } from '../engine/value/value.ts';
-import type { StateGraph } from '../graph/graph.ts';
+import { ValueIds } from '../engine/valueIds.ts';
+import { rowOf, type StateGraph } from '../graph/graph.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import type { TlaValue } from '../value/value.ts';
 import type {
@@ -29,7 +29,7 @@ const mismatches = ({ args }: Pick<Transition, 'args'>, call: Call): string[] =>
 export class GraphSystem implements TransitionSystem {
   readonly variables: readonly string[];
   readonly #labels: readonly Omit<Transition, 'state'>[];
-  readonly #values = new Map<number, Value>();
+  readonly #ids: ValueIds;
   /** The states that have been converted, and the node of each. */
   readonly #table: StateTable;
   readonly #nodes: number[] = [];
@@ -40,6 +40,7 @@ export class GraphSystem implements TransitionSystem {
     readonly parameterNames: ParameterNames,
   ) {
     this.variables = graph.variables;
+    this.#ids = new ValueIds(graph.values);
     this.#table = new StateTable(graph.variables.length);
     this.#labels = graph.labels.map(({ action, args }) => ({
       action,
@@ -51,15 +52,14 @@ export class GraphSystem implements TransitionSystem {
 
   /** Throws `ValueError` for what is not a TLA+ value. */
   valueOf(value: TlaValue): Value {
-    return this.#value(this.graph.values.intern(value));
+    return this.#ids.value(this.graph.values.intern(value));
   }
 
   stateOf(node: number): State {
     let state = this.#states.get(node);
     if (state === undefined) {
-      const width = this.variables.length;
-      const row = this.graph.states.subarray(node * width, (node + 1) * width);
-      this.#states.set(node, (state = Array.from(row, (id) => this.#value(id))));
+      const row = rowOf(this.graph, node);
+      this.#states.set(node, (state = Array.from(row, (id) => this.#ids.value(id))));
       this.#nodes[this.#table.numberOf(state)] = node;
     }
     return state;
@@ -110,11 +110,5 @@ export class GraphSystem implements TransitionSystem {
       return { state, conjuncts: [], argument: { param, domain } };
     }
     return undefined;
-  }
-
-  #value(id: number): Value {
-    let value = this.#values.get(id);
-    if (value === undefined) this.#values.set(id, (value = fromTla(this.graph.values.value(id))));
-    return value;
   }
 }

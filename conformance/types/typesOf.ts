@@ -14,7 +14,6 @@ import { parseCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
 import { declarationsOf } from '../spec/declarations.ts';
 import type { SpecDeclarations } from '../spec/declarations.ts';
-import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -72,7 +71,7 @@ export async function inferTypes(
     ...(o.signal && { signal: o.signal }),
   };
   const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
-  const syntax = await loadSyntax(source, await contentKey(source));
+  const syntax = await loadSyntax(source);
   const declarations = declarationsOf(syntax);
   refuseUntranslated(declarations, files.module);
   checkCfg(cfg, syntax);

@@ -3,7 +3,7 @@
 
 import { ifEvaluable } from '../engine/filters.ts';
 import { isStackOverflow, isForTlc } from '../engine/refused.ts';
-import { textOf, toTla } from '../engine/tlaValues.ts';
+import { formatState, textOf, toTla } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import { elements } from '../engine/value/sets.ts';
 import { string, type Value } from '../engine/value/value.ts';
@@ -16,6 +16,7 @@ import type {
   State,
   Transition,
 } from '../system/transitionSystem.ts';
+import type { StateText } from '../value/stepText.ts';
 import { cheapest, differenceOf, distance, nearestOf, matcherOf, updaterOf } from './matching.ts';
 import { distinct, fits, Stepper, type Position, type TraceEvent } from './matchTrace.ts';
 import {
@@ -59,10 +60,8 @@ function collected(known: Rejection, findings: Findings): Rejection {
   }
 }
 
-function shown({ plan }: RunModel, state: State): Record<string, string> {
-  const { variables } = plan.spec.declarations;
-  return Object.fromEntries(variables.map((name, i) => [name, textOf(state[i]!)]));
-}
+const shown = ({ plan }: RunModel, state: State): StateText =>
+  formatState(plan.spec.declarations.variables, state);
 
 /** The candidate that differs in the fewest variables, then in the fewest parts of them. */
 function nearest<T>(

@@ -4,7 +4,6 @@
  * Invariants: each beginning is made of the spec's own text, so it means what the spec means,
  * and no conjunct is evaluated unless those before it are true.
  */
-import { contentKey } from '../spec/contentKey.ts';
 import { bodyInRoot } from '../spec/instanceBody.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { SpecSource } from '../spec/sany.ts';
@@ -35,7 +34,7 @@ export class GuardReader {
   }
 
   static async of(o: SpecSource): Promise<GuardReader> {
-    const syntax = await loadSyntax(o, await contentKey(o));
+    const syntax = await loadSyntax(o);
     return new GuardReader(syntax, await readSources({ ...o, names: syntax.modules }));
   }
 

@@ -78,7 +78,7 @@ export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
   const spec = kept ?? (await readBehaviour({ ...o, cfg }));
   if (o.cache && kept === undefined && (await isStillAsync(key, () => keyOf(o, cfg))))
     await o.cache.putJson(key, spec);
-  const syntax = await loadSyntax(o, await contentKey(o));
+  const syntax = await loadSyntax(o);
   const text = await readSources({ ...o, names: syntax.modules });
   const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, o));
   return {

@@ -4,7 +4,7 @@ import { ifEvaluable } from '../engine/filters.ts';
 import { parseValue, textOf } from '../engine/tlaValues.ts';
 import { patternOf } from '../recording/pattern.ts';
 import type { Values } from '../recording/recording.ts';
-import type { ModelStep } from '../report/reportPage.ts';
+import type { GivenStep } from '../value/stepText.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { MatchResult } from './matchTrace.ts';
@@ -17,7 +17,7 @@ export interface RejectedRun {
   /** Those that the recording sets, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
   /** The last steps up to the rejection's state; empty if they are not known. */
-  readonly prefix: readonly ModelStep[];
+  readonly prefix: readonly GivenStep[];
   /** The values that the rejected event gives to variables. */
   readonly recorded: Readonly<Record<string, string>>;
 }
@@ -54,7 +54,7 @@ function recordedValues({ trace, matched, rejection }: Judgement): Record<string
   return values;
 }
 
-const callOf = ({ actions, args }: Pick<EventPlace, 'actions' | 'args'>): ModelStep => ({
+const callOf = ({ actions, args }: Pick<EventPlace, 'actions' | 'args'>): GivenStep => ({
   ...(actions.length > 0 && { action: actions.join(' then ') }),
   args: Object.entries(args)
     .map(([name, value]) => ({ name, value }))
@@ -66,10 +66,10 @@ export function matchedPrefix(
   order: readonly ResolvedEvent[],
   { state: end }: Rejection,
   variables: readonly string[],
-): ModelStep[] {
+): GivenStep[] {
   if (end === undefined) return [];
   const path = pathBack((row) => variables.every((name, i) => textOf(row[i]!) === end[name]));
-  const steps: ModelStep[] = [];
+  const steps: GivenStep[] = [];
   let chars = 0;
   let label = '';
   for (const { state, matched, part, silent } of path) {
@@ -87,7 +87,7 @@ export function matchedPrefix(
 }
 
 /** The prefix, followed by the rejected event. */
-export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined): ModelStep[] {
+export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined): GivenStep[] {
   const { event, state, differences } = rejection;
   if (state === undefined) return [];
   const problem = rejectionLine(rejection);

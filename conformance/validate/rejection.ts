@@ -3,10 +3,9 @@
 import type { Requirement } from '../spec/requirements.ts';
 import { placeOf, spanOf } from '../spec/syntax.ts';
 import type { Conjunct, FalseConjunct } from '../system/transitionSystem.ts';
+import type { StateText } from '../value/stepText.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
 import type { ValidatedTrace } from './validateTraces.ts';
-
-type State = Readonly<Record<string, string>>;
 
 export interface NamedCall {
   readonly action: string;
@@ -56,7 +55,7 @@ export interface Rejection {
   /** The event before it; absent where it is the first. */
   readonly lastMatched?: EventPlace;
   /** A state of the model after the last matched event, hidden variables included. */
-  readonly state?: State;
+  readonly state?: StateText;
   /** How many such states were looked at. */
   readonly states: number;
   /** What the spec could do there. */

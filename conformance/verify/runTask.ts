@@ -1,6 +1,6 @@
 /** Runs one task of the main job; whatever goes wrong is an answer, not an exception. */
+import { runCheckerControls } from '../replay/checkerControls.ts';
 import { emptyReport } from './emptyReport.ts';
-import { runKnownBad } from './knownBad.ts';
 import { runModel } from './modelTask.ts';
 import { runCodeMutants, runSpecMutants } from './mutantTasks.ts';
 import type { Task, TaskResult } from './task.ts';
@@ -38,7 +38,10 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return (await import('./harnessTask.ts')).runHarnessTask(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
-    case 'known-bad':
-      return runKnownBad(context, tools);
+    case 'known-bad': {
+      const knownBad = await runCheckerControls(context, tools);
+      const count = knownBad.filter(({ rejected }) => rejected).length;
+      return { ...nothing, knownBad, line: `${count} of ${knownBad.length} rejected` };
+    }
   }
 }

@@ -7,10 +7,11 @@ import { createWriteStream } from 'node:fs';
 import { extname } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { StateGraph } from '../../graph/graph.ts';
+import { type StateGraph, stateText } from '../../graph/graph.ts';
 import { encodeGraph } from '../../graph/saved/savedGraph.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
+import type { StateText } from '../../value/stepText.ts';
 
 const formats = ['.dot', '.json', '.ndjson', '.bisim'] as const;
 const chunkChars = 1 << 16;
@@ -48,16 +49,14 @@ function* chunks(pieces: Iterable<string>): Generator<string> {
 }
 
 interface Texts {
-  readonly state: (node: number) => Record<string, string>;
+  readonly state: (node: number) => StateText;
   readonly labels: readonly { readonly action: string; readonly args: readonly string[] }[];
 }
 
-function textsOf({ variables, values, states, labels }: StateGraph): Texts {
+function textsOf(graph: StateGraph): Texts {
+  const { values, labels } = graph;
   return {
-    state: (node) => {
-      const at = node * variables.length;
-      return Object.fromEntries(variables.map((name, i) => [name, values.format(states[at + i]!)]));
-    },
+    state: (node) => stateText(graph, node),
     labels: labels.map(({ action, args }) => ({
       action,
       args: args.map((arg) => values.format(values.intern(arg))),

@@ -5,6 +5,7 @@
 import { join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../check/checkModel.ts';
 import { outFolder } from '../../check/outFolder.ts';
+import { stateText } from '../../graph/graph.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
@@ -137,14 +138,13 @@ function textOf(found: ModelResult, report: SimulateReport, { out }: SimulateFla
 }
 
 function stepsOf(trace: Trace): SimulateReport['traces'][number] {
-  const { values, variables, states, labels } = trace;
+  const { values, labels } = trace;
   return Array.from({ length: trace.length }, (_, k) => {
     const label = labels[k - 1];
-    const at = k * variables.length;
     return {
       action: label?.action ?? (k === 0 ? 'Init' : 'Next'),
       args: (label?.args ?? []).map((arg) => values.format(values.intern(arg))),
-      state: Object.fromEntries(variables.map((name, i) => [name, values.format(states[at + i]!)])),
+      state: stateText(trace, k),
     };
   });
 }

@@ -1,7 +1,6 @@
 // Compiles a model for a host, and presents the behaviours that a check of it has found.
 
 import { parseCfg } from '../../spec/cfg.ts';
-import { contentKey } from '../../spec/contentKey.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
 import type { TlcTraceStep } from '../../tlc/result.ts';
@@ -9,7 +8,7 @@ import type { ModelSource } from '../loadProgram.ts';
 import { started, type Program, type State } from '../program.ts';
 import { orderRules, readProgram } from '../readProgram.ts';
 import { isForTlc, EvaluationError } from '../refused.ts';
-import { parseValue, textOf } from '../tlaValues.ts';
+import { parseState, textOf } from '../tlaValues.ts';
 import { budgetOf, within } from '../value/budget.ts';
 import { asFunction } from '../value/functions.ts';
 import { isRecord, type Atom, type Value } from '../value/value.ts';
@@ -29,7 +28,7 @@ export class HostedModel {
   ) {}
 
   static async load(source: ModelSource, options: HostOptions): Promise<HostedModel> {
-    const syntax = await loadSyntax(source, await contentKey(source));
+    const syntax = await loadSyntax(source);
     const host = new Host(options, await orderRules(source));
     const call = (name: string, ...operands: Value[]): Value =>
       hostOperators[name]!(host, ...operands);
@@ -69,9 +68,7 @@ export class HostedModel {
     const { cfgText, host } = this.source;
     const written = writeAlias(this.syntax, parseCfg(cfgText));
     const { made } = started(written, { order: this.host.order, host });
-    const states = steps.map(({ state }) =>
-      written.variables.map((name) => parseValue(state[name] ?? '')),
-    );
+    const states = steps.map(({ state }) => parseState(written.variables, state));
     return this.#along(written.variables, states, (state, i) => {
       try {
         made['setStep']!(state, states[i + 1] ?? state);

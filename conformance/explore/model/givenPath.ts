@@ -1,16 +1,7 @@
-import type { Path, StateText } from '../api.ts';
+import type { GivenStep } from '../../value/stepText.ts';
+import type { Path } from '../api.ts';
 
-/** A step of a counterexample, recording or scenario. Whatever it omits, the spec chooses. */
-export interface GivenStep {
-  readonly action?: string | undefined;
-  /** Matched by name. */
-  readonly args?: readonly { readonly name: string; readonly value: string }[] | undefined;
-  readonly state?: StateText | undefined;
-  /** Describes a first state that need not be an initial state. */
-  readonly label?: string | undefined;
-  /** Shown at this step, in addition to what the explorer finds. */
-  readonly problem?: string | undefined;
-}
+export type { GivenStep };
 
 export interface GivenPath extends Omit<Path, 'steps'> {
   /** Begins with the first state. */

@@ -10,7 +10,6 @@ import { UsageError } from '../../sources/usageError.ts';
 import { readNext } from '../../spec/actions.ts';
 import { behaviourSpec, standIn } from '../../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
-import { contentKey } from '../../spec/contentKey.ts';
 import { declarationsOf, namesOf } from '../../spec/declarations.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { nextLeaves } from '../../spec/nextLeaves.ts';
@@ -112,7 +111,7 @@ function signatureOf(model: Model): ModelSignature {
 async function load(files: ModelFiles): Promise<LoadedModel> {
   const cfgText = files.cfgText ?? readCfgText(files.cfg);
   const cfg = parseCfg(cfgText, basename(files.cfg));
-  const syntax = await loadSyntax(files, await contentKey(files));
+  const syntax = await loadSyntax(files);
   const declarations = declarationsOf(syntax);
   if (declarations.variables.length === 0)
     throw new SpecError(

@@ -2,7 +2,6 @@
 
 import { withDefinitions } from '../../prove/suggest/withDefinitions.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { contentKey } from '../../spec/contentKey.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { SpecSource } from '../../spec/sany.ts';
 import { SpecError } from '../../spec/specError.ts';
@@ -46,7 +45,7 @@ export async function parseExpressions(
     ...source,
     modules: Object.entries(extended).map(([name, text]) => ({ name, text })),
   };
-  const syntax = await loadSyntax(spec, await contentKey(spec)).catch((error: unknown) => {
+  const syntax = await loadSyntax(spec).catch((error: unknown) => {
     throw error instanceof SpecError ? invalid(parseProblem(error), error) : error;
   });
   const definitions = texts.map((text, i): [string, Definition] => {

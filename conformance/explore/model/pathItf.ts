@@ -1,6 +1,6 @@
 // Writes paths as ITF. Labels have the arguments that the code receives, so that replay can run them.
 
-import { textOf } from '../../engine/tlaValues.ts';
+import { formatState, textOf } from '../../engine/tlaValues.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import type { KeptFacts } from '../../replay/savedFailure.ts';
@@ -61,9 +61,7 @@ function probeFacts(
     );
   const probe = {
     label: { action, args: call.args.map(({ value }) => textOf(value)) },
-    allowed: steps.map(({ state }) =>
-      Object.fromEntries(variables.map((name, i) => [name, textOf(state[i]!)])),
-    ),
+    allowed: steps.map(({ state }) => formatState(variables, state)),
   };
   return { binding: title, kind: 'forbidden', action, probe };
 }

@@ -17,7 +17,7 @@ import { factoryText } from '../../engine/runtime.ts';
 import type { Term, TermReader } from '../../engine/term.ts';
 import { string } from '../../engine/value/value.ts';
 import { writerFor, type Writer } from '../../engine/write.ts';
-import type { Cfg } from '../../spec/cfg.ts';
+import { type Cfg, withoutSearch } from '../../spec/cfg.ts';
 import type { Leaf } from '../../spec/nextLeaves.ts';
 import { furtherRestriction } from '../../spec/requirements.ts';
 import type { Span, Definition, SpecSyntax } from '../../spec/syntax.ts';
@@ -177,7 +177,7 @@ export function writeExpressions(
 
 function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
   // The explorer shows actual states, so it never merges them.
-  const { symmetry: _symmetry, view: _view, postcondition: _postcondition, ...rest } = cfg;
+  const rest = withoutSearch(cfg);
   try {
     return readBehaviour(reader, rest, writer.c.declared, true);
   } catch (error) {

@@ -2,7 +2,6 @@
 import { builtin, leafRoute, type Action, type ActionRoute } from '../../engine/actionSteps.ts';
 import type { Term } from '../../engine/term.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
-import { contentKey } from '../../spec/contentKey.ts';
 import { checkConstants } from '../../spec/checkCfg.ts';
 import { declarationsOf, leavesOf } from '../../spec/declarations.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
@@ -36,7 +35,7 @@ export async function compileSpec(
 ): Promise<CompiledSpec> {
   const text = cfgText(source.cfg);
   const cfg = parseCfg(text, source.cfg);
-  const syntax = await loadSyntax(source, await contentKey(source));
+  const syntax = await loadSyntax(source);
   const declarations = declarationsOf(syntax);
   checkConstants(cfg, syntax);
   const restriction = furtherRestriction(syntax, cfg);

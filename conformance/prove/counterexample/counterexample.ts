@@ -2,19 +2,17 @@
 
 import { EvaluationError } from '../../engine/refused.ts';
 import { orderRules } from '../../engine/readProgram.ts';
-import { textOf } from '../../engine/tlaValues.ts';
+import { formatState } from '../../engine/tlaValues.ts';
 import { budgetOf, within } from '../../engine/value/budget.ts';
 import type { OrderRules } from '../../engine/value/tlcOrder.ts';
 import { equal } from '../../engine/value/value.ts';
-import type {
-  CounterexampleStep,
-  ProofCounterexample,
-} from '../../report/schemas/proofCounterexample.ts';
+import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
 import type { Model, Obligation, Query, State, TranslationInput } from '../../smt/translation.ts';
 import { formatCfg, type Cfg, type CfgConstant } from '../../spec/cfg.ts';
 import type { SpecSource } from '../../spec/sany.ts';
 import { readSources, type TextAt } from '../../spec/sourceText.ts';
 import { placeOf, type Span } from '../../spec/syntax.ts';
+import type { StepText } from '../../value/stepText.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
 import { ValueError } from '../../value/valueError.ts';
@@ -84,7 +82,7 @@ function reasonOf(error: unknown): string {
 
 function unconfirmed(o: CounterexampleInput, reason: string, textAt: TextAt): Findings {
   const { before, after, args = [] } = o.model;
-  const steps: CounterexampleStep[] = before ? [{ args: [], state: stateText(before) }] : [];
+  const steps: StepText[] = before ? [{ args: [], state: stateText(before) }] : [];
   if (after !== undefined)
     steps.push({
       ...(before && { action: o.obligation.action ?? 'Next' }),
@@ -136,8 +134,8 @@ function confirmed(o: CounterexampleInput, cfg: Cfg, rules: OrderRules, textAt: 
   const reproduction = new Reproduction(evaluator, o.translation, obligation, model);
   const failure = limited(5_000, () => reproduction.run(expectsUndefined(o)));
   const { states, reachability, isOther } = limited(1_000, () => pathTo(reproduction, failure));
-  const stepAt = (row: Row, i: number): CounterexampleStep => {
-    const state = Object.fromEntries(evaluator.variables.map((name, k) => [name, textOf(row[k]!)]));
+  const stepAt = (row: Row, i: number): StepText => {
+    const state = formatState(evaluator.variables, row);
     if (i === 0) return { args: [], state };
     const isFailing = i === states.length - 1 && failure.states.length === 2 && isOther !== true;
     const witnesses = reproduction.witnesses([states[i - 1]!, row]);

@@ -8,16 +8,16 @@ import { spend } from '../../engine/value/budget.ts';
 import { asFunction } from '../../engine/value/functions.ts';
 import { elements, isIn } from '../../engine/value/sets.ts';
 import { FcnLike, SetValue, type Value } from '../../engine/value/value.ts';
-import type { NamedValue } from '../../report/schemas/proofCounterexample.ts';
 import { LimitReached } from '../../engine/refused.ts';
+import type { NamedArgument } from '../../value/stepText.ts';
 import { attempt, isEngineError, isUndefined, type Evaluator, type Row } from './evaluator.ts';
 import { applied, isAnd, isOr } from './formulaParts.ts';
 
 export interface Witness {
   readonly term: Term;
-  readonly bindings: readonly NamedValue[];
+  readonly bindings: readonly NamedArgument[];
   /** The innermost operator around the term. */
-  readonly call?: { readonly action: string; readonly args: readonly NamedValue[] };
+  readonly call?: { readonly action: string; readonly args: readonly NamedArgument[] };
 }
 
 interface Site extends Witness {

@@ -10,7 +10,6 @@ import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Suggestion } from '../../report/schemas/suggestion.ts';
 import { definitionsText } from '../../report/suggestionText.ts';
 import { formatCfg } from '../../spec/cfg.ts';
-import { contentKey } from '../../spec/contentKey.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { isEngineError } from '../counterexample/evaluator.ts';
@@ -60,7 +59,7 @@ async function proveWith(
     definitionsText(definitions),
   );
   const source = { ...request.source, modules: [{ name: request.syntax.root, text }] };
-  const syntax = await loadSyntax(source, await contentKey(source));
+  const syntax = await loadSyntax(source);
   const invariants = [definitions.at(-1)!.name];
   return prove({ ...request, source, syntax, invariants, uses: undefined }, tools);
 }

@@ -3,10 +3,9 @@
  * them, and must find exactly the steps that TLC did.
  */
 import { setImmediate } from 'node:timers/promises';
-import { fromTla } from '../../engine/fromTla.ts';
 import type { Picks } from '../../engine/picks.ts';
-import { toTla } from '../../engine/tlaValues.ts';
 import type { Value } from '../../engine/value/value.ts';
+import { ValueIds } from '../../engine/valueIds.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import { ModelUndecided } from '../../model/modelUndecided.ts';
@@ -34,8 +33,7 @@ interface Choice {
 export class PickedLabels {
   private readonly labels: EdgeLabel[] = [];
   private readonly numbers = new Map<string, number>();
-  private readonly engineValues = new Map<number, Value>();
-  private readonly ids = new WeakMap<object, number>();
+  private readonly ids: ValueIds;
   /** By the engine's variable: its column in a state. */
   private readonly columns: readonly number[];
 
@@ -44,6 +42,7 @@ export class PickedLabels {
     private readonly values: ValueTable,
     private readonly variables: readonly string[],
   ) {
+    this.ids = new ValueIds(values);
     this.columns = picks.variables.map((name) => variables.indexOf(name));
   }
 
@@ -135,14 +134,14 @@ export class PickedLabels {
 
   private choices(base: EdgeLabel, row: Int32Array): Choice[] {
     const { picks, values } = this;
-    const now = this.columns.map((column) => this.engineValue(row[column]!));
-    const args = base.args.map((arg) => this.engineValue(values.intern(arg)));
+    const now = this.columns.map((column) => this.ids.value(row[column]!));
+    const args = base.args.map((arg) => this.ids.value(values.intern(arg)));
     const byLabel = new Map<number, readonly Value[]>();
     for (const picked of picks.candidates(base.action, args, now))
       byLabel.set(this.numberOf(base, picked), picked);
     const rowOf = (next: readonly Value[]): Int32Array => {
       const made = new Int32Array(row.length);
-      next.forEach((value, i) => (made[this.columns[i]!] = this.idOf(value)));
+      next.forEach((value, i) => (made[this.columns[i]!] = this.ids.of(value)));
       return made;
     };
     return [...byLabel].map(([label, picked]) => ({
@@ -153,7 +152,7 @@ export class PickedLabels {
 
   private numberOf({ action, args }: EdgeLabel, picked: readonly Value[]): number {
     const { values, labels } = this;
-    const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.idOf(v))];
+    const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.ids.of(v))];
     const key = `${action} ${ids.join(' ')}`;
     const known = this.numbers.get(key);
     if (known !== undefined) return known;
@@ -168,19 +167,6 @@ export class PickedLabels {
   private row(states: Int32Array, index: number): Int32Array {
     const width = this.variables.length;
     return states.subarray(index * width, (index + 1) * width);
-  }
-
-  private engineValue(id: number): Value {
-    let value = this.engineValues.get(id);
-    if (value === undefined) this.engineValues.set(id, (value = fromTla(this.values.value(id))));
-    return value;
-  }
-
-  private idOf(value: Value): number {
-    if (typeof value !== 'object') return this.values.intern(value);
-    let id = this.ids.get(value);
-    if (id === undefined) this.ids.set(value, (id = this.values.intern(toTla(value))));
-    return id;
   }
 }
 

@@ -2,37 +2,20 @@
 import { isRunning } from '../../binding/loadBinding.ts';
 import { LimitReached, EvaluationError, UnsupportedError } from '../../engine/refused.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { ValueTable } from '../../value/table.ts';
-import type { ReplayOptions } from '../pure/subject.ts';
 import { Random } from '../../runtime/random.ts';
-import { type CodeBinding, modelOptions } from '../driver.ts';
 import { emptyFailure } from '../failureText.ts';
 import type { ShardResult, ShardFailure } from '../shards/shard.ts';
 import { runGuidedControls } from '../negativeControls.ts';
-import type { GuidedModel } from './guidedModel.ts';
+import type { ReplayContext } from '../strategies.ts';
 import { NoveltyStrategy } from './novelty.ts';
 import { shrinkMismatch, shrinkViolation } from './shrinkWalk.ts';
 import { loadSteppedModel, type SteppedModel, type Visit } from './steppedModel.ts';
-import type { WalkLimits } from './walkLimits.ts';
 import { type Finding, Walker } from './walker.ts';
 
-interface GuidedOptions extends WalkLimits {
-  readonly seed: number;
-  /** Runs with the same seed and different streams take different walks. */
-  readonly stream: number;
-  /** Whether running code is asked for the actions that the model disables. */
-  readonly offers: boolean;
-  readonly signal: AbortSignal;
-  readonly onProgress?: (steps: number) => void;
-}
-
-export async function guidedWalks(
-  given: GuidedModel,
-  binding: CodeBinding,
-  o: GuidedOptions,
-): Promise<ShardResult> {
+/** Each shard takes walks of its own, and its part of the steps. */
+export async function guidedWalks(context: ReplayContext): Promise<ShardResult> {
   try {
-    return await walkModel(await loadSteppedModel(given), given, binding, o);
+    return await walkModel(await loadSteppedModel(context.guided!), context);
   } catch (error) {
     throw explained(error);
   }
@@ -65,21 +48,15 @@ export function startsOf(model: SteppedModel): Visit[] {
   throw new UsageError('model-fails', what, 'Correct the constants in the cfg.');
 }
 
-export const replayOptionsOf = ({ facts }: GuidedModel): ReplayOptions =>
-  modelOptions({ values: new ValueTable() }, facts);
-
-async function walkModel(
-  model: SteppedModel,
-  given: GuidedModel,
-  binding: CodeBinding,
-  o: GuidedOptions,
-): Promise<ShardResult> {
-  const { offers, signal, onProgress } = o;
-  const options = { ...replayOptionsOf(given), seed: o.seed, offers, signal };
+async function walkModel(model: SteppedModel, context: ReplayContext): Promise<ShardResult> {
+  const { binding, options, settings, shard, onProgress } = context;
+  const { signal = new AbortController().signal } = options;
+  const { seed, depth, budgetMs = Infinity } = settings;
+  const limits = { steps: Math.ceil(settings.steps / shard.count), budgetMs, depth };
   const starts = startsOf(model);
-  const random = new Random(o.seed, o.stream);
+  const random = new Random(seed, shard.index);
   const strategy = new NoveltyStrategy(model, random, { starts, isRunning: isRunning(binding) });
-  const setting = { model, starts, binding, options, strategy, random, limits: o, onProgress };
+  const setting = { model, starts, binding, options, strategy, random, limits, onProgress };
   const run = new Walker(setting);
   const finding = starts.length === 0 ? undefined : await run.run();
   const shrunk = (found: Finding): Promise<ShardFailure> =>
@@ -94,7 +71,7 @@ async function walkModel(
     ? 'failure'
     : isStopped
       ? 'interruption'
-      : run.steps >= o.steps
+      : run.steps >= limits.steps
         ? 'steps'
         : 'time';
   return {

@@ -89,8 +89,9 @@ function graphOf(o: WalkSetting, path: Path, isWide: boolean): PathGraph {
 
 export async function shrinkMismatch(o: WalkSetting, found: Mismatch): Promise<ShardFailure> {
   const { failure: original, path, probe } = found;
-  if (path === undefined || o.options.signal?.aborted === true) return { failure: original };
   const { binding, options } = o;
+  const isStopped = (): boolean => options.signal?.aborted === true;
+  if (path === undefined || isStopped()) return { failure: original };
   let last: (PathGraph & { readonly failure: Failure }) | undefined;
   const fails: Fails = async (candidate) => {
     const end = candidate.at(-1)!;
@@ -106,7 +107,7 @@ export async function shrinkMismatch(o: WalkSetting, found: Mismatch): Promise<S
     return candidate;
   };
   const confirmed = await fails(path);
-  if (confirmed === undefined) return { failure: notReproduced(original) };
+  if (confirmed === undefined) return { failure: isStopped() ? original : notReproduced(original) };
   await shortest(o, confirmed, fails);
   return savedCase({ graph: last!.graph, binding, options }, last!, path.length - 1);
 }

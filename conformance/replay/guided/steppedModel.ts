@@ -11,8 +11,7 @@ import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
 import { hashOf, order } from '../../engine/value/value.ts';
-import { type Cfg, formatCfg } from '../../spec/cfg.ts';
-import { contentKey } from '../../spec/contentKey.ts';
+import { formatCfg, withoutSearch } from '../../spec/cfg.ts';
 import { leavesOf } from '../../spec/declarations.ts';
 import type { ActionInstance } from '../../spec/instances.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
@@ -98,23 +97,17 @@ export function pathOf(visit: Visit): Visit[] {
   return path.reverse();
 }
 
-/** A SYMMETRY or a VIEW only merges the states of a search, which a walk does not store. */
-function walkedCfg({ cfgText, prepared: { cfg } }: GuidedModel): string {
-  const { symmetry, view, postcondition, ...rest } = cfg;
-  return (symmetry ?? view ?? postcondition) === undefined
-    ? cfgText
-    : formatCfg(rest satisfies Cfg);
-}
-
 /** Throws `UnsupportedError` for a spec that the engine does not support. */
 export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel> {
   const { source, bound, prepared } = model;
-  const syntax = await loadSyntax(source, await contentKey(source));
+  const syntax = await loadSyntax(source);
   const actions = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
     const { action: name, params } = prepared.spec.disjuncts[i]!;
     return { name, params, routes: [leafRoute(syntax, leaf, params)] };
   });
-  const cfgText = walkedCfg(model);
+  const { cfg } = prepared;
+  const isSearch = (cfg.symmetry ?? cfg.view ?? cfg.postcondition) !== undefined;
+  const cfgText = isSearch ? formatCfg(withoutSearch(cfg)) : model.cfgText;
   const program = await loadProgram({ ...source, cfgText, actions, reportsGuards: true });
   const [beyond] = program.behaviour.beyond;
   if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);

@@ -1,18 +1,5 @@
 import type { TlcLocation } from '../../tlc/result.ts';
-
-export interface NamedValue {
-  /** Empty if unknown. */
-  readonly name: string;
-  readonly value: string;
-}
-
-export interface CounterexampleStep {
-  /** Absent for the first state. */
-  readonly action?: string;
-  readonly args: readonly NamedValue[];
-  /** Every variable. */
-  readonly state: Readonly<Record<string, string>>;
-}
+import type { NamedArgument, StepText } from '../../value/stepText.ts';
 
 /** Why a proof obligation fails. Values are TLA+ text. */
 export interface ProofCounterexample {
@@ -27,13 +14,13 @@ export interface ProofCounterexample {
   /** With these constants. If `reachable`, the steps start in an initial state. */
   readonly reachability: 'reachable' | 'unreachable' | 'unknown';
   /** The failure is in the last state or step. */
-  readonly steps: readonly CounterexampleStep[];
+  readonly steps: readonly StepText[];
   /** The innermost false conjunct, or the expression that has no value. */
   readonly culprit?: {
     readonly text: string;
     readonly location: TlcLocation;
     /** The quantified variables and parameters in scope. */
-    readonly bindings: readonly NamedValue[];
+    readonly bindings: readonly NamedArgument[];
     /** Present if the expression has no value. */
     readonly undefinedReason?: string;
   };

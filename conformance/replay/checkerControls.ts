@@ -9,10 +9,8 @@ import type { Operation } from '../history/operation.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { runTlc } from '../tlc/run.ts';
 import { graphReader } from '../model/surroundings.ts';
-import type { TaskResult } from './task.ts';
-import { type NegativeControl, negativeControl } from '../replay/negativeControls.ts';
+import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
-import { nothing } from './task.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../sources/makeFolder.ts';
@@ -38,8 +36,10 @@ const cases = [
   { line: 'PROPERTY BackProp', kind: 'liveness' },
 ];
 
-export async function runKnownBad(context: RunContext, tools: TaskTools): Promise<TaskResult> {
-  const knownBad = [staleRead()];
+export async function runCheckerControls(
+  context: RunContext,
+  tools: TaskTools,
+): Promise<NegativeControl[]> {
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReader()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   let rejected = (await cache.getJson(key)) as NegativeControl[] | undefined;
@@ -48,9 +48,7 @@ export async function runKnownBad(context: RunContext, tools: TaskTools): Promis
     for (const one of cases) rejected.push(await rejects(one, context, tools));
     if (rejected.every((one) => one.rejected)) await cache.putJson(key, rejected);
   }
-  knownBad.push(...rejected);
-  const count = knownBad.filter((one) => one.rejected).length;
-  return { ...nothing, knownBad, line: `${count} of ${knownBad.length} rejected` };
+  return [staleRead(), ...rejected];
 }
 
 async function rejects(

@@ -1,0 +1,29 @@
+/** States and steps whose values are TLA+ text, as reports, saved paths and the explorer exchange them. */
+
+export type StateText = Readonly<Record<string, string>>;
+
+export interface NamedArgument {
+  /** Empty if unknown. */
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface StepText {
+  /** Absent for the first state. */
+  readonly action?: string;
+  readonly args: readonly NamedArgument[];
+  /** Every variable, after the step. */
+  readonly state: StateText;
+}
+
+/** A step of a counterexample, recording or scenario. Whatever it omits, the spec chooses. */
+export interface GivenStep {
+  readonly action?: string | undefined;
+  /** Matched by name. */
+  readonly args?: readonly NamedArgument[] | undefined;
+  readonly state?: StateText | undefined;
+  /** Describes a first state that need not be an initial state. */
+  readonly label?: string | undefined;
+  /** Shown at this step, in addition to what the explorer finds. */
+  readonly problem?: string | undefined;
+}
