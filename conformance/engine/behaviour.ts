@@ -73,6 +73,10 @@ export const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, t
 /** A cfg may put another definition in the place of an operator's. */
 type BodyOf = (operator: Operator) => Term;
 
+/** TLC applies `Name <- [Module] Other` where the spec uses Name, but not where a section of the cfg does. */
+export const keepsOwnBody = ({ id }: Operator, { moduleOverrides }: Declared): boolean =>
+  moduleOverrides?.has(id) === true;
+
 /** Conjuncts, looked for in what names a temporal formula. */
 function conjuncts({ term, instances }: Part, bodyOf: BodyOf): readonly Part[] {
   const into = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances }, bodyOf);
@@ -129,10 +133,9 @@ class Reading {
   readonly steps: Property[] = [];
   readonly temporal: Property[] = [];
 
-  property(name: string, operator: Operator, bodyOf: BodyOf): void {
-    const term = bodyOf(operator);
+  property(name: string, term: Term, bodyOf: BodyOf): void {
     if (speaksOf(unknownToTlc, term))
-      throw new UnsupportedError(`the temporal formula ${name}`, operator.span);
+      throw new UnsupportedError(`the temporal formula ${name}`, term.span);
     for (const part of conjuncts({ term, instances: [] }, bodyOf)) {
       const inner = always(part);
       if (inner === undefined) {
@@ -177,13 +180,13 @@ export function readBehaviour(
       throw new UnsupportedError(`a value in the place of ${operator.name}`, operator.span);
     return (declared.operators.get(operator.id) ?? operator).body;
   };
-  const named = (name: string): Operator => {
+  const named = (name: string): Term => {
     const operator = reader.named(name);
     if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
-    return operator;
+    return keepsOwnBody(operator, declared) ? operator.body : bodyOf(operator);
   };
   const claims = (names: readonly string[]): readonly Property[] =>
-    names.map((name) => ({ name, term: bodyOf(named(name)), instances: [] }));
+    names.map((name) => ({ name, term: named(name), instances: [] }));
   const reading = new Reading();
   for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
   const { initial, next, fairness, beyond } =
@@ -232,7 +235,7 @@ export function readBehaviour(
 const isNext = (term: Term): boolean => term.kind === 'call' && isNextName(term.operator.name);
 
 function dynamics(
-  named: (name: string) => Operator,
+  named: (name: string) => Term,
   bodyOf: BodyOf,
   cfg: Cfg,
 ): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'beyond'> {
@@ -240,14 +243,14 @@ function dynamics(
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined)
         throw new UnsupportedError('a cfg without SPECIFICATION, INIT and NEXT');
-      return { term: bodyOf(named(name)), instances: [] };
+      return { term: named(name), instances: [] };
     });
     return { initial: [initial!], next, fairness: [], beyond: [] };
   }
   const initial: Part[] = [];
   const beyond: string[] = [];
   let next: Part | undefined;
-  const parts = conjuncts({ term: bodyOf(named(cfg.specification)), instances: [] }, bodyOf);
+  const parts = conjuncts({ term: named(cfg.specification), instances: [] }, bodyOf);
   for (const part of parts) {
     const inner = always(part);
     if (inner === undefined) {

@@ -3,6 +3,7 @@
 import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
 import {
+  keepsOwnBody,
   readBehaviour,
   typedModelValue,
   type Behaviour,
@@ -45,6 +46,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
     .sort((a, b) => Number(a.id) - Number(b.id));
   const given = new Map<string, Value>();
   const operators = new Map<string, Operator>();
+  const moduleOverrides = new Set<string>();
   for (const { name, kind, value, at, module } of cfg.constants) {
     if (at !== undefined) throw new UnsupportedError(`the cfg's ${name} for one case`);
     const by = kind === '<-' ? reader.named(value) : undefined;
@@ -54,6 +56,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
     for (const { id } of targets) {
       // An override in the root module takes precedence.
       if (module !== undefined && (given.has(id) || operators.has(id))) continue;
+      moduleOverrides[module === undefined ? 'delete' : 'add'](id);
       given.delete(id);
       if (by !== undefined) operators.set(id, by);
       else if (kind === '=') given.set(id, parseValue(value));
@@ -66,6 +69,7 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
       variables: new Map(variables.map(({ id }, i) => [id, i])),
       values: given,
       operators,
+      moduleOverrides,
     },
   };
 }
@@ -252,6 +256,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   const args = cfg.properties.map((name): Term => {
     const operator = reader.named(name);
     if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
+    if (keepsOwnBody(operator, c.declared)) return operator.body;
     return { kind: 'call', operator, args: [], span: operator.span };
   });
   c.code.outside('var lasso;');

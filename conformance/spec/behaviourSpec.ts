@@ -1,7 +1,7 @@
 // What a cfg says the behaviours are: the initial predicate, the next-state relation, and the fairness beside them.
 
-import type { Cfg } from './cfg.ts';
-import { bodyInRoot } from './instanceBody.ts';
+import type { Cfg, CfgConstant } from './cfg.ts';
+import { bodyInRoot, sourceModule } from './instanceBody.ts';
 import { SpecError } from './specError.ts';
 import type { TextAt } from './sourceText.ts';
 import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
@@ -111,12 +111,13 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
       const message = 'the cfg names neither a SPECIFICATION nor INIT and NEXT';
       throw new SpecError('config', message, 'Add a SPECIFICATION line.');
     }
-    const { name: init, body } = operatorNamed(syntax, cfg.init, 'INIT');
-    const initials = body ? [body] : [];
+    const init = operatorNamed(syntax, cfg.init, 'INIT');
+    const next = operatorNamed(syntax, cfg.next, 'NEXT');
+    const [ownInit, ownNext] = [init, next].map((each) => keptBody(syntax, each, cfg));
     return {
-      init,
-      initials,
-      next: operatorNamed(syntax, cfg.next, 'NEXT'),
+      init: ownInit ? `(${text(spanOf(ownInit))})` : init.name,
+      initials: init.body ? [init.body] : [],
+      next: ownNext ? nextOf(syntax, text, ownNext) : next,
       fairness: [],
       further: [],
     };
@@ -131,7 +132,7 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     fairness: [],
     further: [],
   };
-  const body = bodyInRoot(syntax, standIn(syntax, spec, cfg));
+  const body = keptBody(syntax, spec, cfg) ?? bodyInRoot(syntax, standIn(syntax, spec, cfg));
   const whole = body ? conjuncts(syntax, cfg, body) : [];
   const isNext = (each: XmlElement): boolean => {
     const box = boxOf(syntax, each);
@@ -159,12 +160,39 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
   };
 }
 
+/** The cfg's entry for a definition. One without a module takes precedence. */
+function overrideOf(syntax: SpecSyntax, definition: Definition, cfg: Cfg): CfgConstant | undefined {
+  const { name } = definition;
+  const entries = cfg.constants.filter(
+    (each) => each.name === name && (each.kind === '<-' || each.module !== undefined),
+  );
+  const isOfNamesake = ({ module }: CfgConstant): boolean =>
+    sourceModule(definition) !== module &&
+    [...syntax.definitions].some(
+      (each) => each.kind === 'operator' && each.name === name && each.span.module === module,
+    );
+  return (
+    entries.find(({ module }) => module === undefined) ??
+    entries.find((each) => !isOfNamesake(each))
+  );
+}
+
 /** The definition that the cfg substitutes with `<-`, or else the definition itself. */
-export function standIn(
+export function standIn(syntax: SpecSyntax, definition: Definition, cfg: Cfg): Definition {
+  const by = overrideOf(syntax, definition, cfg);
+  return (by?.kind === '<-' ? syntax.named(by.value) : undefined) ?? definition;
+}
+
+/**
+ * TLC applies `Name <- [Module] Other` where the spec uses Name, but not where a section of the cfg
+ * does. For such a definition this returns its body, which a generated module must quote instead of
+ * calling it.
+ */
+export function keptBody(
   syntax: SpecSyntax,
   definition: Definition,
-  { constants }: Cfg,
-): Definition {
-  const by = constants.find(({ name, kind }) => kind === '<-' && name === definition.name);
-  return (by && syntax.named(by.value)) ?? definition;
+  cfg: Cfg,
+): XmlElement | undefined {
+  const isKept = overrideOf(syntax, definition, cfg)?.module !== undefined;
+  return isKept ? bodyInRoot(syntax, definition) : undefined;
 }

@@ -160,6 +160,12 @@ const bodies = new WeakMap<Definition, XmlElement>();
 
 export const isInstanced = (definition: Definition): boolean => layersOf(definition).length > 1;
 
+/** The module in which the body is written. */
+export function sourceModule(definition: Definition): string {
+  const body = layersOf(definition).at(-1);
+  return (body ? spanOf(body) : definition.span).module;
+}
+
 /** The body as the root module would write it. Where it cannot, the body as SANY exports it. */
 export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlElement | undefined {
   if (!isInstanced(definition)) return definition.body;

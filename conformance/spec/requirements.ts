@@ -1,7 +1,7 @@
 // What a finite run must satisfy besides Init and Next: the further safety conjuncts of the
 // specification, and the cfg's invariants and action properties.
 
-import { behaviourSpec, standIn } from './behaviourSpec.ts';
+import { behaviourSpec, keptBody, standIn } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { bodyInRoot } from './instanceBody.ts';
 import { callOf, joined, node, replaced, rewritten } from './rewritten.ts';
@@ -183,7 +183,10 @@ export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
   const { specification = '' } = cfg;
   for (const conjunct of behaviourSpec(syntax, () => '', cfg).further)
     reader.add({ name: specification, source: 'specification' }, conjunct);
-  const called = (name: string): XmlElement => callOf(standIn(syntax, syntax.named(name)!, cfg));
+  const called = (name: string): XmlElement => {
+    const definition = syntax.named(name)!;
+    return keptBody(syntax, definition, cfg) ?? callOf(standIn(syntax, definition, cfg));
+  };
   for (const name of cfg.invariants)
     reader.required.push({ name, source: 'invariant', kind: 'state', expression: called(name) });
   for (const name of cfg.properties) reader.add({ name, source: 'property' }, called(name));

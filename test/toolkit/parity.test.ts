@@ -52,6 +52,10 @@ interface Row {
   readonly cfg?: string;
   /** Replaces the expression that implements `Raise`. */
   readonly raise?: string;
+  /** The initial level of the code. Default: 0. */
+  readonly start?: number;
+  /** The spec's actions that the binding skips. */
+  readonly ignored?: readonly string[];
   /** The actions of the recording. */
   readonly run?: readonly string[];
   readonly verdict: keyof typeof verdictExits;
@@ -106,6 +110,14 @@ const rows: readonly Row[] = [
     appliesTo: ['check', ...replayers],
   },
   {
+    title: 'edges that the code cannot reach',
+    ignored: ['Raise'],
+    spec: ['Init == level = 0', 'Init == level = 1'],
+    start: 1,
+    verdict: 'ok',
+    appliesTo: ['replay', 'verify', 'vitest', 'library'],
+  },
+  {
     title: 'a violated invariant',
     cfg: 'INVARIANT Low',
     verdict: 'violation',
@@ -142,6 +154,21 @@ const rows: readonly Row[] = [
     title: 'an override within a module',
     spec: ['Post ==', 'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nPost =='],
     cfg: 'CONSTANT Top <- [Bounds]Three\nINVARIANT Fits',
+    verdict: 'ok',
+    appliesTo: all,
+    long: true,
+  },
+  {
+    title: 'an override within a module, which leaves the invariant of that name alone',
+    cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
+    verdict: 'violation',
+    says: ['Low'],
+    appliesTo: [...searchers, 'simulate', 'validate', 'explore'],
+  },
+  {
+    title: 'an override within a module, which applies inside an invariant',
+    spec: ['Post ==', 'Safe == Low\nPost =='],
+    cfg: 'CONSTANT Low <- [Dial]Post InRange <- [Dial]Never\nINVARIANT Safe',
     verdict: 'ok',
     appliesTo: all,
     long: true,
@@ -187,7 +214,8 @@ const rows: readonly Row[] = [
 
 function expectedExit({ title, verdict, raise: isOfCode }: Row, entry: EntryPoint): number {
   const isGate = entry === 'verify' || entry === 'vitest';
-  if (isGate && title === 'an action that is never enabled') return 1;
+  const untested = ['an action that is never enabled', 'edges that the code cannot reach'];
+  if (isGate && untested.includes(title)) return 1;
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
   const needsPass = entry === 'mutate' || (!isOfCode && ['replay', 'library'].includes(entry));
   if (needsPass && verdict === 'violation') return 2;
@@ -215,7 +243,8 @@ function filesOf(row: Row, timeout: number): Record<string, string> {
       const spin = () => { for (;;); };
       export const dial = {
         name: 'dial', spec: 'specs/Dial.tla', model: 'specs/Dial.cfg',
-        init: () => 0,
+        init: () => ${row.start ?? 0},
+        ignored: ${JSON.stringify(row.ignored ?? [])},
         view: (level: number) => ({ level }),
         actions: {
           Raise: (level: number) => (${row.raise ?? raise}),

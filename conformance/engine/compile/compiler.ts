@@ -20,6 +20,8 @@ export interface Declared {
   /** By id, what a cfg gives to constants, and to operators in place of their own definition. */
   readonly values: ReadonlyMap<string, Value>;
   readonly operators: ReadonlyMap<string, Operator>;
+  /** The ids among those that are overridden only within a module: `Name <- [Module] Other`. */
+  readonly moduleOverrides?: ReadonlySet<string>;
 }
 
 /** The id of what a term names, if it is a name and no more. */

@@ -68,6 +68,12 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
     },
   );
 
+  it('agrees with TLC that an override within a module leaves INIT and NEXT alone', async () => {
+    const result = await check('CONSTANTS Next <- [Dial]Up Init <- [Dial]False', graph);
+    const edges = (await check('', graph)).graph()!.edgeCount;
+    expect([result.secondOpinion?.status, result.graph()?.edgeCount]).toEqual(['agreed', edges]);
+  });
+
   it.each(['POSTCONDITION False', 'INVARIANT NotNewKey'])(
     'gives no graph where the engine refutes %s',
     async (cfg) => {

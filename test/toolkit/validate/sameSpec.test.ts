@@ -211,6 +211,33 @@ Spec == count = 0 /\ [][Next]_count /\ WF_count(Reset)`,
     });
   });
 
+  it.each([
+    ['engine', ''],
+    ['tlc', tlcOnly],
+  ])(
+    'applies an override within a module only where the spec uses it (%s)',
+    async (judge, line) => {
+      await specIn('Other', 'EXTENDS Naturals\nNotFive == TRUE');
+      const more = String.raw`O == INSTANCE Other
+Always == TRUE
+Stays == UNCHANGED n
+NotTwo == /\ n >= 0
+          /\ n # 2
+NotThree == [](n # 3)
+NotFour == n # 4
+Uses == NotFour
+NotFive == n # 5
+${line}`;
+      const cfg = `${plain} INVARIANTS NotTwo Uses NotFive PROPERTY NotThree CONSTANTS
+      NotTwo <- [Counter]Always NotThree <- [Counter]Stable NotFour <- [Counter]Always
+      NotFive <- [Other]Always Next <- [Counter]Stays`;
+      const runs = [2, 3, 4, 5].map((n) => sets(n));
+      const outcome = await validated('Counter', [counter + more, cfg], runs);
+      expect(verdicts(outcome)).toEqual(['NotTwo', 'NotThree', 'accepted', 'NotFive']);
+      expect(outcome.traces[2]?.judgedBy).toBe(judge);
+    },
+  );
+
   it('does not accept a run that only a bug of TLC allows', async () => {
     const body = String.raw`EXTENDS Naturals, Sequences
 VARIABLE n
