@@ -1,27 +1,39 @@
 /** The signals that end a command. */
+import { setImmediate } from 'node:timers/promises';
+
 const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const handlers = new Set<() => void>();
 let suspensions = 0;
+let isSignalled = false;
 
 function listen(method: 'on' | 'off', some: Iterable<() => void>): void {
   for (const handler of some) for (const name of endSignals) process[method](name, handler);
 }
 
 /** Returns the function that removes the handler. */
-export function onEndSignal(handler: () => void): () => void {
+export function onEndSignal(end: () => void): () => void {
+  const handler = (): void => {
+    isSignalled = true;
+    end();
+  };
   handlers.add(handler);
   if (suspensions === 0) listen('on', [handler]);
   return () => {
     handlers.delete(handler);
     listen('off', [handler]);
+    if (handlers.size === 0) isSignalled = false;
   };
 }
 
 /**
  * Lets a signal end the process at once during `work`. A handler cannot run while user code blocks
- * the thread, so Ctrl-C would otherwise be ignored.
+ * the thread, so Ctrl-C would otherwise be ignored. Throws instead if a signal has already arrived.
  */
 export async function withDefaultSignals<T>(work: () => Promise<T>): Promise<T> {
+  // Node drops a signal that it has caught but not yet dispatched when the last handler is removed.
+  // The event loop polls for signals between any two immediates.
+  if (handlers.size > 0) await setImmediate().then(() => setImmediate());
+  if (isSignalled) throw new Error('interrupted');
   if (suspensions++ === 0) listen('off', handlers);
   try {
     return await work();

@@ -1,0 +1,17 @@
+import { spawnSync } from 'node:child_process';
+import { beforeAll, expect, it } from 'vitest';
+import { refuseOldBuild } from '../toyProject.ts';
+
+const signals = new URL('../../../dist/conformance/sources/signals.js', import.meta.url);
+
+beforeAll(refuseOldBuild);
+
+it.each(['SIGINT', 'SIGTERM'])('acts on a %s that arrives just before user code loads', (name) => {
+  const script = `import { onEndSignal, withDefaultSignals } from '${signals.href}';
+    onEndSignal(() => console.log('handled'));
+    process.kill(process.pid, '${name}');
+    const load = async () => console.log('loaded');
+    await withDefaultSignals(load).catch(({ message }) => console.log(message));`;
+  const { stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', script]);
+  expect(stdout.toString()).toBe('handled\ninterrupted\n');
+});
