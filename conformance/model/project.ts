@@ -315,5 +315,10 @@ function tieMutant(root: string, table: string, row: MutantRow, models: readonly
     const what = `${relative(root, table)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
     throw new UsageError('guided-mutant', what, 'Set killedBy to a model that TLC can finish.');
   }
+  if (kind === 'code' && model.row.mode === 'simulate') {
+    const what = `${relative(root, table)}: the code mutant ${row.id} cannot be killed by ${model.name}, which is only simulated and has no state graph`;
+    const next = 'Set killedBy to a model with mode check, and replay or tours.';
+    throw new UsageError('simulated-mutant', what, next);
+  }
   return { row, kind, model, control: find(row.control) };
 }

@@ -136,6 +136,11 @@ const refused: [string, Record<string, unknown>, string][] = [
     },
     'M1 names No',
   ],
+  [
+    'a mutant of code names a model that is only simulated',
+    { 'specs/models.json': { models: [{ ...model, mode: 'simulate' }], mutants: 'mutants.json' } },
+    'M1 cannot be killed by MCLock',
+  ],
 ];
 
 describe('a project is refused, with a next step, where', () => {
