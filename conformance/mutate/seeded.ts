@@ -127,7 +127,11 @@ function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
 /** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
 function specEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
   const { module, closure, cfg, hash } = model;
-  const toolkit = [context.tlc?.sha256 ?? '', graphReader(), hashRooms('engine', 'mutate')];
+  const toolkit = [
+    context.tlc?.sha256 ?? '',
+    graphReader(),
+    hashRooms('engine', 'system', 'mutate'),
+  ];
   const key = hashParts([...kind, basename(module), hash, ...toolkit, JSON.stringify(row)]);
   return {
     cache,
