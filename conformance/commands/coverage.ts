@@ -19,7 +19,7 @@ import {
 const flags = {
   config: bindingConfig,
   mode: choice(
-    ['edges', 'tours', 'simulation', 'walk', 'trace'],
+    ['edges', 'tours', 'simulate', 'simulation', 'walk', 'trace'],
     'Replay strategy when there is no --trace: edges, tours or walk, as in bisim replay ' +
       '(default: edges for a pure binding, tours and walks for a running one)',
   ),

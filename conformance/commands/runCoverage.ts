@@ -65,7 +65,7 @@ function refuse(paths: readonly string[], { trace, config, mode }: CoverageFlags
     const next = 'Pass one binding with --trace or --config, or several without them.';
     throw new UsageError('one-binding', '--trace and --config require a single binding', next);
   }
-  if (mode === 'simulation' || mode === 'trace') {
+  if (mode === 'simulate' || mode === 'simulation' || mode === 'trace') {
     const next = 'Use edges, tours or walk, or pass trace files with --trace.';
     throw new UsageError('mode', `coverage is not measured by --mode ${mode}`, next);
   }

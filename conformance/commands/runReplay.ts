@@ -68,7 +68,7 @@ async function replayBound(
   flags: ReplayFlags,
   around: CommandEnvironment,
 ): Promise<Outcome> {
-  const { trace, timeout, memory, budget, mode, ...rest } = flags;
+  const { trace, timeout, memory, budget, ...rest } = flags;
   const { signal, cwd: from, environment } = around;
   const progress = makeProgress({ sink: around.progress, environment, total: 1 });
   const task = `replay of ${bound.binding.name}`;
@@ -76,7 +76,6 @@ async function replayBound(
   try {
     const { report } = await replayBinding(bound, {
       ...rest,
-      ...(mode && { mode: mode === 'simulate' ? 'simulation' : mode }),
       from,
       signal,
       ...(trace !== undefined && { traces: trace }),

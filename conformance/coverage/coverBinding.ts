@@ -69,7 +69,7 @@ export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<
 }
 
 async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
-  const mode = o.mode === 'simulation' ? 'tours' : o.mode;
+  const mode = o.mode === 'simulate' || o.mode === 'simulation' ? 'tours' : o.mode;
   const { mode: _, traces: __, files: ___, cacheFolder: ____, ...rest } = o;
   const { report, taken, graph } = await replayBinding(bound, { ...rest, ...(mode && { mode }) });
   const model = graph!;

@@ -27,7 +27,7 @@ import { replaySettings, wholeRun } from './shards/shard.ts';
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
   /** Default: `edges` for a pure binding; tours, walks and overlaps for a running one. */
-  readonly mode?: ReplayMode;
+  readonly mode?: ReplayMode | 'simulate';
   readonly coverage?: ReplaySettings['coverage'];
   readonly inRow?: number;
   /** Trace files to replay instead of the state graph. */
@@ -201,8 +201,10 @@ function threadsOf(
 /** Undefined selects all default strategies of a running binding. */
 function modeOf(
   { binding }: BoundModel,
-  { mode, traces, budgetMs }: ReplayBindingOptions,
+  { mode: given, traces, budgetMs }: ReplayBindingOptions,
 ): ReplayMode | undefined {
+  // Reports keep the older name.
+  const mode = given === 'simulate' ? 'simulation' : given;
   if (budgetMs !== undefined && mode !== 'guided')
     throw new UsageError(
       'budget-mode',
@@ -224,7 +226,7 @@ function modeOf(
     if (mode === undefined || mode === 'trace') return 'trace';
     throw new UsageError(
       'trace-mode',
-      `--trace cannot be combined with --mode ${mode}`,
+      `--trace cannot be combined with --mode ${given}`,
       'Remove one of the two flags.',
     );
   }

@@ -77,6 +77,7 @@ describe('bisim coverage', () => {
         runCoverage([], flags, around),
         runCoverage(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, around),
         runCoverage(['a.ts'], { ...flags, mode: 'simulation' }, around),
+        runCoverage(['a.ts'], { ...flags, mode: 'simulate' }, around),
         runCoverage(['none.ts'], flags, around),
       ].map((ran) =>
         ran.then(
@@ -85,6 +86,6 @@ describe('bisim coverage', () => {
         ),
       ),
     );
-    expect(codes).toEqual(['no-binding', 'one-binding', 'mode', 'no-file']);
+    expect(codes).toEqual(['no-binding', 'one-binding', 'mode', 'mode', 'no-file']);
   });
 });

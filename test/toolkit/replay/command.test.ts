@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     toy.write({ 'src/register.ts': code });
   });
 
-  for (const mode of ['tours', 'walk', 'simulation'] as const) {
+  for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
     it(`runs ${mode} of pure and of running code`, async () => {
       for (const binding of ['test/register.ts', 'test/running.ts']) {
         const report = await inProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
@@ -119,6 +119,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
         expect(report.knownBad.length).toBeGreaterThan(0);
         expect(report.knownBad.every(({ rejected }) => rejected)).toBe(true);
         if (mode === 'tours') expect(report.replayed).toBe(report.edges);
+        if (mode === 'simulate') expect(report.mode).toBe('simulation');
       }
     });
   }
