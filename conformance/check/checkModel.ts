@@ -18,7 +18,7 @@ import { cacheKey, type Cache } from '../sources/cache.ts';
 import { isStill } from '../sources/contentHash.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelFacts } from '../spec/graphOf.ts';
-import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
+import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
 import type { TlcKind, TlcProgress, TlcResult, TlcTraceStep, TlcVerdict } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
 import type { CrossCheckResult } from './crossCheck.ts';
@@ -202,7 +202,7 @@ async function contextOf(named: ModelFiles, given: CheckOptions): Promise<CheckC
   const { module, cfg, libraryPaths, modules, bound } = named;
   const files = { module, cfg, libraryPaths, ...(modules && { modules }), ...(bound && { bound }) };
   const written = readModelInput(files);
-  const jar = await getJar({ ...given.jar, ...(given.signal && { signal: given.signal }) });
+  const jar = await jarFor(given);
   return { options: { ...given, files }, model: withOptions(written, given, jar), written, jar };
 }
 

@@ -28,7 +28,7 @@ import type { ParameterNames } from '../spec/parameterNames.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
 import type { SimulateMode } from '../tlc/flags.ts';
-import { getJar } from '../tlc/jar.ts';
+import { jarFor } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { checkModel, exitOf, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
@@ -111,14 +111,17 @@ const tinyMax = 150_000;
 const progressMs = 200;
 
 /** Undefined where there is no Java, which is no failure: recorded graphs are replayed. */
-export async function tlcIfAny(jar: string | undefined): Promise<RunContext['tlc']> {
+export async function tlcIfAny(
+  jar: string | undefined,
+  signal?: AbortSignal,
+): Promise<RunContext['tlc']> {
   try {
     await findJava();
   } catch (error) {
     if (error instanceof EnvironmentError && error.code === 'no-java') return undefined;
     throw error;
   }
-  const { path, sha256, version } = await getJar(jar === undefined ? {} : { jar });
+  const { path, sha256, version } = await jarFor({ jar: jar === undefined ? {} : { jar }, signal });
   return { jar: path, sha256, version };
 }
 
@@ -202,7 +205,7 @@ export async function exploreFiles(
   files: SpecFiles,
   o: GraphSettings & Pick<CheckOptions, 'engineFirst'>,
 ): Promise<Exploration> {
-  if ((await tlcIfAny(o.jar)) === undefined) return recorded(files);
+  if ((await tlcIfAny(o.jar, o.signal)) === undefined) return recorded(files);
   makeFolder(o.cache);
   const wanted = { output: 'graph', forReplay: true, engineFirst: o.engineFirst === true } as const;
   return explorationOf(files, await checkModel(files, { ...checkOptions(o), ...wanted }));

@@ -37,7 +37,7 @@ export async function simulatedTraces(
   files: SpecFiles,
   o: GraphSettings & { readonly num: number; readonly depth: number },
 ): Promise<ModelTraces> {
-  const tlc = await tlcIfAny(o.jar);
+  const tlc = await tlcIfAny(o.jar, o.signal);
   if (tlc === undefined) {
     const next =
       'Install Java 11 or newer, or use --mode tours, which runs without Java on a recorded graph.';
@@ -64,7 +64,7 @@ interface Spec {
 
 /** What the spec says, read by two short starts of Java, or from the recorded graph. */
 async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
-  const tlc = await tlcIfAny(o.jar);
+  const tlc = await tlcIfAny(o.jar, o.signal);
   if (tlc === undefined) {
     const { graph, facts } = await modelGraph(files, o);
     return { facts, variables: graph.variables, labels: graph.labels, values: graph.values };

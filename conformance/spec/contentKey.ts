@@ -6,7 +6,7 @@ import { dirname, extname, join, resolve } from 'node:path';
 import { cacheKey } from '../sources/cache.ts';
 import { isStillAsync } from '../sources/contentHash.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
-import { getJar } from '../tlc/jar.ts';
+import { jarFor } from '../tlc/jar.ts';
 import { specBytesMax } from '../tlc/stage.ts';
 import type { SpecSource } from './sany.ts';
 import { SpecError } from './specError.ts';
@@ -34,7 +34,7 @@ export async function contentKey(o: SpecSource): Promise<string> {
     form,
     readers,
     o.module.split(/[\\/]/).at(-1) ?? '',
-    (await getJar(o.jar)).sha256,
+    (await jarFor(o)).sha256,
   ];
   for (const folder of [dirname(o.module), ...(o.libraryPaths ?? [])]) {
     const names = (await readdir(resolve(folder))).filter((name) => extname(name) === '.tla');

@@ -2,7 +2,7 @@
 // ends in a SpecError with SANY's message and, where SANY names one, the file, line and column.
 
 import { basename } from 'node:path';
-import { getJar, type JarOptions } from '../tlc/jar.ts';
+import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
@@ -49,7 +49,7 @@ async function explain(
 
 export async function exportXml(o: SpecSource): Promise<string> {
   await assertSpecExists(o.module);
-  const [jar] = await Promise.all([getJar(o.jar), findJava()]);
+  const [jar] = await Promise.all([jarFor(o), findJava()]);
   const stage = await makeStage(o, jar);
   try {
     const name = basename(o.module, '.tla');

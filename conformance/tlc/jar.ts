@@ -247,3 +247,11 @@ export async function getJar(o: JarOptions = {}): Promise<Jar> {
     await release();
   }
 }
+
+/** The jar of a run. The run's signal also ends a download. */
+export function jarFor(run: {
+  readonly jar?: JarOptions | undefined;
+  readonly signal?: AbortSignal | undefined;
+}): Promise<Jar> {
+  return getJar({ ...run.jar, ...(run.signal && { signal: run.signal }) });
+}

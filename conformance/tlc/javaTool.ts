@@ -1,7 +1,7 @@
 /** Runs a short-lived tool of TLC's jar, such as SANY or the PlusCal translator, in a stage. */
 import { classArchive, classPathOf } from './classArchive.ts';
 import { lightCompiler } from './flags.ts';
-import { getJar, type JarOptions } from './jar.ts';
+import { jarFor, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, textFlags, type JvmRun } from './jvm.ts';
 import type { Stage } from './stage.ts';
@@ -15,7 +15,7 @@ export async function runJavaTool(
   command: readonly string[],
   o: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
 ): Promise<JvmRun & { readonly stdout: string }> {
-  const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
+  const [jar, java] = await Promise.all([jarFor(o), findJava()]);
   const archive = await classArchive({ jar, java, folder, write: false });
   const flags = ['-XX:+UseSerialGC', ...lightCompiler, `-Xmx${memoryMb}m`, '-Xss8m', ...textFlags];
   const paths = [`-Djava.io.tmpdir=${tmp}`, '-cp', await classPathOf(jar, folder)];

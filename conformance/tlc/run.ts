@@ -11,7 +11,7 @@ import { runWithDump, type DumpedRun } from './dump.ts';
 import { FrameReader } from './frames.ts';
 import { tlcFlags, jvmFlags, type Checkpoints, type DepthFirstMode } from './flags.ts';
 import type { SimulateMode } from './flags.ts';
-import { getJar, type Jar, type JarOptions } from './jar.ts';
+import { jarFor, type Jar, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
 import { launcherClass } from './launcher.ts';
@@ -127,7 +127,7 @@ export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): Tlc
 /** Runs TLC on a temporary copy of the spec and parses its output. */
 export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(o.cfg);
-  const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
+  const [jar, java] = await Promise.all([jarFor(o), findJava()]);
   const refusal = refusedForSideEffects(o, cfg, jar);
   if (refusal !== undefined) return refusal;
   const stage = await makeStage(o, jar);

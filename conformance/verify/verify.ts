@@ -13,7 +13,7 @@ import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
-import type { Jar } from '../tlc/jar.ts';
+import type { Jar, JarOptions } from '../tlc/jar.ts';
 import { getJar } from '../tlc/jar.ts';
 import type { Java } from '../tlc/java.ts';
 import { findJava } from '../tlc/java.ts';
@@ -119,8 +119,8 @@ function picturesOf(answers: readonly TaskResult[], project: Project): VerifyPic
   };
 }
 
-function jarOption({ jar }: VerifyOptions): { jar?: string } {
-  return jar === undefined ? {} : { jar };
+function jarOption({ jar, signal }: VerifyOptions): JarOptions {
+  return jar === undefined ? { signal } : { jar };
 }
 
 /** No Java at all is no error here: recorded graphs are replayed. One that is too old is. */

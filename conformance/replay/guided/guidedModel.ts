@@ -28,7 +28,7 @@ export async function guidedModel(
   { module, cfg, libraryPaths, bound }: Omit<SpecFiles, 'name' | 'root'>,
   { jar, cache, signal, timeoutMs, memoryMb, onWarning }: Omit<GraphSettings, 'seed'>,
 ): Promise<GuidedModel> {
-  const tlc = await tlcIfAny(jar);
+  const tlc = await tlcIfAny(jar, signal);
   if (tlc === undefined) {
     const what = 'guided walks need Java to parse the spec, but Java was not found';
     throw new EnvironmentError('no-java', what, 'Install Java 11 or newer (see bisim doctor).');

@@ -3,7 +3,10 @@
  * behind, and shows no stack trace unless asked.
  */
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../conformance/tlc/jar.ts';
@@ -240,6 +243,36 @@ describe('a run that is ended', () => {
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'interrupted' });
     expect(readdirSync(made.temporary)).toEqual([]);
     expect(jvmsOf(made.temporary)).toEqual([]);
+  });
+});
+
+describe('Ctrl-C during the first download of TLC', () => {
+  const model = ['--config', 'specs/MCRegister.cfg'];
+
+  it.each([
+    ['verify', []],
+    ['replay', ['test/register.ts', ...model]],
+    ['types', ['specs/Register.tla', ...model]],
+  ])('ends %s', async (command, args) => {
+    const made = new ToyProject();
+    toys.push(made);
+    const silent = createServer().listen(0, '127.0.0.1');
+    await once(silent, 'listening');
+    const { port } = silent.address() as AddressInfo;
+    const child = made.start([command, ...args], {
+      TLA2TOOLS_JAR: '',
+      BISIM_TLC_RELEASES: `http://127.0.0.1:${port}`,
+    });
+    const result = ended(child);
+    try {
+      await Promise.race([once(silent, 'request'), result]);
+      child.kill('SIGINT');
+      expect(await result).toMatchObject({ exitCode: 130 });
+      expect(readdirSync(join(made.cache, 'jar'))).toEqual([]);
+    } finally {
+      child.kill('SIGKILL');
+      silent.close().closeAllConnections();
+    }
   });
 });
 
