@@ -39,7 +39,9 @@ function crashed(before: State, after: State, needed: number): State {
   const left = leftBy(before, after);
   const { promised, logBallot, log } = left === undefined ? durable(before) : after;
   const { epoch } = promised;
-  const { group, opened } = epoch === before.epoch ? before : after;
+  const { group: members, opened } = epoch === before.epoch ? before : after;
+  // An operator may have changed the lease while the process was down.
+  const group = { ...members, leaseMs: after.group.leaseMs, driftMs: after.group.driftMs };
   const commit = Math.max(after.commit, needed, opened);
   return { ...after, promised, logBallot, log, epoch, group, opened, commit, grants: [] };
 }

@@ -32,6 +32,9 @@ export class DirectedClient {
   /** Undefined: it may connect anywhere. */
   #admitted: ReadonlySet<string> | undefined;
   #isIntercepted = false;
+  #isWaiting = false;
+  /** It has abandoned a request, which may therefore still arrive anywhere. */
+  #isInDoubt = false;
   readonly #greeted = new WeakSet<object>();
   readonly #closers: (() => void)[] = [];
 
@@ -68,6 +71,7 @@ export class DirectedClient {
   disconnect(): void {
     const { region, host } = this.#o;
     this.#admitted = new Set();
+    this.#isInDoubt ||= this.#isWaiting;
     for (const node of region.hosts) this.#closers.push(region.network.strand(host, node));
   }
 
@@ -82,18 +86,23 @@ export class DirectedClient {
   requestArrived({ to, link, frame, deliver }: Arrival): void {
     const isHello = !this.#greeted.has(link);
     this.#greeted.add(link);
+    if (isHello || this.#admitted === undefined) return deliver(frame);
     // Group 0 answers questions about the node's clock.
-    if (isHello || readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
+    if (readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
     this.requests += 1;
+    this.#isWaiting = true;
     this.copies.set(to, () => deliver(frame));
     if (this.#isIntercepted) this.disconnect();
     else deliver(frame);
   }
 
-  responseArrived({ frame, deliver }: Arrival): void {
+  responseArrived({ from, frame, deliver }: Arrival): void {
     deliver(frame);
     if (this.#admitted === undefined) return;
     if (readResponse(new ByteReader(frame)).status === 'noGroup') return;
+    this.#isWaiting = false;
+    // TCP does not repeat a request that was answered, and the client relies on that.
+    if (!this.#isInDoubt) this.copies.delete(from);
     this.#o.region.events.in(1, () => this.disconnect());
   }
 }
