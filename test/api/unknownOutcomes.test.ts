@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { Refused } from '../../src/item/refused.ts';
 import { Throttled } from '../../src/services/admission/tolls.ts';
-import { GroupGone, OutcomeUnknown } from '../../src/services/requests/client.ts';
+import { GroupGone, OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import type { Changed } from '../../src/services/requests/itemClient.ts';
 import { Coordinator } from '../../src/services/transactions/coordinator.ts';
@@ -50,6 +50,31 @@ it('does not report a batch as throttled if one of its writes may be applied', a
   }));
   const RequestItems = { [TableName]: writes };
   expect(await errorOf('BatchWriteItem', { RequestItems })).toBe('InternalServerError');
+});
+
+it('does not list a write that may be applied as unprocessed', async () => {
+  replaceWrites({ 'unanswered-item': () => Promise.reject(new OutcomeUnknown('no response')) });
+  const writes = ['written-item', 'unanswered-item'].map((k) => ({
+    PutRequest: { Item: put(k).Item },
+  }));
+  const RequestItems = { [TableName]: writes };
+  expect(await errorOf('BatchWriteItem', { RequestItems })).toBe('InternalServerError');
+});
+
+it('acknowledges a repeated transaction whose items cannot be read', async () => {
+  const request = { TransactItems: [{ Put: put('repeated-item') }], ClientRequestToken: 'once' };
+  const write = vi.spyOn(Coordinator.prototype, 'write');
+  expect(await errorOf('TransactWriteItems', request)).toBeUndefined();
+  const { key } = write.mock.calls[0]![0].parts[0]!;
+  const get = Reflect.get(ItemClient.prototype, 'get');
+  let refusals = 0;
+  vi.spyOn(ItemClient.prototype, 'get').mockImplementation(function (this: ItemClient, ...args) {
+    if (args[0] !== key) return get.apply(this, args);
+    refusals += 1;
+    return Promise.reject(new Unavailable('no leader'));
+  });
+  expect(await errorOf('TransactWriteItems', request)).toBeUndefined();
+  expect(refusals).toBe(1);
 });
 
 it('does not acknowledge a write that no group took', async () => {

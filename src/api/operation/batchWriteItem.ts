@@ -81,12 +81,11 @@ export const batchWriteItem: Operation = async (given, context) => {
       ),
     ),
   );
-  // If no write succeeded the request fails, unless only transactions were in the way. Throttling
-  // means that nothing was written, so an unknown outcome (500) takes precedence.
-  const why =
-    errors.find(({ status }) => status === 500) ??
-    errors.find((each) => each.isThrottling) ??
-    errors.find(({ status }) => status > 500);
+  // An unprocessed item was not written, so a write with an unknown outcome (500) fails the request.
+  const unknown = errors.find(({ status }) => status === 500);
+  if (unknown !== undefined) throw unknown;
+  // If no write succeeded the request fails, unless only transactions were in the way.
+  const why = errors.find((each) => each.isThrottling) ?? errors.find(({ status }) => status > 500);
   if (why !== undefined && errors.length === writes.length) throw why;
   const units = new Map<string, Units>();
   const left = new Map<string, Json[]>();

@@ -162,7 +162,14 @@ async function consumedAgain(
   writes: readonly Member[],
   wanted: Wanted,
 ): Promise<Json> {
-  const found = await Promise.all(writes.map(({ key }) => context.items.get(key, false)));
+  // The transaction is applied, so a failed read must not become an error that says otherwise.
+  const sizeUnknown = (error: unknown): null => {
+    context.failed(error);
+    return null;
+  };
+  const found = await Promise.all(
+    writes.map(({ key }) => context.items.get(key, false).catch(sizeUnknown)),
+  );
   const units = found.map((text) => unitsOfRead(attributesBytes(itemIn(text) ?? new Map())));
   const meters = new Map<string, Meter>();
   for (const [i, { table, attributes }] of writes.entries()) {
