@@ -12,6 +12,7 @@ import { counterexamplesOf, type SeededRun } from '../mutate/seeded.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import { deviationText } from '../report/harnessText.ts';
 import type { HarnessReport } from '../report/schemas/harnessReport.ts';
+import { UsageError } from '../sources/usageError.ts';
 import { behaviourAlong, chooseTours } from './tours.ts';
 import type { HarnessDescription, HarnessJob, HarnessSetup } from './worker.ts';
 
@@ -54,7 +55,12 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
       return (await pool.run(job, { stop: AbortSignal.any([tools.signal, limit]) })) as T;
     } catch (error) {
       tools.signal.throwIfAborted();
-      if (!(error instanceof ThreadEnded)) throw error;
+      if (error instanceof UsageError) throw error;
+      if (!(error instanceof ThreadEnded)) {
+        const next =
+          'Have the run return a failure, or correct the harness; --debug shows where it threw.';
+        throw new UsageError('harness-threw', `${title} threw ${String(error)}`, next, error);
+      }
       const why = limit.aborted
         ? `did not end within timeoutMs (${timeoutMs})`
         : `ended its thread: ${error.message}`;
@@ -67,7 +73,7 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
     const description = await ask<HarnessDescription>('loading', { kind: 'describe' });
     // Each seed of the project has a range of its own.
     let seed = context.seed * 1_000_000;
-    for await (const planned of plannedRuns(request, description, run)) {
+    for await (const planned of plannedRuns(request, description, run, tally.missing)) {
       const { behaviour, title } = planned;
       seed += 1;
       const job: HarnessJob = behaviour
@@ -76,7 +82,7 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
       tally.add(planned, seed, await ask(`${title} (seed ${seed})`, job));
       if (tally.problems.length >= failuresMax) break;
     }
-    if (tally.problems.length > 0) return { report: tally.report('violation'), controls };
+    if (tally.problems.length > 0) return { report: tally.report(), controls };
     for (const name of description.controls) {
       const { failure } = await ask<HarnessRun>(name, { kind: 'control', name });
       controls.push({
@@ -86,12 +92,11 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
       });
     }
     tally.checkCoverage(description);
-    return { report: tally.report(tally.problems.length > 0 ? 'violation' : 'ok'), controls };
+    return { report: tally.report(), controls };
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
-    const verdict = tally.problems.length > 0 ? 'violation' : 'unknown';
-    tally.problems.push(error.message);
-    return { report: tally.report(verdict), controls };
+    tally.missing.push(error.message);
+    return { report: tally.report(), controls };
   } finally {
     await pool.close();
   }
@@ -102,6 +107,7 @@ async function* plannedRuns(
   { tier, models, mutants }: HarnessRequest,
   description: HarnessDescription,
   run: SeededRun,
+  missing: string[],
 ): AsyncGenerator<PlannedRun> {
   const { tours, seeds } = description[tier];
   for (let index = 1; index <= seeds; index += 1) yield { kind: 'seeds', title: `run ${index}` };
@@ -109,15 +115,16 @@ async function* plannedRuns(
   const counterexampleOf = counterexamplesOf(mutants, run);
   for (const mutant of mutants) {
     const behaviour = await counterexampleOf(mutant);
-    // The mutant's own task reports that it survives.
-    if (behaviour === undefined) continue;
-    yield { kind: 'counterexamples', title: `counterexample of ${mutant.row.id}`, behaviour };
+    if (behaviour === undefined) missing.push(`mutant ${mutant.row.id} has no counterexample`);
+    else yield { kind: 'counterexamples', title: `counterexample of ${mutant.row.id}`, behaviour };
   }
   for (const model of tours > 0 ? models : []) {
     const { facts, graph: readGraph } = await explore({ ...run, model });
     const graph = await readGraph();
-    // The model's own task reports why it has no graph.
-    if (facts?.verdict !== 'ok' || graph === undefined) continue;
+    if (facts?.verdict !== 'ok' || graph === undefined) {
+      missing.push(`${model.name} has no tours, because the model does not pass`);
+      continue;
+    }
     for (const [index, path] of chooseTours(graph, tours, run.context.seed).entries()) {
       const behaviour = behaviourAlong(graph, path, facts.constants);
       yield { kind: 'tours', title: `tour ${index + 1} of ${model.name}`, behaviour };
@@ -127,6 +134,8 @@ async function* plannedRuns(
 
 class Tally {
   readonly problems: string[] = [];
+  /** Runs that could not be made or did not end. They make the verdict inconclusive. */
+  readonly missing: string[] = [];
   readonly #request: HarnessRequest;
   readonly #begun = performance.now();
   readonly #runs = {
@@ -180,20 +189,21 @@ class Tally {
     this.problems.push([summary, ...lines.map(deviationText)].join('\n'));
   }
 
-  report(verdict: HarnessReport['verdict']): HarnessReport {
+  report(): HarnessReport {
+    const { problems, missing } = this;
     const { harness, tier } = this.#request;
     const { tours, counterexamples, seeds } = this.#runs;
     return {
       name: harness.name,
       room: harness.room,
       tier,
-      verdict,
+      verdict: problems.length > 0 ? 'violation' : missing.length > 0 ? 'unknown' : 'ok',
       tours,
       counterexamples,
       seeds: seeds.run,
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
-      problems: this.problems,
+      problems: [...problems, ...missing],
       seconds: (performance.now() - this.#begun) / 1_000,
     };
   }

@@ -80,8 +80,8 @@ async function byTlc(
   const found = await checkWithTlc(mutated);
   if (found.verdict !== 'violation') return undefined;
   const { module, libraryPaths = [], modules = [], jar = {}, signal } = mutated;
-  const tools = { modules, jar, ...(signal && { signal }) };
-  const { tlc } = await namedTrace(found, cfg, { module, libraryPaths, bound }, tools);
+  const tools = { jar, ...(signal && { signal }) };
+  const { tlc } = await namedTrace(found, cfg, { module, libraryPaths, modules, bound }, tools);
   const [initial, ...later] = tlc.trace ?? [];
   if (initial === undefined) return undefined;
   const steps = later.map(({ action = 'Next', args = [], state }) => ({ action, args, state }));

@@ -6,7 +6,7 @@ export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): s
   const parts = [
     tours.run > 0 && `${tours.followed} of ${tours.run} tours followed`,
     counterexamples.run > 0 &&
-      `${counterexamples.run} mutants' counterexamples (${counterexamples.run - counterexamples.followed} refused)`,
+      `${counterexamples.followed} of ${counterexamples.run} mutants' counterexamples followed`,
     seeds > 0 && `${seeds} seeds`,
   ];
   return parts.filter((part) => part !== false).join(', ') || 'no run';

@@ -60,7 +60,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     ]);
     const page = readFileSync(join(toy.root, 'report.html'), 'utf8');
     expect(page).toContain('Whole system');
-    expect(page).toContain('the value is &lt;c1');
+    expect(page).toContain('the value is &#60;c1');
   });
 
   it('gets the same counterexample from TLC when the engine is not used', async () => {
@@ -68,6 +68,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     other.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
     const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
     const { report } = await other.verify(args, await prepared()).finally(() => other.remove());
+    expect(report.problems).toEqual([]);
     expect(report.harnesses).toMatchObject([
       { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
     ]);
@@ -97,6 +98,7 @@ describe.skipIf(!hasJava)('a harness', () => {
   });
 
   it.each([
+    ['throws', "run() { throw new Error('no cluster'); },", 'run 1 (seed 1000001) threw'],
     ['has no control', 'controls: {},', 'needs a run that must fail'],
     [
       'misspells failure',
@@ -107,6 +109,19 @@ describe.skipIf(!hasJava)('a harness', () => {
     const { report } = await verify(changes, ['--only', 'whole']);
     expect(report.exitCode).toBe(2);
     expect(report.problems.join('\n')).toContain(problem);
+  });
+
+  it('is inconclusive if a model gives no tours', async () => {
+    const environment = await prepared('required: [],');
+    toy.write({
+      'specs/Register.tla': toyFiles['specs/Register.tla'].replace('value # "none"', 'FALSE'),
+    });
+    const { report } = await toy.verify(['--only', 'whole'], environment);
+    toy.write({ 'specs/Register.tla': toyFiles['specs/Register.tla'] });
+    expect(report.verdict).toBe('unknown');
+    expect(report.problems).toEqual([
+      'whole: MCRegister has no tours, because the model does not pass',
+    ]);
   });
 
   const endless = "run() { process.stderr.write('spinning'); for (;;); },";
