@@ -4,9 +4,11 @@
  *
  * - `WindowInv` of GlobalAdmission bounds the table, in every window of time.
  * - `CapWindowInv` of PartitionAdmission bounds its partitions.
- * - `Spend` takes a request's whole cost: after refunds, an endpoint has paid for all that it served.
+ * - `Spend` takes a request's whole cost from granted tokens: after refunds, an endpoint has paid for
+ *   all that it served, and has paid no more than it was granted.
  */
 import type { Kind } from '../../src/protocol/partitionAdmission.ts';
+import { readTokens } from '../../src/services/admission/tokensText.ts';
 import type { Tolls } from '../../src/services/admission/tolls.ts';
 import { calmTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
@@ -131,6 +133,24 @@ function watchPayments(tolls: Tolls): () => number {
   return () => paid;
 }
 
+/** Returns how many units the token servers have granted so far, by the host of the endpoint. */
+function watchGrants(region: SimulatedRegion): Map<string, number> {
+  const granted = new Map<string, number>();
+  const clientOn = region.clientOn.bind(region);
+  region.clientOn = (host, ...rest) => {
+    const made = clientOn(host, ...rest);
+    const askNode = made.client.askNode.bind(made.client);
+    made.client.askNode = async (...question) => {
+      const answer = await askNode(...question);
+      const units = (readTokens(answer ?? null)?.tokens ?? 0) / 1_000;
+      granted.set(host, (granted.get(host) ?? 0) + units);
+      return answer;
+    };
+    return made;
+  };
+  return granted;
+}
+
 /**
  * The greatest excess of a window over `rate`. A request counts only if it began and ended within
  * the window, because its client does not see when it was admitted.
@@ -177,6 +197,7 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
   const load = loads[seed % loads.length]!;
   const region = new SimulatedRegion(seed, calmTimes);
   const { events } = region;
+  const granted = watchGrants(region);
   const hosts = clientHosts.slice(0, endpointCount);
   const endpoints = new Endpoints({ region, random, hosts, places: true });
   const served: Served[] = [];
@@ -185,6 +206,8 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
   // Each endpoint serves one request at a time, so its payments belong to that request.
   const keepAsking = async (endpoint: SimulatedEndpoint, endUs: number): Promise<void> => {
     const paid = watchPayments(endpoint.context.tolls!);
+    const host = hosts[endpoints.all.indexOf(endpoint)]!;
+    const largest = { read: 0, write: 0 };
     while (events.nowUs < endUs) {
       const { operation, body, kind, cost } = drawRequest(random, load);
       const [fromUs, paidBefore] = [events.nowUs, paid()];
@@ -198,6 +221,11 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
         endpoints.fail(
           `${operation} (${error ?? 'served'}) costs ${units} units, but the table paid ${payment}`,
         );
+      // It may still owe for one request of each kind.
+      largest[kind] = Math.max(largest[kind], payment);
+      const allowed = (granted.get(host) ?? 0) + largest.read + largest.write;
+      if (isEnforced && paid() > allowed)
+        endpoints.fail(`${host} has spent ${paid()} units, but was granted ${granted.get(host)}`);
       await endpoints.wait(random.around(load.restUs));
     }
   };

@@ -342,17 +342,22 @@ function drawLength(random: SeededRandom, kind: FaultKind, { lastsMs }: Rhythm):
 }
 
 /** If `lastsUs` is given, the faults begin at once and end after that time. */
-export function drawFaults(random: SeededRandom, lastsUs?: number): Faults {
+export function drawFaults(
+  random: SeededRandom,
+  lastsUs?: number,
+  only?: readonly FaultKind[],
+): Faults {
   const share = random.pick([0.15, 0.4, 1]);
   const from = random.pick([lossKinds, faultKinds, writingKinds]);
-  const kinds = from.filter(() => random.chance(share));
-  const isOneAway = random.chance(0.5);
+  const kinds = only ?? from.filter(() => random.chance(share));
+  const isOneAway = random.chance(0.5) && only === undefined;
   const usual = isOneAway ? slowRhythms : rhythms;
   const rhythm = drawRhythm(random, lastsUs === undefined ? usual : briefRhythms, lastsUs);
   const all = isOneAway ? [drawAbsence(random, rhythm)] : [];
   // The end of a fault would bring it back.
   const here = hosts.filter((host) => host !== all[0]?.node);
-  const nodes = random.pick([[random.pick(here)], here, [...here, 'leader', 'leader']]);
+  const often = [...here, 'leader', 'leader'];
+  const nodes = only === undefined ? random.pick([[random.pick(here)], here, often]) : often;
   const triggers = drawTriggers(random);
   for (let atUs = rhythm.fromUs; kinds.length > 0;) {
     atUs += random.around(rhythm.everyMs * perMs);

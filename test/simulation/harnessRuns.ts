@@ -1,5 +1,6 @@
 /** The runs of the simulator that `bisim verify` makes. The specs judge every step of every replica. */
 import type { HarnessRun, ModelBehaviour } from 'bisim';
+import { actions } from '../../src/services/replica/actions.ts';
 import { largeBatch } from './heldSteps.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 import { storm } from './storm.ts';
@@ -7,10 +8,24 @@ import type { StormOptions } from './stormOptions.ts';
 
 type Variant = Omit<StormOptions, 'seed'>;
 
-/** Consecutive seeds take these in turn. */
+/** Faults that make clients retry writes that were applied. */
+const lostReplies = ['silence', 'unheard', 'reset', 'setClock', 'kill'] as const;
+/** Faults that test what the log recovers. */
+const damagedLogs = ['shortWrites', 'flipBits', 'powerOff', 'powerOffAtIo', 'failedSync'] as const;
+/** Faults after which a replica is copied. */
+const lostDisks = ['wipe', 'slowDisk', 'isolate'] as const;
+
+/**
+ * Consecutive seeds take these in turn. A few kinds of fault at a high rate reach deeper than all
+ * kinds at once.
+ */
 const variants: readonly Variant[] = [
   { briefUs: 8_000_000, clients: 4 },
+  { briefUs: 8_000_000, clients: 5, faultKinds: lostReplies },
+  { briefUs: 8_000_000, clients: 3, faultKinds: damagedLogs },
   { briefUs: 4_000_000, clients: 1, tables: true },
+  { briefUs: 6_000_000, clients: 1, tables: true, faultKinds: lostReplies },
+  { briefUs: 4_000_000, clients: 1, bulk: true, faultKinds: lostDisks },
   // A few such values exceed every limit on the size of a message, a batch or a piece of a copy.
   { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   { briefUs: 1_000_000, clients: 3, aimed: true },
@@ -19,6 +34,9 @@ const variants: readonly Variant[] = [
   // Long faults, then damage to the items and, for one seed in three, a drill.
   { clients: 3 },
 ];
+
+/** The specs cannot judge a step with more members or ballots than they have names for. */
+const unjudgedMax = 0.02;
 
 async function run(options: StormOptions): Promise<HarnessRun> {
   const { failure, deviation, held, history, happened, leaders, changes } = await storm({
@@ -39,7 +57,9 @@ async function run(options: StormOptions): Promise<HarnessRun> {
     'replica copies': taken('Copy'),
     'large batches': taken(largeBatch),
   };
-  return { failure, deviation, counts };
+  const isUnjudged = counts['steps not judged'] > unjudgedMax * counts['steps judged'];
+  const unjudged = isUnjudged ? 'too many steps exceed the names that the specs have' : undefined;
+  return { failure: failure ?? unjudged, deviation, counts };
 }
 
 /** Follows the behaviour, and continues from its last state with faults and more clients. */
@@ -51,19 +71,65 @@ export function faultsAlone(seed: number): Promise<HarnessRun> {
   return run({ seed, ...variants[seed % variants.length] });
 }
 
-/** A negative control: the power fails, and all disks lose what they synced in the last second. */
-export function withForgetfulDisks(): Promise<HarnessRun> {
-  const prepare = (region: SimulatedRegion): void => {
-    region.events.in(2_000_000, () => {
-      const earlier = region.hosts.map((host) => region.machine(host).copy());
-      region.events.in(1_000_000, () => {
-        for (const [index, host] of region.hosts.entries()) {
-          region.powerOff(host);
-          region.machine(host).putBack(earlier[index]!);
-        }
-        region.startAll();
-      });
-    });
-  };
-  return run({ seed: 1, briefUs: 4_000_000, clients: 3, only: [], prepare });
+/** Counts as failed only if the check that `expected` names has found the fault. */
+async function control(
+  expected: RegExp,
+  prepare: (region: SimulatedRegion) => void,
+): Promise<HarnessRun> {
+  const { failure = '', counts } = await run({
+    seed: 1,
+    briefUs: 4_000_000,
+    clients: 3,
+    only: [],
+    prepare,
+  });
+  return { failure: expected.test(failure) ? failure : undefined, counts };
 }
+
+function loseSyncedWrites(region: SimulatedRegion): void {
+  region.events.in(2_000_000, () => {
+    const earlier = region.hosts.map((host) => region.machine(host).copy());
+    region.events.in(1_000_000, () => {
+      for (const [index, host] of region.hosts.entries()) {
+        region.powerOff(host);
+        region.machine(host).putBack(earlier[index]!);
+      }
+      region.startAll();
+    });
+  });
+}
+
+function cacheReads(region: SimulatedRegion): void {
+  const clientOn = region.clientOn.bind(region);
+  region.clientOn = (...args) => {
+    const made = clientOn(...args);
+    const get = made.client.get.bind(made.client);
+    const cache = new Map<string, string | null>();
+    made.client.get = async (key) => {
+      if (!cache.has(key)) cache.set(key, await get(key));
+      return cache.get(key) ?? null;
+    };
+    return made;
+  };
+}
+
+async function commitWithoutQuorum(): Promise<HarnessRun> {
+  const { Commit } = actions;
+  const hasty: typeof Commit = (state) => ({
+    state: { ...state, commit: state.log.length },
+    outputs: [],
+  });
+  Object.assign(actions, { Commit: hasty });
+  try {
+    return await control(/Commit .* is no step of/, () => undefined);
+  } finally {
+    Object.assign(actions, { Commit });
+  }
+}
+
+/** One deliberate fault for each kind of check: durability, histories and the specs. */
+export const controls = {
+  'disks that lose synced writes': () => control(/Restart|does not come back/, loseSyncedWrites),
+  'clients that cache reads': () => control(/not linearizable: violation/, cacheReads),
+  'a leader that commits without a quorum': commitWithoutQuorum,
+};

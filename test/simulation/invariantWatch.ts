@@ -12,6 +12,7 @@ import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
+import { recentWritesMax, wrongToken } from './deduplication.ts';
 import { Durability } from './durability.ts';
 import type { Restarted } from './durability.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
@@ -40,6 +41,8 @@ interface Group {
   readonly number: number;
   readonly first: readonly string[];
   readonly lin: Command[];
+  /** The tokens of the last writes that its leaders took. */
+  readonly proposed: string[];
   readonly durability: Durability;
   /** As they were at the last look. */
   readonly last: Map<Machine, Observation>;
@@ -64,7 +67,7 @@ const earlier: Command = { kind: 'noop' };
 function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 0): Group {
   const lin = Array.from({ length: base }, () => earlier);
   const durability = new Durability(first, zoneOf);
-  return { number, first, lin, durability, last: new Map(), ballot: noBallot };
+  return { number, first, lin, proposed: [], durability, last: new Map(), ballot: noBallot };
 }
 
 /** Both clocks are read in whole milliseconds. */
@@ -95,9 +98,18 @@ function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | un
   return undefined;
 }
 
+/** State that is wrong, but that no client would notice without further faults. */
+function latentFault({ number, last, lin, proposed }: Group): string | undefined {
+  proposed.splice(0, proposed.length - recentWritesMax);
+  const replicas = [...last.keys()].flatMap(({ node }) => node?.replicas.get(number) ?? []);
+  const wrongTokens = replicas.flatMap((replica) => wrongToken(replica, lin, proposed) ?? []);
+  return unbackedLease(last) ?? wrongTokens[0];
+}
+
 interface Told {
   /** Of every write that a leader takes. */
   readonly taken: (write: Write) => void;
+  readonly chosen?: (write: Write) => void;
   readonly restarted: Restarted;
 }
 
@@ -159,8 +171,8 @@ export class InvariantWatch {
       const all = this.#observed(group);
       const some = { ...all, replicas: changed };
       if (this.#lost !== undefined) return `group ${group.number}: ${this.#lost}`;
-      const unbacked = isThorough ? unbackedLease(group.last) : undefined;
-      if (unbacked !== undefined) return `group ${group.number}: ${unbacked}`;
+      const latent = isThorough ? latentFault(group) : undefined;
+      if (latent !== undefined) return `group ${group.number}: ${latent}`;
       const wrong =
         ofOne.find((name) => !invariants[name]!(some)) ??
         (isThorough ? everything : ofAll).find((name) => !invariants[name]!(all));
@@ -210,7 +222,7 @@ export class InvariantWatch {
         if (ended !== undefined) durability.changed(ended);
         continue;
       }
-      if (before !== undefined) this.#tell(before.state, state);
+      if (before !== undefined) this.#tell(group, before.state, state);
       const now = before ?? { state, alive: true, nowMs: 0, kept: 0 };
       now.state = state;
       if (before === undefined) {
@@ -225,12 +237,14 @@ export class InvariantWatch {
     return changed;
   }
 
-  #tell(before: State, { phase, log, ballot }: State): void {
+  #tell({ proposed }: Group, before: State, { phase, log, ballot }: State): void {
     // What a new leader holds others have taken.
     if (phase !== 'leader' || before.phase !== phase || before.ballot !== ballot) return;
     for (let slot = before.log.length + 1; slot <= log.length; slot += 1) {
       const command = log.at(slot);
-      if (command.kind === 'write') this.#told.taken(command);
+      if (command.kind !== 'write') continue;
+      proposed.push(command.call);
+      this.#told.taken(command);
     }
   }
 
@@ -238,6 +252,7 @@ export class InvariantWatch {
     for (let slot = lin.length + 1; slot <= commit && slot > log.base; slot += 1) {
       const command = log.at(slot);
       lin.push(command);
+      if (command.kind === 'write') this.#told.chosen?.(command);
       this.#lost ??= durability.chosen(slot, command);
     }
   }

@@ -9,6 +9,7 @@ import { usualLimits } from '../../src/services/replica/limits.ts';
 import { watchArchive } from './archiveWatch.ts';
 import { isAtRest } from './atRest.ts';
 import { BankWorkload } from './bankWorkload.ts';
+import { BulkWorkload } from './bulkWorkload.ts';
 import { Director } from './directed/director.ts';
 import { directedLeaseMs, layoutOf } from './directed/layout.ts';
 import type { Layout } from './directed/layout.ts';
@@ -51,6 +52,12 @@ const scrubUs = 1_500_000;
 /** So many times it is looked whether replicas have come to rest. */
 const movesMax = 5;
 
+function workloadOf({ transactions, tables, bulk }: StormOptions) {
+  if (transactions === true) return BankWorkload;
+  if (bulk === true) return BulkWorkload;
+  return tables === true ? TableWorkload : undefined;
+}
+
 function timesOf(random: SeededRandom, o: StormOptions, layout: Layout | undefined): RegionTimes {
   const times = drawTimes(random, layout && directedLeaseMs);
   if (o.briefUs === undefined && layout === undefined) return times;
@@ -69,7 +76,7 @@ class Storm {
   /** The same, as they know the keys. */
   readonly #holders: readonly KeyClient[];
   readonly #placed: PlacedKeys | undefined;
-  readonly #tables: TableWorkload | BankWorkload | undefined;
+  readonly #tables: TableWorkload | BankWorkload | BulkWorkload | undefined;
   /** How long there are any. */
   readonly #faultsUs: number;
   readonly faults: readonly Fault[];
@@ -79,7 +86,7 @@ class Storm {
 
   constructor(o: StormOptions, held: readonly HeldSteps[], layout: Layout | undefined) {
     const { seed, only, clients = clientsCount, splits = false, aimed = false, flew } = o;
-    const Tables = o.transactions ? BankWorkload : o.tables ? TableWorkload : undefined;
+    const Tables = workloadOf(o);
     this.#held = held;
     this.#seed = seed;
     this.#isAimed = aimed;
@@ -103,7 +110,7 @@ class Storm {
       { length: random.between(2, 12) * (isPlaced ? 4 : 1) },
       (_, i) => `k${i}`,
     );
-    const { all, untilUs } = drawFaults(new SeededRandom(seed, 6), o.briefUs);
+    const { all, untilUs } = drawFaults(new SeededRandom(seed, 6), o.briefUs, o.faultKinds);
     this.#faultsUs = untilUs;
     // What lasts longer is not looked at more often.
     const rests = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
@@ -139,6 +146,7 @@ class Storm {
     process.on('unhandledRejection', unhandled);
     const watch = new InvariantWatch(region, {
       taken: ({ value }) => this.#workload.taken(value),
+      chosen: ({ value }) => this.#workload.chosen(value),
       restarted: (crashed, after) => this.#held[0]?.restarted?.(crashed, after),
     });
     watchArchive(region);
@@ -193,7 +201,8 @@ class Storm {
       this.#region.startHealers();
       this.#scrubs.begin(this.#scrubsMs);
       void this.#placed?.begin(clientHosts[0]!);
-      if (this.#tables instanceof BankWorkload) await this.#awaited(this.#tables.prepare());
+      if (this.#tables !== undefined && 'prepare' in this.#tables)
+        await this.#awaited(this.#tables.prepare());
       await this.#until(doneUs, () => this.#placed?.isThere !== false);
       // The faults are to meet the state in which the behaviour ended.
       return this.#director ? undefined : this.#served('the region does not begin');

@@ -28,6 +28,10 @@ export interface StormOptions {
   readonly behaviour?: ModelBehaviour;
   /** A short run with lowered thresholds: faults last this long, and there are no drills. */
   readonly briefUs?: number;
+  /** Clients write batches of large items, and read them back in pages. */
+  readonly bulk?: boolean;
+  /** Only these faults happen, to any node or the leader. Default: a subset chosen by the seed. */
+  readonly faultKinds?: readonly FaultKind[];
   /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
   readonly valueBytes?: number;
   /** Called before the nodes start. Negative controls use it to plant a fault. */

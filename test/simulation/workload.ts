@@ -55,6 +55,7 @@ export class Workload {
   readonly #o: WorkloadOptions;
   /** Until when somebody waits for what came of a value, which nobody else writes. */
   readonly #waitedFor = new Map<string, number>();
+  readonly #chosen = new Set<string>();
   readonly #timeouts = new Map<KeyClient, number>();
   #written = 0;
   #running = 0;
@@ -73,6 +74,14 @@ export class Workload {
     const driftUs = (1 - Math.min(1, ...rates)) * Math.min(events.nowUs, toldUs);
     if (lateUs <= graceUs + driftUs) return;
     this.wrong ??= `'${textOf(value)}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
+  }
+
+  /** A value that only one call writes is chosen at most once, whatever tokens its attempts had. */
+  chosen(value: string | null): void {
+    const text = textOf(value) ?? '';
+    if (!this.#waitedFor.has(text)) return;
+    if (this.#chosen.has(text)) this.wrong ??= `'${text}' is written twice`;
+    this.#chosen.add(text);
   }
 
   /** No call is begun any more. */

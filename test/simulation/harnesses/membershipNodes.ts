@@ -1,10 +1,10 @@
 /** Whole nodes, driven by the behaviours of Membership. */
 import { defineHarness } from 'bisim';
-import { followThenFaults, withForgetfulDisks } from '../harnessRuns.ts';
+import { controls, followThenFaults } from '../harnessRuns.ts';
 
 export const harness = defineHarness({
   follow: followThenFaults,
-  controls: { 'disks that lose synced writes': withForgetfulDisks },
+  controls,
   required: ['client operations', 'steps judged', 'membership changes'],
   // Unlike the models, nodes need a lease to change members, and a leader to truncate.
   followedMin: 0.3,

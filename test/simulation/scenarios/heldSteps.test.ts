@@ -49,7 +49,7 @@ it('counts a step as skipped that has more members than the specs have names for
   const held = await holdSteps();
   try {
     new Drive<State, Output>(crowded, ignored).act('StartElection', actions.StartElection, args);
-    expect(held.counts).toEqual([
+    expect(held.counts).toMatchObject([
       { spec: 'Membership', judged: 0, skipped: 1 },
       { spec: 'Replication', judged: 0, skipped: 1 },
     ]);

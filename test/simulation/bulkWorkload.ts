@@ -1,0 +1,138 @@
+/**
+ * Clients that write batches of large items faster than a partition admits them, and read them back
+ * page by page. Each has a partition key of its own and writes every sort key once, so it knows
+ * which items a consistent Query or Scan must return, and which it must not.
+ */
+import type { Operation } from 'bisim/history';
+import { Endpoints } from './endpoints.ts';
+import { SeededRandom } from './seededRandom.ts';
+import type { TableWorkloadOptions } from './tableWorkload.ts';
+
+const TableName = 'bulk';
+const clientCount = 2;
+/** Together these exceed a page of a read, and a piece of a replica's copy. */
+const itemBytes = 150_000;
+const itemsPerClient = 16;
+const restUs = 150_000;
+const withoutEffect = ['ServiceUnavailable', 'Throttling', 'ProvisionedThroughputExceeded'];
+
+const table = {
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
+  AttributeDefinitions: [
+    { AttributeName: 'k', AttributeType: 'S' },
+    { AttributeName: 's', AttributeType: 'N' },
+  ],
+  KeySchema: [
+    { AttributeName: 'k', KeyType: 'HASH' },
+    { AttributeName: 's', KeyType: 'RANGE' },
+  ],
+};
+
+interface Item {
+  readonly k: { readonly S: string };
+  readonly s: { readonly N: string };
+}
+
+/** By sort key. */
+type Outcomes = ('written' | 'refused' | 'unknown')[];
+
+export class BulkWorkload {
+  /** Its reads are checked as they return. */
+  readonly history: readonly Operation[] = [];
+  readonly endpoints: Endpoints;
+  readonly #random: SeededRandom;
+  readonly #outcomes = new Map<string, Outcomes>();
+
+  constructor(o: TableWorkloadOptions) {
+    this.#random = new SeededRandom(o.seed, 7);
+    this.endpoints = new Endpoints({ ...o, random: this.#random, places: false });
+    for (const endpoint of this.endpoints.all)
+      endpoint.more = () => ({ admission: { isHeld: true } });
+  }
+
+  /** Fills the table, so that the faults meet replicas with much to copy. */
+  async prepare(): Promise<void> {
+    this.endpoints.begin();
+    await this.endpoints.insist('CreateTable', table, { already: 'ResourceInUse' });
+    for (let index = 0; index < clientCount; index += 1) this.#outcomes.set(`b${index}`, []);
+    const fill = async ([key, outcomes]: [string, Outcomes]): Promise<void> => {
+      while (outcomes.filter((each) => each === 'written').length < itemsPerClient) {
+        await this.#write(key, outcomes, this.#random.between(2, 6));
+        await this.endpoints.wait(this.#random.around(restUs));
+      }
+    };
+    await Promise.all([...this.#outcomes].map(fill));
+  }
+
+  begin(): void {
+    const { endpoints } = this;
+    for (const [key, outcomes] of this.#outcomes) {
+      endpoints.run(async () => {
+        while (!endpoints.isEnded) {
+          await this.#write(key, outcomes, 1);
+          await this.#read(key, outcomes);
+          await endpoints.wait(this.#random.around(10 * restUs));
+        }
+      });
+    }
+  }
+
+  async #write(key: string, outcomes: Outcomes, count: number): Promise<void> {
+    const sortKeys = Array.from({ length: count }, () => outcomes.push('unknown') - 1);
+    const writes = sortKeys.map((s) => ({
+      PutRequest: { Item: { k: { S: key }, s: { N: `${s}` }, v: { S: 'x'.repeat(itemBytes) } } },
+    }));
+    const { error, json } = await this.endpoints.ask('BatchWriteItem', {
+      RequestItems: { [TableName]: writes },
+    });
+    if (error !== undefined && !withoutEffect.includes(error))
+      return this.endpoints.expect('BatchWriteItem', error, json);
+    const left = json['UnprocessedItems'] as Record<string, typeof writes> | undefined;
+    const unprocessed = (left?.[TableName] ?? []).map(({ PutRequest }) =>
+      Number(PutRequest.Item.s.N),
+    );
+    for (const s of sortKeys)
+      outcomes[s] = error === undefined && !unprocessed.includes(s) ? 'written' : 'refused';
+  }
+
+  /** Returns false if a page could not be read. */
+  async #read(key: string, outcomes: Outcomes): Promise<boolean> {
+    const operation = this.#random.pick(['Query', 'Scan']);
+    const request = {
+      ...{ TableName, ConsistentRead: true, ProjectionExpression: 'k, s' },
+      [operation === 'Query' ? 'KeyConditionExpression' : 'FilterExpression']: 'k = :k',
+      ExpressionAttributeValues: { ':k': { S: key } },
+    };
+    const found: number[] = [];
+    let start: unknown;
+    do {
+      const page = { ...request, ...(start !== undefined && { ExclusiveStartKey: start }) };
+      const { error, json } = await this.endpoints.ask(operation, page);
+      if (error !== undefined && !withoutEffect.includes(error))
+        this.endpoints.expect(operation, error, json);
+      if (error !== undefined) return false;
+      found.push(...(json['Items'] as Item[]).map(({ s }) => Number(s.N)));
+      start = json['LastEvaluatedKey'];
+    } while (start !== undefined);
+    const expected = [...outcomes.keys()].filter(
+      (s) => outcomes[s] === 'written' || (outcomes[s] === 'unknown' && found.includes(s)),
+    );
+    if (found.join() !== expected.join())
+      this.endpoints.fail(
+        `${operation} of ${key} returns the sort keys ${found.join()} instead of ${expected.join()}`,
+      );
+    return true;
+  }
+
+  /** Reads everything once more, after the faults. */
+  async uneven(): Promise<string | undefined> {
+    for (const [key, outcomes] of this.#outcomes)
+      while (!(await this.#read(key, outcomes))) await this.endpoints.wait(restUs);
+    return undefined;
+  }
+
+  judge(): string | undefined {
+    return this.endpoints.wrong;
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * `SlotOf` of Replication: a replica recognizes a retry exactly if the write is in its log. A wrong
+ * table of tokens does harm only if that replica leads when that retry arrives, which is rare.
+ */
+import type { Command } from '../../src/protocol/replication/commandLog.ts';
+import type { Replica } from '../../src/services/replica/replica.ts';
+
+/** How many of the last slots and proposals are checked. */
+export const recentWritesMax = 300;
+
+/** `chosen` is the group's whole log. `proposed` has the tokens that its leaders took recently. */
+export function wrongToken(
+  { lasting: state, calls: { tokens } }: Replica,
+  chosen: readonly Command[],
+  proposed: readonly string[],
+): string | undefined {
+  const { log, group, epoch } = state;
+  if (epoch === 0 || !group.storage.includes(group.id)) return undefined;
+  const commandAt = (slot: number): Command | undefined => {
+    if (slot > log.length) return { kind: 'noop' };
+    return slot > log.base ? log.at(slot) : chosen[slot - 1];
+  };
+  const first = Math.max(tokens.forgotten, log.length - recentWritesMax) + 1;
+  for (let slot = first; slot <= log.length; slot += 1) {
+    const command = commandAt(slot);
+    if (command?.kind === 'write' && tokens.slotOf(command.call) !== slot)
+      return `${group.id} would not recognize a retry of the write in slot ${slot}`;
+  }
+  for (const token of proposed) {
+    const slot = tokens.slotOf(token);
+    const command = slot === undefined ? undefined : commandAt(slot);
+    if (command !== undefined && (command.kind !== 'write' || command.call !== token))
+      return `${group.id} would acknowledge a write that is not in slot ${slot}`;
+  }
+  return undefined;
+}
