@@ -69,6 +69,8 @@ async function rejects(
     signal: tools.signal,
     ...(context.tlc === undefined ? {} : { jar: { jar: context.tlc.jar } }),
   });
+  // A search that was interrupted has neither accepted nor rejected the spec.
+  tools.signal.throwIfAborted();
   const rejected = result.verdict === 'violation' && result.kind === kind;
   const said = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'nothing more'}`;
   return { check: 'TLC', what: `a spec with ${line}${said}`, rejected };
