@@ -330,3 +330,15 @@ class ResultCache {
     });
   }
 }
+
+/** The verdict on a graph that was asked for. One without edges fails, because it can test nothing. */
+export function graphVerdict(
+  tlc: TlcResult,
+  graph: StateGraph | undefined,
+): { verdict: TlcVerdict; kind: TlcKind | 'empty' | null; message: string | null } {
+  if (graph?.edgeCount === 0) {
+    const message = 'The graph has no edge: nothing ever happens.';
+    return { verdict: 'violation', kind: 'empty', message };
+  }
+  return { verdict: tlc.verdict, kind: tlc.kind ?? null, message: tlc.message ?? null };
+}

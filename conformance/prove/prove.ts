@@ -159,3 +159,11 @@ function reportOf(run: Run, proof: ScopeProof, obstacles: WidestScope['obstacles
     notes: [...translation.notes, ...(isUndecided ? [] : failures)],
   };
 }
+
+/** An unattended run has no reader for warnings, so every action must be shown to be enabled. */
+export function unattendedVerdict(report: ProofReport): 'ok' | 'violation' | 'unknown' {
+  if (report.result === 'undecided') return 'unknown';
+  const answers = report.satisfiability.map(({ answer }) => answer);
+  if (report.result === 'refuted' || answers.includes('unsat')) return 'violation';
+  return answers.includes('unknown') ? 'unknown' : 'ok';
+}

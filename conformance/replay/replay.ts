@@ -43,7 +43,7 @@ export interface ReplayRequest extends Omit<PoolOptions, 'onProgress'> {
   readonly onDetail?: ((text: string) => void) | undefined;
 }
 
-/** An action that a passing replay has not fully tested. Each entry point decides whether that fails. */
+/** An action that a passing replay has not fully tested. See `actionCoverageProblems`. */
 export interface CoverageGap {
   readonly action: string;
   readonly kind: 'never-enabled' | 'never-taken' | 'partly-taken';
@@ -122,6 +122,32 @@ export function mergeResults(
     return { ...run, verdict: 'violation', failures, failureCount: 1, gaps: [] };
   }
   return total.knownBad.length > 0 || settings.firstFailureOnly === true ? run : fail(noControl);
+}
+
+/**
+ * The coverage rule of `verify`, for a replay that has passed: pure code must take every edge. Running
+ * code cannot always be steered to one, so it only gets a warning.
+ */
+export function edgeCoverageFindings(
+  { verdict, histories, coverage }: ReplayRun,
+  isPure: boolean,
+): { readonly problem?: string; readonly warning?: string } {
+  if (verdict !== 'ok' || histories !== undefined || coverage === undefined) return {};
+  const left = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
+  if (left <= 0) return {};
+  return isPure
+    ? { problem: `${left} edges were not replayed` }
+    : { warning: `${left} edges were not taken` };
+}
+
+/** The coverage rule of test suites: an action that was not tested fails, unless it is in `mayMiss`. */
+export function actionCoverageProblems(
+  gaps: readonly CoverageGap[],
+  mayMiss: readonly string[] = [],
+): string[] {
+  return gaps
+    .filter(({ action }) => !mayMiss.includes(action))
+    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
 }
 
 /** Why the run has checked nothing, if that is so. */

@@ -6,13 +6,12 @@ import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { loadInput } from '../prove/loadInput.ts';
-import { prove } from '../prove/prove.ts';
+import { prove, unattendedVerdict } from '../prove/prove.ts';
 import type { ProofRequest } from '../prove/request.ts';
 import { defaultProperties } from '../prove/request.ts';
 import type { ProofTools } from '../prove/run.ts';
 import { openSolver } from '../prove/solver/solver.ts';
 import { proofSummary } from '../report/proofText.ts';
-import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
@@ -46,14 +45,6 @@ async function requestOf(
   };
 }
 
-/** An unattended run has no reader for warnings, so every action must be shown to be enabled. */
-function verdictOf({ result, satisfiability }: ProofReport): VerifiedProof['verdict'] {
-  if (result === 'undecided') return 'unknown';
-  const answers = satisfiability.map(({ answer }) => answer);
-  if (result === 'refuted' || answers.includes('unsat')) return 'violation';
-  return answers.includes('unknown') ? 'unknown' : 'ok';
-}
-
 async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work) {
   if (control.verdict !== 'ok') {
     const reason = `its control ${control.name} did not pass (${control.verdict})`;
@@ -68,7 +59,12 @@ async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work) {
 async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskResult> {
   const { proof, prover, tools } = work;
   const { report } = await prove({ ...(await requestOf(work)), skipInstance: true }, prover);
-  const verified = { name: proof.name, room: proof.room, verdict: verdictOf(report), ...report };
+  const verified = {
+    name: proof.name,
+    room: proof.room,
+    verdict: unattendedVerdict(report),
+    ...report,
+  };
   const { mutants, errors } = await judgeEach(
     rows.map((row) => ({ row, model: proof })),
     tools,

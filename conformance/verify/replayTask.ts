@@ -7,7 +7,7 @@ import { byCause } from '../replay/causes.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { walkLimits } from '../replay/guided/walkLimits.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
-import { replay, type ReplayTarget } from '../replay/replay.ts';
+import { edgeCoverageFindings, replay, type ReplayTarget } from '../replay/replay.ts';
 import { packTraces } from '../replay/shards/packedTraces.ts';
 import { replaySettings } from '../replay/shards/shard.ts';
 import { shownFailure } from '../replay/shownFailure.ts';
@@ -70,17 +70,13 @@ export async function replayModel(
   // The summary reports an accepted control itself.
   else if (problems.length === 0 && run.knownBad.length === 0 && reason) problems.push(reason);
   const warnings = [...run.warning, ...(guided ? run.gaps.map(({ text }) => text) : [])];
-  const [edges, replayed] = [coverage?.taken.length ?? 0, coverage?.replayed ?? 0];
-  const left = edges - replayed - (coverage?.ignoredEdges ?? 0);
-  // A released rule of this entry point: pure code must take every edge.
-  if (verdict === 'ok' && histories === undefined && left > 0) {
-    if (isPure) problems.push(`${left} edges were not replayed`);
-    else warnings.push(`${left} edges were not taken`);
-  }
+  const { problem, warning } = edgeCoverageFindings(run, isPure);
+  if (problem !== undefined) problems.push(problem);
+  if (warning !== undefined) warnings.push(warning);
   return {
     verdict,
-    edges,
-    replayed,
+    edges: coverage?.taken.length ?? 0,
+    replayed: coverage?.replayed ?? 0,
     problems,
     warnings,
     paths: run.paths,

@@ -14,7 +14,7 @@ import { type CodeBinding, refines } from '../replay/driver.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
 import { corruptedGraphs } from '../replay/negativeControls.ts';
-import { mergeResults, replay } from '../replay/replay.ts';
+import { actionCoverageProblems, mergeResults, replay } from '../replay/replay.ts';
 import type { CoverageGap, ReplayRequest, ReplayRun, ReplayTarget } from '../replay/replay.ts';
 import { closeBinding } from '../replay/running/instance.ts';
 import type { ReplayPart } from '../replay/shards/runShard.ts';
@@ -94,14 +94,6 @@ export function asTestError(error: unknown): ConformanceError {
   return new ConformanceError(next === undefined ? message : `${message}\n${next}`);
 }
 
-/** A released rule of this entry point: an action that was not tested fails, unless in `mayMiss`. */
-function assertCovered(gaps: readonly CoverageGap[], { mayMiss = [] }: SuiteOptions): void {
-  const lines = gaps
-    .filter(({ action }) => !mayMiss.includes(action))
-    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
-  fail(lines.join('\n'));
-}
-
 type Check = (run: ReplayRun, context: TestContext) => unknown;
 
 /** Returns a function that registers tests of one run, which the first of them performs. */
@@ -160,7 +152,7 @@ function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): voi
   });
   test('takes every edge, and the model enables every action', (run, { skip }) => {
     if (run.verdict !== 'ok') skip('another test of this suite has failed');
-    assertCovered(run.gaps, options);
+    fail(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
   });
   for (const [i, { what }] of corruptedGraphs(graph, binding, facts.boundedLeaves).entries()) {
     test(`rejects the model ${what.replace('edge', 'step')}`, ({ knownBad }, { skip }) => {
@@ -237,7 +229,7 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
     fail(failureText(run));
     const isRequired = ({ kind }: CoverageGap): boolean =>
       kind === 'never-enabled' || (kind === 'never-taken' && isRunning(binding));
-    assertCovered(run.gaps.filter(isRequired), options);
+    fail(actionCoverageProblems(run.gaps.filter(isRequired), options.mayMiss).join('\n'));
     const left = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
     if (isPlanned && left > 0)
       skip(`${left} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
@@ -297,7 +289,7 @@ export function guidedTests(suite: Suite & { readonly files: SpecFiles }): void 
   });
   test('the walks take every action', (run, { skip }) => {
     if (hasEnded(run)) skip('the walks ended early');
-    assertCovered(run.gaps, options);
+    fail(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
   });
   test('the walks reject a corrupted model', (run, { skip }) => {
     if (hasEnded(run)) skip('the walks ended early');

@@ -1,6 +1,6 @@
 /** The body of `bisim graph SPEC`: the state graph, cached, summarised, exported. */
 import { relative, resolve } from 'node:path';
-import type { ModelResult } from '../../check/checkModel.ts';
+import { graphVerdict, type ModelResult } from '../../check/checkModel.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../graph/graphSummary.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
@@ -56,14 +56,13 @@ function outcomeOf(
   const { tlc, warnings, parameterNames, boundedLeaves = false } = found;
   const shown = (): ShownBehaviour => shownBehaviour(tlc, { parameterNames });
   const summary = graph ? graphSummary(graph) : undefined;
-  const verdict = summary && summary.edges === 0 ? 'violation' : tlc.verdict;
-  const empty = summary !== undefined && summary.edges === 0;
+  const { verdict, kind, message } = graphVerdict(tlc, graph);
   const report: GraphReport = {
     schema: 'bisim.graph.1',
     verdict,
-    kind: empty ? 'empty' : (tlc.kind ?? null),
+    kind,
     property: tlc.property ?? null,
-    message: empty ? 'The graph has no edge: nothing ever happens.' : (tlc.message ?? null),
+    message,
     spec: relative(cwd, files.module),
     cfg: relative(cwd, files.cfg),
     summary: summary ? { ...summary, actions: [...summary.actions], boundedLeaves } : null,
