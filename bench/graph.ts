@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { readDot } from '../conformance/graph/dot/readDot.ts';
+import { readDot } from '../conformance/graph/readDot.ts';
 import { runTlc } from '../conformance/tlc/run.ts';
 
 const spec = `---- MODULE Counters ----

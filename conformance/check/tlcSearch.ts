@@ -1,6 +1,6 @@
 /** One search by TLC, with or without its graph or behaviours, and what makes its result readable. */
 import { constantValues } from '../engine/constantValues.ts';
-import { readDot } from '../graph/dot/readDot.ts';
+import { readDot } from '../graph/readDot.ts';
 import { assertComplete, type StateGraph } from '../graph/graph.ts';
 import { SimulationReader } from '../graph/traces/simulation.ts';
 import { formatCfg, readCfg } from '../spec/cfg.ts';

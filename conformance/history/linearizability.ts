@@ -5,8 +5,7 @@
 import { columnTurns } from './columns.ts';
 import type { Columns } from './columns.ts';
 import type { Decision } from './search/decide.ts';
-import { decidedTurns } from './search/decided.ts';
-import type { Decided } from './search/decided.ts';
+import { decidedTurns, type Decided, type Outcome } from './search/decided.ts';
 import { eventualReads } from './weaker/eventualReads.ts';
 import { explain, unexplained } from './why/explain.ts';
 import type { Explanation } from './why/explain.ts';
@@ -16,7 +15,6 @@ import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
 import { orderFound } from './search/orderFound.ts';
-import type { Outcome } from './search/rounds.ts';
 import { machineOf, unsplit } from './models/stepMachine.ts';
 import { allOn } from './search/switches.ts';
 import type { Switches } from './search/switches.ts';

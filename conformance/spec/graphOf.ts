@@ -1,7 +1,7 @@
 // From a spec and a cfg to its state graph: one TLC run that checks the model and streams its graph into the reader.
 // What must hold: a graph is handed out only if TLC finished without a violation and the graph is complete.
 
-import { readDot } from '../graph/dot/readDot.ts';
+import { readDot } from '../graph/readDot.ts';
 import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.ts';
 import { withoutActions } from '../graph/subgraph.ts';
 import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';

@@ -3,7 +3,7 @@
  * parser's own error; it takes less than a second of CPU time; and what was read before and after it
  * is read the same.
  */
-import { DotReader } from '../../conformance/graph/dot/dotReader.ts';
+import { DotReader } from '../../conformance/graph/readDot.ts';
 import { GraphError } from '../../conformance/graph/graphError.ts';
 import { readItf, writeItf } from '../../conformance/graph/traces/itf.ts';
 import { readNdjsonTraces } from '../../conformance/graph/traces/ndjsonTrace.ts';

@@ -7,17 +7,16 @@
  * What must hold: a trace that was written reads back as the same states and steps; a file that is
  * no trace is a GraphError that says where.
  */
+import type { Json } from '../../value/exactJson.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
-import type { Json } from '../../value/exactJson.ts';
-import type { Trace } from './simulation.ts';
-import { encodedLoop, isAddedVariable } from './temporalEncoding.ts';
 import { ItfValueError, ItfValueReader, ItfValueWriter, type IntegerForm } from './itfValue.ts';
+import type { Trace } from './simulation.ts';
 import {
-  parseExactJson,
   columnsOf,
   labelOf,
   ownNames,
+  parseExactJson,
   refuseTrace,
   traceCharsMax,
   type NamedStep,
@@ -265,4 +264,33 @@ export class StatesReader {
       facts,
     };
   }
+}
+
+type State = { readonly [name: string]: Json };
+
+const inLoop = '__InLoop';
+const saved = '__saved_';
+const judging = '__temporal_';
+
+const isEncoded = (state: State): boolean => typeof state[inLoop] === 'boolean';
+
+/**
+ * Whether Apalache added the variable to check a temporal property as an invariant (its
+ * `LoopEncoder` and `TableauEncoder`). `__InLoop` becomes true with the step after the state to
+ * which the behaviour returns, which is also its last state. `__saved_x` holds the value of x
+ * there, and the others evaluate parts of the formula.
+ */
+function isAddedVariable(name: string, state: State): boolean {
+  if (!isEncoded(state) || !name.startsWith('__')) return false;
+  const isOfSpec = Object.hasOwn(state, saved + name) && !name.startsWith(judging);
+  return !isOfSpec;
+}
+
+/** The state that follows the last one, if that is the one the loop began after. */
+function encodedLoop(
+  states: readonly State[],
+  isSame: (one: number, other: number) => boolean,
+): number | undefined {
+  const first = states.findIndex((state) => state[inLoop] === true);
+  return first > 0 && isSame(first - 1, states.length - 1) ? first : undefined;
 }

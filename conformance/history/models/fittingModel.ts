@@ -7,8 +7,7 @@ import type { Columns } from '../columns.ts';
 import { HistoryFileError } from '../file/lineReader.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../operation.ts';
-import { kvModel, registerModel } from './kv.ts';
-import { missingAs } from './missing.ts';
+import { kvModel, missingAs, registerModel } from './kv.ts';
 import { withBigInts } from './seenByModel.ts';
 
 /** In this order: of two that have all operations the first is meant. */

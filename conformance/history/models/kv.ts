@@ -1,10 +1,10 @@
 /**
  * The key-value model: get, put, append, cas, delete on each key apart. Missing is null, unless a
- * store reads it as something else (missing.ts). A cas
+ * store reads it as something else (`missingAs`). A cas
  * whose result is false has only read: it saw a value other than its `from`. The result of put,
  * append and delete is not looked at. append joins texts; anything else becomes a list.
  */
-import { INFO, type Columns } from '../columns.ts';
+import { INFO, OK, type Columns } from '../columns.ts';
 import { sameValue } from '../interner.ts';
 import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../operation.ts';
@@ -141,4 +141,18 @@ function valueSteps(
       return result[row] === no && !swaps ? state : impossible;
     },
   };
+}
+
+/**
+ * The value that a deleted key reads as: null if any read returns null, otherwise the initial
+ * value. Stores without null return 0 or the empty string for both.
+ */
+export function missingAs(columns: Columns, init: unknown): unknown {
+  const { count, names, op, status, result } = columns;
+  const get = names.indexOf('get');
+  if (!names.includes('delete')) return null;
+  for (let row = 0; row < count; row += 1) {
+    if (op[row] === get && status[row] === OK && result[row] === 0) return null;
+  }
+  return init ?? null;
 }

@@ -1,15 +1,15 @@
 /**
  * Registers as integers: the machine of one key of the key-value model, and of the register.
- * States are the relevant values (relevantValues.ts) and one for all others; effects are numbered
+ * States are the relevant values (see `appendSteps`) and one for all others; effects are numbered
  * by what they do: put v, get v, failed cas on v, append a piece, cas of a pair. delete is put
  * of what a missing key reads as. Operations with one effect are interchangeable but for their times.
  */
 import { INFO, type Columns } from '../columns.ts';
-import { showValue } from '../interner.ts';
+import { sameValue, showValue, type Interner } from '../interner.ts';
 import type { KnownEffects, Machine, Partition, RegisterKind, Registers, Start } from '../model.ts';
 import { HistoryError } from '../operation.ts';
 import { betweenPieces, betweenYields, type Turns } from '../turns.ts';
-import { appendSteps, type Step } from './relevantValues.ts';
+import { appended } from './append.ts';
 
 interface RegisterDialect extends Registers {
   /** Appends are not held to the one step that the reads leave them. */
@@ -341,4 +341,73 @@ function possibleSteps(steps: readonly Step[], { written }: MakerCounts, initial
     for (const { from, to } of steps) if (left.has(from)) left.add(to);
   }
   return steps.filter(({ from }) => left.has(from));
+}
+
+/** Appending `piece` in state `from` leaves `to`; all are interned values. */
+interface Step {
+  readonly from: number;
+  readonly piece: number;
+  readonly to: number;
+}
+
+/**
+ * Adds to `relevant` the values that lead to it by appending, and returns all such steps.
+ * `relevant` and `pieces` are interned values.
+ *
+ * A value is relevant if an operation looks for it (a get that saw it, or a cas that expects it,
+ * whatever its outcome), or if appending one of the pieces makes it relevant. All other values form
+ * one state, "unread". In that state every get is illegal, a cas finds another value, a put has its
+ * usual effect, and an append leaves an unread state again. No future therefore distinguishes two
+ * unread states, and states stay few however long the strings grow.
+ */
+function* appendSteps(
+  table: Interner,
+  relevant: Set<number>,
+  pieces: ReadonlySet<number>,
+): Turns<Step[]> {
+  const texts = new Map<string, number>();
+  for (const piece of pieces) {
+    const text = table.value(piece);
+    if (typeof text === 'string') texts.set(text, piece);
+  }
+  const lengths = [...new Set([...texts.keys()].map((text) => text.length))];
+  const steps: Step[] = [];
+  let looked = 0;
+  for (const to of relevant) {
+    if ((++looked & betweenPieces) === 0) yield;
+    const whole = table.value(to);
+    for (const [before, piece] of lastPieces(table, whole, texts, lengths, pieces)) {
+      if (!sameValue(appended(before, table.value(piece)), whole)) continue;
+      const from = table.intern(before);
+      relevant.add(from);
+      steps.push({ from, piece, to });
+    }
+  }
+  return steps;
+}
+
+/** Every way in which `whole` may be something with a piece appended. */
+function* lastPieces(
+  table: Interner,
+  whole: unknown,
+  texts: ReadonlyMap<string, number>,
+  lengths: readonly number[],
+  pieces: ReadonlySet<number>,
+): Iterable<readonly [before: unknown, piece: number]> {
+  if (typeof whole === 'string') {
+    for (const length of lengths) {
+      const at = whole.length - length;
+      const piece = at < 0 ? undefined : texts.get(whole.slice(at));
+      if (piece === undefined) continue;
+      yield [whole.slice(0, at), piece];
+      if (at === 0) yield [null, piece];
+    }
+    return;
+  }
+  if (!Array.isArray(whole) || whole.length === 0) return;
+  const piece = table.intern(whole.at(-1));
+  if (!pieces.has(piece)) return;
+  yield [whole.slice(0, -1), piece];
+  if (whole.length === 1) yield [null, piece];
+  if (whole.length === 2) yield [whole[0], piece];
 }

@@ -1,7 +1,6 @@
 /** A model that begins in another state than its own: `--init` of the command line. */
 import { bankModel, openedBank } from './bankModel.ts';
-import { kvModel, registerModel } from './kv.ts';
-import { missingAs } from './missing.ts';
+import { kvModel, missingAs, registerModel } from './kv.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../operation.ts';

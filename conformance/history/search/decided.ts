@@ -7,14 +7,12 @@ import type { Columns } from '../columns.ts';
 import type { CheckOptions } from '../linearizability.ts';
 import type { Machine, Model, Partition } from '../model.ts';
 import { HistoryError } from '../operation.ts';
+import type { Turns } from '../turns.ts';
 import { Decision } from './decide.ts';
 import { partitions } from './partition.ts';
-import { inRounds } from './rounds.ts';
-import type { Outcome } from './rounds.ts';
 import { isSoonLegal } from './shortSearch.ts';
 import type { Switches } from './switches.ts';
 import { settledRows } from './timeOrder.ts';
-import type { Turns } from '../turns.ts';
 
 export interface Decided {
   /** Of a key that was legal at first sight only where an order is wanted. */
@@ -64,4 +62,73 @@ function refuseUnknown(columns: Columns, model: Model): void {
         `which has ${model.operations.join(', ')}`,
     );
   }
+}
+
+interface Budget {
+  readonly maxSteps: number;
+  /** On the clock of performance.now(). */
+  readonly untilMs: number;
+  readonly maxMemoryBytes: number;
+  readonly rounds: boolean;
+}
+
+export interface Outcome {
+  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly steps: number;
+  /** The decision that failed, or those left open. */
+  readonly left: readonly Decision[];
+  readonly spent?: 'steps' | 'time' | 'memory';
+}
+
+const sliceSteps = 1000;
+
+/**
+ * Shares one budget among the keys: each gets a small slice of search, those still open get one
+ * twice as long, and so on. A violation in an easy key is thus found before a hard key exhausts the
+ * budget, and at most half of the work exceeds what the deciding round needed. Yields between
+ * slices.
+ */
+function* inRounds(decisions: Iterable<() => Turns<Decision>>, budget: Budget): Turns<Outcome> {
+  let steps = 0;
+  let open: Decision[] = [];
+  const run = function* (decision: Decision, share: number): Turns<Outcome | undefined> {
+    for (let used = 0; used < share; used += sliceSteps) {
+      const before = decision.steps;
+      const verdict = yield* decision.run(sliceSteps);
+      steps += decision.steps - before;
+      if (verdict === 'violation') return { verdict, steps, left: [decision] };
+      if (verdict === 'ok') return undefined;
+      const spent = exceeded(budget, steps, [...open, decision]);
+      if (spent !== undefined) return { verdict: 'unknown', steps, left: [decision], spent };
+      yield;
+    }
+    open.push(decision);
+    return undefined;
+  };
+  for (const begin of decisions) {
+    yield;
+    const outcome = yield* run(yield* begin(), budget.rounds ? sliceSteps : Infinity);
+    if (outcome !== undefined) return withOpen(outcome, open);
+  }
+  for (let share = 2 * sliceSteps; open.length > 0; share *= 2) {
+    const round = open;
+    open = [];
+    for (let at = 0; at < round.length; at += 1) {
+      const outcome = yield* run(round[at] as Decision, share);
+      if (outcome !== undefined) return withOpen(outcome, [...open, ...round.slice(at + 1)]);
+    }
+  }
+  return { verdict: 'ok', steps, left: [] };
+}
+
+function withOpen(outcome: Outcome, open: readonly Decision[]): Outcome {
+  return outcome.verdict === 'unknown' ? { ...outcome, left: [...outcome.left, ...open] } : outcome;
+}
+
+function exceeded(budget: Budget, steps: number, open: readonly Decision[]): Outcome['spent'] {
+  if (steps >= budget.maxSteps) return 'steps';
+  if (performance.now() > budget.untilMs) return 'time';
+  if (budget.maxMemoryBytes === Infinity) return undefined;
+  const bytes = open.reduce((sum, each) => sum + each.memoryBytes, 0);
+  return bytes > budget.maxMemoryBytes ? 'memory' : undefined;
 }

@@ -2,7 +2,7 @@
  * Wing and Gong's search with Lowe's memory, over one partition: depth first, each step
  * linearizes one operation that no unlinearized operation precedes. Linearizable iff some path
  * takes all definite operations. The ideas that make it fast stand in files of their own
- * (switches.ts lists them). It can be paused and taken up again (rounds.ts).
+ * (switches.ts lists them). It can be paused and taken up again (decided.ts).
  */
 import type { Machine, Partition } from '../model.ts';
 import { betweenYields, type Turns } from '../turns.ts';

@@ -2,7 +2,7 @@
  * Looks for an order of the transactions that explains every read, by running them: each step lets
  * one begin that may be next. Values are written once, so it is known who reads which version, and a
  * version is written over only when all who read it have begun. Only a read of null may be of several
- * versions (nullReads.ts).
+ * versions (`NullReads`).
  *
  * Serializable: a transaction commits as it begins. Snapshot isolation: it begins on a snapshot that
  * has all it read, and commits later, where nobody has written its keys in between.
@@ -11,9 +11,8 @@
  * nothing from any other order (`isFree`); where there is one, it is taken back when it leads nowhere. So
  * an order is found wherever one exists, if the budget lasts.
  */
-import { NullReads } from './nullReads.ts';
-import { OpenItems } from './openItems.ts';
 import type { Arc } from '../../value/components.ts';
+import type { Spans } from './spans.ts';
 import type { VersionTable } from './versionTable.ts';
 
 export interface Placing {
@@ -401,3 +400,144 @@ class StateHash {
     this.#low ^= this.#names[2 * member + 1] as number;
   }
 }
+
+/**
+ * Tracks the pending reads of null on deleted keys, and the deletes that remain for them. Such a
+ * read identifies no version: the initial one explains it, and so does any delete.
+ */
+class NullReads {
+  readonly #table: VersionTable;
+  readonly #spans: Spans;
+  /** Each read's transaction, and each transaction's reads. */
+  readonly #readerOf: number[] = [];
+  readonly #readsOf: readonly (readonly number[])[];
+  /** Reads of transactions that have not begun, by key, ordered by earliest and by latest time. */
+  readonly #firstReads: OpenItems;
+  readonly #lastReads: OpenItems;
+  /** Deletes that are not committed, by key and by their first moment. */
+  readonly #deletes: OpenItems;
+
+  constructor(table: VersionTable, spans: Spans) {
+    const { sawNothing, keys, keyOf, writerOf, isEmpty } = table;
+    this.#table = table;
+    this.#spans = spans;
+    this.#readsOf = sawNothing.map((on, reader) => on.map(() => this.#readerOf.push(reader) - 1));
+    const keyOfRead = Int32Array.from(sawNothing.flat());
+    const readsBy = (moments: Float64Array): OpenItems => {
+      const order = Float64Array.from(this.#readerOf, (reader) => moments[reader] as number);
+      return new OpenItems(order, keyOfRead, keys);
+    };
+    this.#firstReads = readsBy(spans.from);
+    this.#lastReads = readsBy(spans.to);
+    // All other versions share one list, which is never read.
+    const lists = keyOf.map((key, at) => (at >= keys && isEmpty[at] === 1 ? key : keys));
+    const order = Float64Array.from(writerOf, (writer) => spans.from[writer] ?? 0);
+    this.#deletes = new OpenItems(order, lists, keys + 1);
+  }
+
+  /** A transaction other than the version's writer has yet to read null on its key. */
+  isAwaited(version: number): boolean {
+    return this.#other(this.#firstReads, version) !== undefined;
+  }
+
+  /** Such a transaction may read before the version is written. */
+  isAwaitedBefore(version: number): boolean {
+    const { from, to } = this.#spans;
+    const reader = this.#other(this.#firstReads, version);
+    const writer = this.#table.writerOf[version] as number;
+    return reader !== undefined && (from[reader] as number) <= (to[writer] as number);
+  }
+
+  /** After this version, no delete would come in time for some pending read of null. */
+  strands(version: number): boolean {
+    const { isEmpty, keyOf, writerOf } = this.#table;
+    const reader = this.#other(this.#lastReads, version);
+    if (reader === undefined || isEmpty[version] === 1) return false;
+    const next = this.#deletes.first(keyOf[version] as number);
+    const { from, to } = this.#spans;
+    return next === -1 || (from[writerOf[next] as number] as number) > (to[reader] as number);
+  }
+
+  begin(transaction: number): void {
+    for (const read of this.#readsOf[transaction] as number[]) {
+      this.#firstReads.take(read);
+      this.#lastReads.take(read);
+    }
+  }
+
+  takeBackBegin(transaction: number): void {
+    for (const read of (this.#readsOf[transaction] as number[]).toReversed()) {
+      this.#firstReads.putBack(read);
+      this.#lastReads.putBack(read);
+    }
+  }
+
+  write(version: number): void {
+    this.#deletes.take(version);
+  }
+
+  takeBackWrite(version: number): void {
+    this.#deletes.putBack(version);
+  }
+
+  /** The first pending reader of the version's key, other than its writer. */
+  #other(reads: OpenItems, version: number): number | undefined {
+    const { keyOf, writerOf } = this.#table;
+    let read = reads.first(keyOf[version] as number);
+    if (read !== -1 && this.#readerOf[read] === writerOf[version]) read = reads.after(read);
+    return read === -1 ? undefined : this.#readerOf[read];
+  }
+}
+
+/**
+ * Sorted linked lists for backtracking: items are removed, and restored in reverse order, in
+ * constant time.
+ */
+class OpenItems {
+  readonly #next: Int32Array;
+  readonly #before: Int32Array;
+  readonly #size: number;
+
+  /** `listOf` gives each item's list, from 0. */
+  constructor(order: Float64Array, listOf: Int32Array, lists: number) {
+    this.#size = order.length;
+    this.#next = new Int32Array(order.length + lists).fill(-1);
+    this.#before = new Int32Array(order.length + lists);
+    const last = Int32Array.from({ length: lists }, (_, list) => order.length + list);
+    const items = Int32Array.from(order, (_, item) => item);
+    items.sort((a, b) => compare(order[a] as number, order[b] as number) || a - b);
+    for (const item of items) {
+      const list = listOf[item] as number;
+      const before = last[list] as number;
+      this.#next[before] = item;
+      this.#before[item] = before;
+      last[list] = item;
+    }
+  }
+
+  /** The first item of a list, or -1. */
+  first(list: number): number {
+    return this.#next[this.#size + list] as number;
+  }
+
+  /** The item after another one, or -1. */
+  after(item: number): number {
+    return this.#next[item] as number;
+  }
+
+  take(item: number): void {
+    const [next, before] = [this.#next[item] as number, this.#before[item] as number];
+    this.#next[before] = next;
+    if (next !== -1) this.#before[next] = before;
+  }
+
+  /** Puts back the item that was taken last. */
+  putBack(item: number): void {
+    const [next, before] = [this.#next[item] as number, this.#before[item] as number];
+    this.#next[before] = item;
+    if (next !== -1) this.#before[next] = item;
+  }
+}
+
+/** Compares numbers that may be infinite. */
+const compare = (a: number, b: number): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -2,7 +2,7 @@
  * Causal consistency of registers whose values are written once to a key, by bad patterns: after
  * Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency" (2017). A history obeys
  * a level iff none of the level's patterns is in it; each is found in polynomial time. The causal
- * order (causalOrder.ts) is session order with reads-from.
+ * order is session order with reads-from.
  *
  * - causal: what caused an operation is seen before it. Forbidden: CyclicCO (something causes
  *   itself), ThinAirRead (nobody wrote it), WriteCOInitRead (the initial value, though a write of
@@ -19,9 +19,7 @@ import type { Operation } from '../operation.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';
 import { inOneGo, type Turns } from '../turns.ts';
 import { operationText } from '../why/operationText.ts';
-import { causalEdges, CausalOrder, type CausalEdge, type CausalEdges } from './causalOrder.ts';
-import { CausalPatterns, type BadPattern } from './causalPatterns.ts';
-import { versionsOf } from './versions.ts';
+import { versionsOf, type Versions } from './versions.ts';
 
 /** Beyond this many numbers the causal order does not fit: operations times sessions. */
 export const causalCellsMax = 400_000_000;
@@ -159,5 +157,220 @@ function* sessionView(
     if (!grown) return undefined;
     if (performance.now() > untilMs) return 'late';
     yield;
+  }
+}
+
+export interface CausalEdge {
+  readonly from: number;
+  readonly to: number;
+  readonly because: 'session' | 'reads from' | 'conflict';
+}
+
+/**
+ * The operations that took effect, as sessions, and the edges between them. An operation of unknown
+ * outcome is omitted unless its write was read. It then forms its own session, which follows the
+ * earlier operations of its process and precedes only its readers.
+ */
+export interface CausalEdges {
+  readonly size: number;
+  readonly sessions: readonly (readonly number[])[];
+  /** Each operation's session and position in it; -1 if it is omitted. */
+  readonly session: Int32Array;
+  readonly place: Int32Array;
+  readonly edges: readonly CausalEdge[];
+}
+
+function causalEdges({ operations, sessions: all, source }: Versions): CausalEdges {
+  const read = new Set(source);
+  const sessions: number[][] = [];
+  const edges: CausalEdge[] = [];
+  for (const members of all) {
+    const own: number[] = [];
+    sessions.push(own);
+    for (const at of members) {
+      const known = operations[at]?.status === 'ok';
+      if (!known && !read.has(at)) continue;
+      const from = own.at(-1);
+      if (from !== undefined) edges.push({ from, to: at, because: 'session' });
+      if (known) own.push(at);
+      else sessions.push([at]);
+    }
+  }
+  source.forEach((from, to) => {
+    if (from !== undefined && from >= 0) edges.push({ from, to, because: 'reads from' });
+  });
+  const session = new Int32Array(operations.length).fill(-1);
+  const place = new Int32Array(operations.length);
+  sessions.forEach((members, name) => {
+    members.forEach((at, index) => {
+      session[at] = name;
+      place[at] = index;
+    });
+  });
+  return { size: operations.length, sessions, session, place, edges };
+}
+
+/**
+ * The transitive closure of session order and reads-from, as a vector clock for each operation. One
+ * pass in topological order computes it; if there is no such order, the relation is cyclic.
+ */
+export class CausalOrder {
+  readonly #graph: CausalEdges;
+  readonly #width: number;
+  /** Row `at`: how many operations of each session are before it. */
+  readonly #past: Int32Array;
+
+  private constructor(graph: CausalEdges) {
+    this.#graph = graph;
+    this.#width = graph.sessions.length;
+    this.#past = new Int32Array(graph.size * this.#width);
+  }
+
+  /** The closure of the edges; undefined where they are cyclic. */
+  static *of(graph: CausalEdges, edges: readonly CausalEdge[]): Turns<CausalOrder | undefined> {
+    const order = new CausalOrder(graph);
+    const { size } = graph;
+    const waits = new Int32Array(size);
+    const out: number[][] = Array.from({ length: size }, () => []);
+    for (const { from, to } of edges) {
+      (out[from] as number[]).push(to);
+      waits[to] = (waits[to] as number) + 1;
+    }
+    const sorted: number[] = [];
+    for (let at = 0; at < size; at += 1) if (waits[at] === 0) sorted.push(at);
+    let joined = 0;
+    for (const at of sorted) {
+      for (const to of out[at] as number[]) {
+        order.#join(to, at);
+        waits[to] = (waits[to] as number) - 1;
+        if (waits[to] === 0) sorted.push(to);
+        joined += order.#width;
+        if (joined > 1_000_000) {
+          joined = 0;
+          yield;
+        }
+      }
+    }
+    return sorted.length < size ? undefined : order;
+  }
+
+  /** Is `one` certainly before `other`? */
+  before(one: number, other: number): boolean {
+    const { session, place } = this.#graph;
+    return this.count(other, session[one] as number) > (place[one] as number);
+  }
+
+  /** How many operations of a session come before `at`. */
+  count(at: number, session: number): number {
+    return this.#past[at * this.#width + session] as number;
+  }
+
+  #join(to: number, from: number): void {
+    const past = this.#past;
+    const [target, origin] = [to * this.#width, from * this.#width];
+    for (let s = 0; s < this.#width; s += 1) {
+      const there = past[origin + s] as number;
+      if (there > (past[target + s] as number)) past[target + s] = there;
+    }
+    const mine = target + (this.#graph.session[from] as number);
+    const reached = (this.#graph.place[from] as number) + 1;
+    if (reached > (past[mine] as number)) past[mine] = reached;
+  }
+}
+
+interface BadPattern {
+  readonly name:
+    | 'CyclicCO'
+    | 'CyclicCF'
+    | 'CyclicHB'
+    | 'ThinAirRead'
+    | 'WriteCOInitRead'
+    | 'WriteCORead'
+    | 'WriteHBInitRead';
+  /** A cycle, or the steps from one operation to the next. */
+  readonly edges: readonly CausalEdge[];
+  /** The read, then the writes. */
+  readonly operations?: readonly number[];
+}
+
+interface SessionWrites {
+  readonly session: number;
+  /** The writes of one key, in order. */
+  readonly writes: number[];
+}
+
+/**
+ * Finds the bad patterns of single reads, and the conflicts that reads force. Only each session's
+ * last write of the key before the read matters: it shows whatever an earlier one would.
+ */
+class CausalPatterns {
+  readonly versions: Versions;
+  readonly graph: CausalEdges;
+  readonly #byKey = new Map<number, SessionWrites[]>();
+
+  constructor(versions: Versions, graph: CausalEdges) {
+    this.versions = versions;
+    this.graph = graph;
+    graph.sessions.forEach((members, session) => {
+      for (const at of members) {
+        if (versions.writes[at] !== true) continue;
+        const key = versions.keys[at] as number;
+        const there = this.#byKey.get(key) ?? [];
+        this.#byKey.set(key, there);
+        const last = there.at(-1);
+        if (last?.session === session) last.writes.push(at);
+        else there.push({ session, writes: [at] });
+      }
+    });
+  }
+
+  /** ThinAirRead, WriteCOInitRead and WriteCORead. */
+  *reads(order: CausalOrder): Turns<BadPattern | undefined> {
+    const { source } = this.versions;
+    for (let read = 0; read < source.length; read += 1) {
+      if (read % 1024 === 0) yield;
+      const from = source[read];
+      if (from === undefined) continue;
+      if (from === -2) return { name: 'ThinAirRead', edges: [], operations: [read] };
+      for (const write of this.known(order, read)) {
+        if (from === -1) {
+          return { name: 'WriteCOInitRead', edges: [], operations: [read, write] };
+        }
+        if (write === from || !order.before(from, write)) continue;
+        return { name: 'WriteCORead', edges: [], operations: [read, from, write] };
+      }
+    }
+    return undefined;
+  }
+
+  /** A read that knows another write of its key puts it before the write it read from. */
+  *conflicts(order: CausalOrder): Turns<CausalEdge[]> {
+    const { source } = this.versions;
+    const edges: CausalEdge[] = [];
+    for (let read = 0; read < source.length; read += 1) {
+      if (read % 1024 === 0) yield;
+      const to = source[read];
+      if (to === undefined || to < 0) continue;
+      for (const from of this.known(order, read)) {
+        if (from !== to && !order.before(from, to)) edges.push({ from, to, because: 'conflict' });
+      }
+    }
+    return edges;
+  }
+
+  /** Each session's last write of the read's key that precedes the read. */
+  *known(order: CausalOrder, read: number): Iterable<number> {
+    const { place } = this.graph;
+    const key = this.versions.keys[read] as number;
+    for (const { session, writes } of this.#byKey.get(key) ?? []) {
+      const count = order.count(read, session);
+      let [low, high] = [0, writes.length];
+      while (low < high) {
+        const middle = (low + high) >> 1;
+        if ((place[writes[middle] as number] as number) < count) low = middle + 1;
+        else high = middle;
+      }
+      if (low > 0) yield writes[low - 1] as number;
+    }
   }
 }

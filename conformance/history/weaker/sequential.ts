@@ -1,25 +1,32 @@
 /**
- * Sequential consistency (Lamport, 1979): some order of all operations is legal and keeps the
- * order of each process; real time does not count. A linearizable history is one, so that check,
- * which is fast, comes first. A key whose part alone has no order is a violation of the whole.
- * Only then all keys are searched together (sequentialSearch.ts). A violation is searched again
- * under a second hash seed before it is believed, and made small as in contradiction.ts: a read is
- * dropped, a write may take effect at any later time or never; what still violates did without.
+ * Sequential consistency (Lamport, 1979): some order of all operations is legal and preserves each
+ * process's order, regardless of real time. Linearizability implies it and is fast, so it is
+ * checked first. A key that has no order on its own is a violation of the whole history. Only then
+ * are all keys searched together (sequentialSearch.ts). A violation is confirmed under a second
+ * hash seed, and then minimized.
  */
-import { columnTurns } from '../columns.ts';
-import type { Columns } from '../columns.ts';
-import { checkingTurns } from '../linearizability.ts';
-import type { CheckOptions, HistoryResult } from '../linearizability.ts';
-import type { Model } from '../model.ts';
-import type { Operation } from '../operation.ts';
+import { columnTurns, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import { showValue } from '../interner.ts';
+import { checkingTurns, type CheckOptions, type HistoryResult } from '../linearizability.ts';
+import type { Machine, Model } from '../model.ts';
 import { distinguishing } from '../models/lookedAt.ts';
+import { machineOf } from '../models/stepMachine.ts';
+import type { Operation } from '../operation.ts';
+import { linearizedRows } from '../search/orderFound.ts';
+import { partitions } from '../search/partition.ts';
+import { partitionIds } from '../search/partitionIds.ts';
+import { inOneGo, inTurns, type Turns } from '../turns.ts';
+import type { LongestPrefix } from '../why/explain.ts';
+import { operationText } from '../why/operationText.ts';
 import { eventualReads } from './eventualReads.ts';
-import { linearizationGuide, withTiesBroken } from './programOrder.ts';
-import { alone, inputOf } from './sequentialInput.ts';
-import { SequentialSearch } from './sequentialSearch.ts';
-import { attemptSteps, whySequential } from './sequentialWhy.ts';
-import { inOneGo, inTurns } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import {
+  placedOf,
+  SequentialSearch,
+  type Guide,
+  type Placed,
+  type SequentialBudget,
+  type SequentialInput,
+} from './sequentialSearch.ts';
 
 /**
  * Checks sequential consistency: whether some legal order of all operations preserves the order
@@ -106,4 +113,247 @@ function* searchedTurns(
     return { verdict: 'unknown', ...counts, reason, spent: found };
   }
   return { verdict: 'unknown', ...counts, reason: 'two searches disagree', spent: 'steps' };
+}
+
+/** The step limit of one attempt to shrink a violation. */
+const attemptSteps = 20_000;
+const seed = 7;
+
+/**
+ * Minimizes and describes a violation, as contradiction.ts does: a read is dropped, and a write may
+ * take effect at any later time or never. The remaining operations also violate on their own,
+ * because they allow only fewer orders.
+ */
+function* whySequential(
+  columns: Columns,
+  model: Model,
+  input: SequentialInput,
+  untilMs: number,
+): Turns<Partial<HistoryResult>> {
+  const members = new Set([...input.sessions.flat(), ...input.unknown.map(({ op }) => op)]);
+  const status = columns.status.slice().fill(FAIL);
+  for (const op of members) {
+    const { row } = input.operations[op] as Placed;
+    status[row] = columns.status[row] as number;
+  }
+  const limits: SequentialBudget = { maxSteps: attemptSteps, untilMs, maxMemoryBytes: Infinity };
+  const relaxed = { ...columns, status };
+  const violates = function* (): Turns<boolean> {
+    const search = new SequentialSearch(yield* inputOf(relaxed, model), seed);
+    return (yield* search.run(limits)) === 'violation';
+  };
+  const rows = (): number[] => [...status.keys()].filter((row) => status[row] === OK);
+  const pure = new Set(input.operations.filter((each) => each.pure).map(({ row }) => row));
+  let complete = true;
+  for (let chunk = Math.ceil(rows().length / 2); ; chunk = Math.ceil(chunk / 2)) {
+    const kept = rows();
+    for (let end = kept.length; end > 0; end -= chunk) {
+      const some = kept.slice(Math.max(0, end - chunk), end);
+      for (const row of some) status[row] = pure.has(row) ? FAIL : INFO;
+      if (!(yield* violates())) for (const row of some) status[row] = OK;
+      if (performance.now() > untilMs) complete = false;
+      if (!complete) break;
+    }
+    if (!complete || (chunk === 1 && rows().length === kept.length)) break;
+  }
+  // Writes that need not have happened are shown only where they still matter.
+  for (const row of status.keys())
+    if (status[row] === INFO && columns.status[row] === OK) status[row] = FAIL;
+  const core = yield* inputOf(relaxed, model);
+  const last = new SequentialSearch(core, seed);
+  yield* last.run({ ...limits, untilMs: Infinity });
+  const operationsInvolved = [...status.keys()]
+    .filter((row) => status[row] !== FAIL)
+    .map((row) => operationAt(columns, row));
+  const longestPrefix = prefixOf(relaxed, core, last);
+  const reason =
+    `no order of these ${operationsInvolved.length} operations preserves program order ` +
+    `and is legal${stuckAt(longestPrefix)}`;
+  const key = operationsInvolved.at(-1)?.key;
+  return { reason, key, operationsInvolved, minimal: complete, longestPrefix };
+}
+
+function stuckAt({ placed, refused }: LongestPrefix): string {
+  const [first] = refused;
+  if (first === undefined) return '';
+  return `: at best ${placed} can be placed, and then ${operationText(first.operation)} is ${first.why}`;
+}
+
+/** `input` must be the search's own: a machine numbers states as it reaches them. */
+function prefixOf(
+  columns: Columns,
+  input: SequentialInput,
+  search: SequentialSearch,
+): LongestPrefix {
+  const rowOf = (op: number): number => (input.operations[op] as Placed).row;
+  const taken = new Set(search.best);
+  const shown = (part: number): string => {
+    return (input.machines[part] as Machine).show(search.bestStates[part] as number);
+  };
+  const refused = input.sessions.flatMap((members) => {
+    const op = members.find((each) => !taken.has(each));
+    if (op === undefined) return [];
+    const operation = operationAt(columns, rowOf(op));
+    const state = shown((input.operations[op] as Placed).part);
+    const subject = operation.key === null ? 'the state' : showValue(operation.key);
+    return [{ operation, why: `impossible, or a dead end, while ${subject} is ${state}` }];
+  });
+  const operations = search.best.map((op) => operationAt(columns, rowOf(op)));
+  const placed = operations.length;
+  const state = input.machines.map((_, part) => shown(part)).join(', ');
+  return { operations, placed, state, refused };
+}
+
+/**
+ * Builds the search's input: a machine per partition, the operations in call order, and the
+ * operations of each process.
+ */
+function* inputOf(columns: Columns, model: Model): Turns<SequentialInput> {
+  const parts = yield* partitions(columns, partitionIds(columns, model), columns.eventual);
+  const machines: Machine[] = [];
+  for (const partition of parts) machines.push(yield* machineOf(columns, partition, model));
+  const all = parts.flatMap((partition, part) =>
+    placedOf(partition, machines[part] as Machine, part),
+  );
+  const invoke = (placed: Placed): number => columns.invoke[placed.row] as number;
+  all.sort((a, b) => invoke(a) - invoke(b) || a.row - b.row);
+  return inSessions(columns, machines, all);
+}
+
+function inSessions(
+  columns: Columns,
+  machines: SequentialInput['machines'],
+  operations: readonly Placed[],
+): SequentialInput {
+  const sessions: number[][] = [];
+  const names = new Map<number, number>();
+  const unknown: SequentialInput['unknown'][number][] = [];
+  operations.forEach(({ row, effect, pure }, op) => {
+    const process = columns.process[row] as number;
+    const session = names.get(process) ?? sessions.push([]) - 1;
+    names.set(process, session);
+    const members = sessions[session] as number[];
+    if (columns.status[row] === OK) members.push(op);
+    else if (columns.status[row] === INFO && effect >= 0 && !pure) {
+      unknown.push({ op, session, after: members.length });
+    }
+  });
+  return { machines, operations, sessions, unknown };
+}
+
+/** The input of each partition by itself, where there are several. */
+function* alone(whole: SequentialInput): Iterable<SequentialInput> {
+  if (whole.machines.length < 2) return;
+  const parts = new Map<number, { sessions: number[][]; unknown: number[] }>();
+  const partOf = (op: number): number => (whole.operations[op] as Placed).part;
+  const at = (part: number) => {
+    const there = parts.get(part) ?? { sessions: [], unknown: [] };
+    parts.set(part, there);
+    return there;
+  };
+  const last = new Map<number, { session: number; name: number }>();
+  whole.sessions.forEach((members, name) => {
+    for (const op of members) {
+      const { sessions } = at(partOf(op));
+      const before = last.get(partOf(op));
+      const mine = before?.name === name ? before.session : sessions.push([]) - 1;
+      last.set(partOf(op), { session: mine, name });
+      (sessions[mine] as number[]).push(op);
+    }
+  });
+  for (const { op } of whole.unknown) at(partOf(op)).unknown.push(op);
+  for (const { sessions, unknown } of parts.values()) {
+    // An unknown operation without a predecessor may occur at any time, which only allows more.
+    const free = unknown.map((op) => ({ op, session: 0, after: 0 }));
+    yield { ...whole, sessions, unknown: free };
+  }
+}
+
+/** Rows of one process, of which the later was called at the instant the earlier returned. */
+type Tie = readonly [earlier: number, later: number];
+
+/**
+ * Returns versions of the history on a finer clock, or none if it has no ties. Linearizability
+ * treats operations whose timestamps touch as concurrent, even within one process, so it implies
+ * sequential consistency only once such ties are broken in program order. Recorders list operations
+ * in the order of either their calls or their returns, so one of the two usually restores the true
+ * order.
+ */
+function withTiesBroken(columns: Columns): Columns[] {
+  const { count, invoke, end, process, status } = columns;
+  const rows = Array.from({ length: count }, (_, row) => row);
+  rows.sort((a, b) => invoke[a]! - invoke[b]!);
+  const previous = new Map<number, number>();
+  const ties: Tie[] = [];
+  for (const row of rows) {
+    const earlier = previous.get(process[row]!);
+    if (earlier !== undefined && end[earlier] === invoke[row]) ties.push([earlier, row]);
+    if (status[row] === OK) previous.set(process[row]!, row);
+  }
+  if (ties.length === 0) return [];
+  return [
+    retimed(columns, ties, ([, later]) => later),
+    retimed(columns, ties, ([earlier]) => earlier),
+  ];
+}
+
+function retimed(columns: Columns, ties: readonly Tie[], rankOf: (tie: Tie) => number): Columns {
+  const { count, invoke, end } = columns;
+  // Each instant becomes a range of ticks that is wide enough for any chain of ties.
+  const width = count + ties.length + 1;
+  const instants = Float64Array.from(new Set([...invoke, ...end])).sort();
+  const ranks = new Map(Array.from(instants, (time, rank) => [time, rank]));
+  const firstTick = (time: number): number => (time === Infinity ? time : ranks.get(time)! * width);
+  const calls = invoke.map(firstTick);
+  const returns = end.map((time) => firstTick(time) + width - 1);
+  for (const tie of ties) {
+    const [earlier, later] = tie;
+    const tick = Math.max(firstTick(end[earlier]!) + rankOf(tie), calls[earlier]!);
+    // Failed and unanswered calls can give one operation several ties; it must precede them all.
+    returns[earlier] = Math.min(returns[earlier]!, tick);
+    calls[later] = returns[earlier] + 1;
+  }
+  return { ...columns, invoke: calls, end: returns };
+}
+
+/**
+ * Steers the search of a linearizable history along a linearization, and keeps it within real time
+ * so that a wrong turn fails early.
+ */
+function* linearizationGuide(
+  columns: Columns,
+  model: Model,
+  { operations, sessions }: SequentialInput,
+  untilMs: number,
+): Turns<Guide> {
+  const parts = yield* partitions(columns, partitionIds(columns, model), columns.eventual);
+  const rows = (yield* linearizedRows(columns, model, parts, untilMs)) ?? [];
+  const byRow = new Map(operations.map(({ row }, op) => [row, op]));
+  const ranks = new Int32Array(operations.length).fill(2 * rows.length);
+  // For each write: the previous write to its key, and the reads since then.
+  const predecessors = new Map<number, number[]>();
+  const latest = parts.map((): number[] => []);
+  for (const [rank, row] of rows.entries()) {
+    const op = byRow.get(row)!;
+    const { part, pure } = operations[op]!;
+    ranks[op] = rank;
+    if (!pure) predecessors.set(op, [...latest[part]!]);
+    // Nothing waits for an operation of unknown outcome, since the search may skip it.
+    if (columns.status[row] !== OK) continue;
+    if (!pure) latest[part] = [];
+    latest[part]!.push(op);
+  }
+  return (candidates, heads, isTaken) => {
+    const deadline = sessions.reduce((least, members, session) => {
+      const op = members[heads[session]!];
+      return op === undefined ? least : Math.min(least, columns.end[operations[op]!.row]!);
+    }, Infinity);
+    const cost = (op: number): number => {
+      const isEarly = predecessors.get(op)?.some((each) => isTaken[each] === 0) ?? false;
+      return ranks[op]! + (isEarly ? rows.length : 0);
+    };
+    return candidates
+      .filter((op) => columns.invoke[operations[op]!.row]! <= deadline)
+      .sort((a, b) => cost(a) - cost(b));
+  };
 }

@@ -4,17 +4,17 @@
  * write makes a read of it illegal that was right.
  */
 import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
-import type { Model, Partition } from '../model.ts';
+import type { Machine, Model, Partition } from '../model.ts';
 import type { Decision } from '../search/decide.ts';
+import { sortTurns } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
-import type { Turns } from '../turns.ts';
+import { betweenYields, type Turns } from '../turns.ts';
 import type { Beginning } from './beginning.ts';
 import { CoreFinder, tailMax, verdictOn, type Core } from './contradiction.ts';
 import type { LongestPrefix } from './explain.ts';
 import type { Frontier } from './frontier.ts';
 import { operationText } from './operationText.ts';
 import { sentence, type Describe } from './sentence.ts';
-import { withSources } from './sources.ts';
 
 export interface Wrong {
   readonly reason: string;
@@ -218,4 +218,92 @@ function holds({ table, result, value }: Columns, read: number, append: number):
   if (typeof whole === 'string' && typeof piece === 'string') return whole.includes(piece);
   if (!Array.isArray(whole)) return whole !== null;
   return whole.some((part) => table.intern(part) === value[append]);
+}
+
+interface Parts {
+  readonly partition: Partition;
+  readonly machine: Machine;
+}
+
+/**
+ * Returns `kept` and the operations that they read from, up to a limit, in call order. The source
+ * of an operation is the last one called before its return that could have produced its state, or
+ * else the first that produced it too late. A model with only a step function reveals no sources,
+ * so all earlier state changes are shown if they are few. Each row costs a scan of all operations.
+ */
+function* withSources(
+  columns: Columns,
+  parts: Parts,
+  kept: readonly number[],
+  most: number,
+): Turns<number[]> {
+  const before = parts.machine.known === undefined ? changesBefore(columns, parts, kept) : [];
+  const both = new Set([...kept, ...before]);
+  const shown = both.size <= most ? both : new Set(kept);
+  const queue = [...kept];
+  for (let at = 0; at < queue.length && shown.size < most; at += 1) {
+    const source = yield* sourceOf(columns, parts, queue[at] as number);
+    if (source === undefined || shown.has(source)) continue;
+    shown.add(source);
+    queue.push(source);
+  }
+  return [...(yield* sortTurns(Int32Array.from(shown).sort(), columns.invoke))];
+}
+
+/** All that may have changed the state by the time the last of `kept` returned. */
+function changesBefore(
+  columns: Columns,
+  { partition, machine }: Parts,
+  kept: readonly number[],
+): number[] {
+  const until = kept.reduce((last, row) => Math.max(last, columns.end[row] as number), -Infinity);
+  return [...partition.rows].filter((row, op) => {
+    const changes = machine.pure[machine.effect[op] as number] !== 1;
+    return changes && (columns.invoke[row] as number) <= until;
+  });
+}
+
+function* sourceOf(columns: Columns, parts: Parts, row: number): Turns<number | undefined> {
+  const { partition, machine } = parts;
+  const made = makes(columns, parts, row);
+  let best: number | undefined;
+  let late: number | undefined;
+  for (let op = 0; op < partition.rows.length; op += 1) {
+    if ((op & betweenYields) === betweenYields) yield;
+    const other = partition.rows[op] as number;
+    if (other === row || columns.status[other] === FAIL) continue;
+    if (machine.pure[machine.effect[op] as number] === 1) continue;
+    if ((columns.invoke[other] as number) > (columns.end[row] as number)) {
+      const sooner =
+        late === undefined || (columns.invoke[other] as number) < (columns.invoke[late] as number);
+      if (best === undefined && sooner && made(op)) late = other;
+      continue;
+    }
+    if (
+      best !== undefined &&
+      (columns.invoke[other] as number) < (columns.invoke[best] as number)
+    ) {
+      continue;
+    }
+    if (made(op)) best = other;
+  }
+  return best ?? late;
+}
+
+/** Whether this local operation could have produced what `row` observed. */
+function makes(columns: Columns, { partition, machine }: Parts, row: number) {
+  const { known } = machine;
+  if (known === undefined) {
+    const seen = columns.result[row] as number;
+    return (op: number): boolean =>
+      seen !== 0 && columns.value[partition.rows[op] as number] === seen;
+  }
+  const effect = machine.effect[partition.rows.indexOf(row)] as number;
+  const need = effect < 0 ? -1 : (known.needs[effect] as number);
+  return (op: number): boolean => {
+    const does = machine.effect[op] as number;
+    if (need === -1 || does < 0) return false;
+    const from = known.offset[does] as number;
+    return known.made.subarray(from, known.offset[does + 1]).includes(need);
+  };
 }

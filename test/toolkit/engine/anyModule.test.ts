@@ -10,7 +10,7 @@ import type { Program } from '../../../conformance/engine/program.ts';
 import { readProgram } from '../../../conformance/engine/readProgram.ts';
 import { textOf } from '../../../conformance/engine/tlaValues.ts';
 import { emptyTuple, type Value } from '../../../conformance/engine/value/value.ts';
-import { readDot } from '../../../conformance/graph/dot/readDot.ts';
+import { readDot } from '../../../conformance/graph/readDot.ts';
 import { readExport } from '../../../conformance/spec/loadSpec.ts';
 import { exportXml } from '../../../conformance/spec/sany.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';

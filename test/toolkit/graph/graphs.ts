@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { GraphBuilder } from '../../../conformance/graph/graphBuilder.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import { GraphError } from '../../../conformance/graph/graphError.ts';
-import { readDot, type ReadDotOptions } from '../../../conformance/graph/dot/readDot.ts';
+import { readDot, type ReadDotOptions } from '../../../conformance/graph/readDot.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 
 export const dumpHead =

@@ -10,7 +10,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../../conformance/commands/init/exampleFiles.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { followFile } from '../../../conformance/recording/followLog.ts';
-import { LineSplitter } from '../../../conformance/recording/lineSplitter.ts';
+import { LineSplitter } from '../../../conformance/recording/readRecording.ts';
 import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { followTrace, type FollowOptions } from '../../../conformance/validate/followTrace.ts';

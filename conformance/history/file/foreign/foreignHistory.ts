@@ -12,10 +12,9 @@ import type { LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../operation.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { fieldsNamed } from './fieldNames.ts';
-import { isJepsen, JepsenEvents } from './jepsen.ts';
+import { isJepsen, JepsenEvents, loggedRecords } from './jepsen.ts';
 import { NamedRecords } from './namedFields.ts';
 import { isPorcupine, PorcupineOperations } from './porcupine.ts';
-import { loggedRecords } from './loggedRecords.ts';
 import { firstIn, pieceRecords } from './pieceRecords.ts';
 
 /** One record of a file, and the line it begins on. */

@@ -4,11 +4,15 @@
  * places stand for times. The nemesis is no client and is left out.
  */
 import type { Suggested } from '../../columns.ts';
-import type { Adapter, Fields } from './adapter.ts';
 import { HistoryError } from '../../operation.ts';
-import { asking } from '../lineReader.ts';
+import { logged } from '../formatOf.ts';
+import { asking, HistoryFileError } from '../lineReader.ts';
+import type { Adapter, Fields } from './adapter.ts';
+import { EdnReader } from './edn.ts';
+import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';
 import { operationNamed } from './operationNames.ts';
-import { ToldFields } from './toldFields.ts';
+import { textLines } from './textLines.ts';
+import { ToldFields } from './adapter.ts';
 
 interface Open {
   readonly value: unknown;
@@ -211,4 +215,35 @@ function isTransfer(value: unknown): value is Transfer {
 /** Accounts are numbers there; in the balances that are read they are names. */
 function named(transfer: Transfer): Transfer {
   return { ...transfer, from: String(transfer.from), to: String(transfer.to) };
+}
+
+/**
+ * Reads the lines in which Jepsen logs a history (`jepsen.util - 3 :invoke :write 4`), in
+ * history.txt or a run's log. Other lines are skipped, as are those that a log repeats without the
+ * logger's prefix when it reports the checker's result.
+ */
+export async function* loggedRecords(
+  source: TextSource,
+  { name }: ForeignSource,
+): AsyncIterable<Placed> {
+  let isBare: boolean | undefined;
+  for await (const { text, line } of textLines(source)) {
+    const match = logged.exec(text.trimEnd());
+    if (match === null) continue;
+    const isAlone = text.slice(0, match.index).trim() === '';
+    isBare ??= isAlone;
+    if (isBare === isAlone) yield recordOf(match, line, name);
+  }
+}
+
+function recordOf(match: RegExpExecArray, line: number, name: string): Placed {
+  const [, process = '', type, f, rest = ''] = match;
+  try {
+    // What follows the value is why it failed.
+    const value = new EdnReader(rest).next() ?? null;
+    const who = process === ':nemesis' ? 'nemesis' : Number(process);
+    return { record: { type, process: who, f, value }, line };
+  } catch (cause) {
+    throw new HistoryFileError(name, line, `no EDN: ${(cause as Error).message}`, cause);
+  }
 }

@@ -8,7 +8,7 @@ import { asking } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { fieldsNamed, type Field } from './fieldNames.ts';
 import { operationNamed } from './operationNames.ts';
-import { ToldFields } from './toldFields.ts';
+import { ToldFields } from './adapter.ts';
 
 const begins = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];
 const ends = ['return', 'response', 'end', 'finish', 'complete', 'completed', 'ok', 'fail', 'info'];

@@ -5,14 +5,13 @@
  * bytes it is printed with); anything that is not exactly what TLC writes is a GraphError; a dump
  * without its last closing brace is refused.
  */
-import { ByteMemo, finishHash, hashSeed } from '../../value/byteMemo.ts';
-import { ValueTable } from '../../value/table.ts';
-import { ValueError } from '../../value/valueError.ts';
-import { LineRuns } from '../../sources/lineRuns.ts';
-import { Fingerprints } from './fingerprints.ts';
-import type { EdgeLabel, StateGraph } from '../graph.ts';
-import { GraphBuilder } from '../graphBuilder.ts';
-import { GraphError, type GraphErrorCode } from '../graphError.ts';
+import { LineRuns } from '../sources/lineRuns.ts';
+import { ByteMemo, finishHash, hashSeed } from '../value/byteMemo.ts';
+import { ValueTable } from '../value/table.ts';
+import { ValueError } from '../value/valueError.ts';
+import { assertComplete, type EdgeLabel, type GraphCounts, type StateGraph } from './graph.ts';
+import { GraphBuilder } from './graphBuilder.ts';
+import { GraphError, type GraphErrorCode } from './graphError.ts';
 
 const sliceBytesMax = 48 << 20;
 const labelBytesMax = 1 << 24;
@@ -296,4 +295,123 @@ function lineText(bytes: Uint8Array, start: number): string {
 
 function excerpt(text: string): string {
   return JSON.stringify(text.length > 120 ? `${text.slice(0, 120)}…` : text);
+}
+
+/**
+ * Numbers the nodes of a dump in order of first appearance. A node's name is a signed 64-bit
+ * decimal, which is stored as two exact numbers to avoid allocating strings and bigints.
+ */
+class Fingerprints {
+  /** The name read last, in digits: the first seven, the next six, the rest with count and sign. */
+  private head = 0;
+  private middle = 0;
+  private tail = 0;
+  private heads: Int32Array = new Int32Array(1024);
+  private middles: Int32Array = new Int32Array(1024);
+  private tails: Int32Array = new Int32Array(1024);
+  private slots: Int32Array = new Int32Array(2048);
+  count = 0;
+
+  /** Reads a decimal at `at`; returns the position after it, or -1 if there is none. */
+  read(bytes: Uint8Array, at: number): number {
+    let sign = 0;
+    if (bytes[at] === 45) {
+      sign = 1;
+      at++;
+    }
+    const start = at;
+    let head = 0;
+    let middle = 0;
+    let tail = 0;
+    let digit = bytes[at]! - 48;
+    for (const end = start + 7; digit >= 0 && digit <= 9 && at < end; digit = bytes[++at]! - 48) {
+      head = head * 10 + digit;
+    }
+    for (const end = start + 13; digit >= 0 && digit <= 9 && at < end; digit = bytes[++at]! - 48) {
+      middle = middle * 10 + digit;
+    }
+    for (const end = start + 19; digit >= 0 && digit <= 9 && at < end; digit = bytes[++at]! - 48) {
+      tail = tail * 10 + digit;
+    }
+    if (at === start || (digit >= 0 && digit <= 9)) return -1;
+    this.head = head;
+    this.middle = middle;
+    this.tail = tail | ((at - start) << 20) | (sign << 26);
+    return at;
+  }
+
+  /** The number of the name read last. */
+  number(): number {
+    const { head, middle, tail } = this;
+    const mask = this.slots.length - 1;
+    let hash =
+      Math.imul(head, 0x9e3779b1) ^ Math.imul(middle, 0x85ebca6b) ^ Math.imul(tail, 0xc2b2ae35);
+    hash ^= hash >>> 15;
+    let slot = hash & mask;
+    for (let n = this.slots[slot]!; n !== 0; n = this.slots[slot]!) {
+      if (
+        this.tails[n - 1] === tail &&
+        this.heads[n - 1] === head &&
+        this.middles[n - 1] === middle
+      ) {
+        return n - 1;
+      }
+      slot = (slot + 1) & mask;
+    }
+    const number = this.count++;
+    if (number === this.heads.length) this.grow();
+    this.heads[number] = head;
+    this.middles[number] = middle;
+    this.tails[number] = tail;
+    this.slots[slot] = number + 1;
+    if (this.count * 2 > this.slots.length) this.rehash();
+    return number;
+  }
+
+  private grow(): void {
+    const grown = (from: Int32Array): Int32Array => {
+      const to = new Int32Array(from.length * 2);
+      to.set(from);
+      return to;
+    };
+    this.heads = grown(this.heads);
+    this.middles = grown(this.middles);
+    this.tails = grown(this.tails);
+  }
+
+  private rehash(): void {
+    const slots = new Int32Array(this.slots.length * 2);
+    const mask = slots.length - 1;
+    for (let n = 0; n < this.count; n++) {
+      let hash =
+        Math.imul(this.heads[n]!, 0x9e3779b1) ^
+        Math.imul(this.middles[n]!, 0x85ebca6b) ^
+        Math.imul(this.tails[n]!, 0xc2b2ae35);
+      hash ^= hash >>> 15;
+      let slot = hash & mask;
+      while (slots[slot] !== 0) slot = (slot + 1) & mask;
+      slots[slot] = n + 1;
+    }
+    this.slots = slots;
+  }
+}
+
+export interface ReadDotOptions extends DotReaderOptions {
+  /** TLC's own counts, where the run has ended already; else call assertComplete once it has. */
+  readonly expect?: GraphCounts | undefined;
+}
+
+/**
+ * Reads a graph from a dump that TLC may still be writing. Throws `GraphError`, and never returns a
+ * partial graph.
+ */
+export async function readDot(
+  source: AsyncIterable<Uint8Array>,
+  options: ReadDotOptions,
+): Promise<StateGraph> {
+  const reader = new DotReader(options);
+  for await (const chunk of source) reader.push(chunk);
+  const graph = reader.finish();
+  if (options.expect !== undefined) assertComplete(graph, options.expect);
+  return graph;
 }
