@@ -18,7 +18,7 @@ export type ModelState = Readonly<Record<string, TlaValue>>;
 export type CodeView = Readonly<Record<string, TlaValue | object>>;
 
 /** Parameters may be narrowed by a binding (`{ r }: { r: string }`): arguments are the spec's. */
-type Narrowable<F extends (...given: never[]) => unknown> = {
+export type Narrowable<F extends (...given: never[]) => unknown> = {
   narrowable(...given: Parameters<F>): ReturnType<F>;
 }['narrowable'];
 
@@ -108,6 +108,20 @@ export interface Binding<S> {
     choice: unknown,
   ): HistoryEvent | readonly HistoryEvent[] | undefined;
 }
+
+/** The fields that every kind of binding has: its spec, and how recordings are validated. */
+export type SpecSetting =
+  | 'name'
+  | 'spec'
+  | 'model'
+  | 'libraries'
+  | 'hidden'
+  | 'silent'
+  | 'silentMax'
+  | 'skipProperties'
+  | 'composed'
+  | 'optional'
+  | 'lower';
 
 /** Defines a pure binding. Returns its argument unchanged and exists for type checking. */
 export function defineBinding<S>(binding: Binding<S>): Binding<S>;

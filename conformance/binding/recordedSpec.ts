@@ -2,21 +2,10 @@
  * A binding for recordings alone: how they are to be read beside a spec, and no function of the code. What
  * must hold: only `bisim validate` takes one.
  */
-import type { Binding } from './binding.ts';
-
-type Rules =
-  | 'name'
-  | 'spec'
-  | 'model'
-  | 'libraries'
-  | 'hidden'
-  | 'silent'
-  | 'silentMax'
-  | 'skipProperties'
-  | 'composed';
+import type { Binding, SpecSetting } from './binding.ts';
 
 /** A spec with trace validation settings but no code, for programs in any language. */
-export interface RecordedSpec extends Pick<Binding<never>, Rules | 'optional' | 'lower'> {
+export interface RecordedSpec extends Pick<Binding<never>, SpecSetting> {
   /** Distinguishes this from a binding whose functions are missing by mistake. */
   readonly records: true;
 }

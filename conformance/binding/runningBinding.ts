@@ -5,14 +5,17 @@
  */
 import type { HistoryEvent } from '../history/operation.ts';
 import type { Runtime, RuntimeOptions } from '../runtime/runtime.ts';
-import type { ActionArguments, CodeView, Constants, ModelState } from './binding.ts';
+import type {
+  ActionArguments,
+  Binding,
+  CodeView,
+  Constants,
+  ModelState,
+  Narrowable,
+  SpecSetting,
+} from './binding.ts';
 
 type Awaitable<T> = T | Promise<T>;
-
-/** Parameters may be narrowed by a binding (`{ r }: { r: string }`): arguments are the spec's. */
-type Narrowable<F extends (...given: never[]) => unknown> = {
-  narrowable(...given: Parameters<F>): ReturnType<F>;
-}['narrowable'];
 
 /**
  * Takes one step. `false` = not enabled, and nothing has changed; `outcome('Refuse')` = the call was that
@@ -44,39 +47,7 @@ export interface OverlapOptions {
  * Maps a TLA+ spec to stateful or asynchronous code. Each path runs on a new instance `S` of the
  * system under test, whose observed state must match the model after every step.
  */
-export interface RunningBinding<S> {
-  /** The name shown in reports. */
-  readonly name: string;
-  /** Path to the root module, relative to the directory of bisim.config.ts or package.json. */
-  readonly spec: string;
-  /** Path to the default model configuration (.cfg), resolved like `spec`. */
-  readonly model?: string;
-  /**
-   * Spec actions that the code does not implement. Their edges are skipped and count as uncovered.
-   */
-  readonly ignored?: readonly string[];
-  /** Spec variables that the code does not have. They are not compared. */
-  readonly hidden?: readonly string[];
-  /** Additional directories to search for TLA+ modules, resolved like `spec`. */
-  readonly libraries?: readonly string[];
-  /**
-   * Trace validation: converts the program's own log files to recordings of spec actions. Returns
-   * the paths to validate instead of `files`.
-   */
-  lower?(files: readonly string[]): Promise<readonly string[]>;
-  /** Trace validation: actions that may occur between events without being recorded. */
-  readonly silent?: readonly string[];
-  /** Maximum number of consecutive `silent` actions. Default: 2. */
-  readonly silentMax?: number;
-  /** Invariants and properties of the cfg that trace validation does not check; true for all. */
-  readonly skipProperties?: boolean | readonly string[];
-  /** Trace validation: maps a recorded event name to the sequence of spec actions it stands for. */
-  readonly composed?: Readonly<Record<string, readonly string[]>>;
-  /**
-   * Trace validation: actions whose events count as steps when enabled and are skipped otherwise,
-   * such as clock ticks.
-   */
-  readonly optional?: readonly string[];
+export interface RunningBinding<S> extends Pick<Binding<never>, SpecSetting | 'ignored'> {
   /**
    * Runs each instance with virtual time and seeded randomness, and finishes all of its pending
    * work before `observe`. Default: false, so timers are real.

@@ -273,8 +273,7 @@ async function whateverTexts(
   const result = await check(columns);
   if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
     return result;
-  const { withTexts } = await import('./models/textsRead.ts');
-  const { withNothings } = await import('./models/nothingRead.ts');
+  const { withNothings, withTexts } = await import('./models/normalizeReads.ts');
   const found = withNothings(columns);
   const texts = withTexts(found ?? columns);
   const all = texts ?? found;

@@ -2,21 +2,14 @@
  * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may extend.
  * An unsuitable path is refused here, before any JVM starts.
  */
-import {
-  existsSync,
-  readdirSync,
-  statSync,
-  closeSync,
-  openSync,
-  readSync,
-  readFileSync,
-} from 'node:fs';
+import { existsSync, readdirSync, statSync, readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import type { Config } from '../config.ts';
 import { Cache, cacheKey } from '../sources/cache.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
 import { isStill } from '../sources/contentHash.ts';
+import { readHead } from '../sources/readHead.ts';
 import { unreadForm } from '../sources/savedText.ts';
 import { hashEntry } from '../sources/toolkitRooms.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -150,7 +143,7 @@ function checkModuleFile(path: string): void {
   }
   const { size } = statSync(path);
   if (size === 0) throw new UsageError('no-module', `${path} is empty`, next);
-  const head = headOf(path);
+  const head = readHead(path, headBytes);
   refuseOtherForm(path, head, { isWideRead: false });
   const isNoise = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
   if (size > specBytesMax || isNoise) {
@@ -163,7 +156,7 @@ function checkCfgFile(path: string): void {
   const { size } = statSync(path);
   const next = 'Name a .cfg of TLC by --config.';
   // An empty one is right for a module without variables; of any other TLC says what is missing.
-  const head = headOf(path);
+  const head = readHead(path, headBytes);
   refuseOtherForm(path, head, { isWideRead: true });
   // Half of the bytes of UTF-16 are zero.
   if (size > cfgBytesMax || (head.includes(0) && !isWide(head))) {
@@ -182,16 +175,6 @@ function refuseOtherForm(path: string, head: Buffer, o: { readonly isWideRead: b
   if (isWide(head) && !o.isWideRead) {
     const next = 'Save it as UTF-8 in your editor.';
     throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, next);
-  }
-}
-
-function headOf(path: string): Buffer {
-  const file = openSync(path, 'r');
-  try {
-    const head = Buffer.alloc(headBytes);
-    return head.subarray(0, readSync(file, head, 0, headBytes, 0));
-  } finally {
-    closeSync(file);
   }
 }
 

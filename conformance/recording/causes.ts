@@ -8,6 +8,7 @@
  * it; else it is one of those whose clock may have stood there. Recorders of earlier versions did not
  * write down what came, and then a clock that jumps tells the latest of it.
  */
+import { partitionPoint } from '../value/partitionPoint.ts';
 import type { RecordedEvent } from './recording.ts';
 
 /** So many events of a recording, from its first. */
@@ -128,13 +129,7 @@ const tells = ({ heard, heardFrom, jumped, clock }: RecordedEvent, of: number): 
 
 /** How many events are no later: clocks only grow. */
 function countUpTo(events: readonly { readonly clock: number }[], clock: number): number {
-  let [from, to] = [0, events.length];
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (events[middle]!.clock <= clock) from = middle + 1;
-    else to = middle;
-  }
-  return from;
+  return partitionPoint(events, (event) => event.clock <= clock);
 }
 
 /**

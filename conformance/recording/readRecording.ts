@@ -4,10 +4,11 @@
  * crash tore is passed over, and that is said.
  */
 import type { Hash } from 'node:crypto';
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { unpacked } from '../history/file/unpacked.ts';
 import { HistoryError } from '../history/operation.ts';
 import { LineRuns, linesOfRun } from '../sources/lineRuns.ts';
+import { readHead } from '../sources/readHead.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { EventReader, eventsMax, type ReaderOptions } from './eventReader.ts';
 import { loadMapping } from './logMapping.ts';
@@ -50,7 +51,7 @@ export async function createReader(o: ReadRecording): Promise<EventReader> {
 async function* textOf(path: string, { name }: ReadRecording): AsyncIterable<Buffer> {
   const source = createReadStream(path, { highWaterMark: 1 << 18 });
   try {
-    yield* unpacked(source, headOf(path), name) ?? (source as AsyncIterable<Buffer>);
+    yield* unpacked(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const [message = '', next = 'save it as plain text'] =
@@ -66,17 +67,6 @@ export async function openingText(path: string, o: ReadRecording): Promise<strin
   for await (const bytes of textOf(path, o))
     return new TextDecoder().decode(bytes.subarray(0, 4096));
   return '';
-}
-
-/** Its first bytes: they tell how it was saved. */
-function headOf(path: string): Buffer {
-  const fd = openSync(path, 'r');
-  try {
-    const bytes = Buffer.alloc(256);
-    return bytes.subarray(0, readSync(fd, bytes, 0, bytes.length, 0));
-  } finally {
-    closeSync(fd);
-  }
 }
 
 const lineBytesMax = 16 << 20;

@@ -5,8 +5,9 @@
  * `recover`, which a recorder that was killed leaves behind.
  */
 import { isUtf8 } from 'node:buffer';
-import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { LineRuns, linesOfRun } from '../../sources/lineRuns.ts';
+import { readHead } from '../../sources/readHead.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../operation.ts';
 import { HistoryFileError, LineReader, MisshapenLine, type ReadOptions } from './lineReader.ts';
@@ -129,13 +130,7 @@ async function* piecesOf(path: string): AsyncIterable<Uint8Array> {
 function beginningOf(path: string): Buffer | undefined {
   const there = statSync(path, { throwIfNoEntry: false });
   if (there?.isFile() !== true || there.size === 0) return undefined;
-  const file = openSync(path, 'r');
-  try {
-    const bytes = Buffer.allocUnsafe(Math.min(there.size, pieceBytes));
-    return bytes.subarray(0, readSync(file, bytes));
-  } finally {
-    closeSync(file);
-  }
+  return readHead(path, Math.min(there.size, pieceBytes));
 }
 
 /**

@@ -2,16 +2,13 @@
  * Lines of a history file into columns. The shape is checked by hand, as at 100,000 lines that
  * costs more than the check itself; where it is wrong, the schema says what was expected.
  */
-import { ColumnBuilder } from '../columns.ts';
-import type { Columns, Suggested } from '../columns.ts';
-import type { Model, Shape } from '../model.ts';
-import { HistoryError } from '../operation.ts';
-import type { Operation, ProcessName, Status } from '../operation.ts';
-import { sortByTime } from '../search/partition.ts';
-import { Times } from './times.ts';
 import { withExactNumbers } from '../../value/exactJson.ts';
-import { seenByModel } from '../models/seenByModel.ts';
 import { shareClass } from '../../value/sharedClass.ts';
+import { ColumnBuilder, type Columns, type Suggested } from '../columns.ts';
+import type { Model, Shape } from '../model.ts';
+import { seenByModel } from '../models/seenByModel.ts';
+import { HistoryError, type Operation, type ProcessName, type Status } from '../operation.ts';
+import { sortByTime } from '../search/partition.ts';
 
 /** Options for reading a history. */
 export interface ReadOptions {
@@ -421,4 +418,85 @@ function isEventLine(parsed: unknown): parsed is EventLine {
   if (e['type'] === 'invoke') return typeof e['op'] === 'string';
   const { type, status } = e;
   return type === 'return' && (status === 'ok' || status === 'fail' || status === 'info');
+}
+
+/** Fields of a line that hold times. */
+const timeFields = ['invoke', 'return', 'time'] as const;
+
+interface Time {
+  readonly whole: bigint;
+  /** Below one. */
+  readonly fraction: number;
+}
+
+/**
+ * Parses times. Numbers that a double can hold are used as they are, including fractions.
+ * Nanoseconds since 1970, longer decimals and dates (`2026-01-05T10:00:12.345Z`, in seconds) are
+ * counted from the file's first time, so that they stay distinct and reports stay short. A date
+ * without a zone is read as UTC, since only differences matter.
+ */
+class Times {
+  /** What all times are counted from; undefined while numbers hold them. */
+  origin: bigint | undefined;
+
+  /**
+   * Converts the times of a parsed line in place. `first` is the file's first time so far. Returns
+   * the text of a time that cannot be represented, if any.
+   */
+  count(line: Record<string, unknown>, first: number | undefined): string | undefined {
+    const times = timeFields.map((field) => timeOf(line[field]));
+    if (this.origin === undefined) {
+      if (!timeFields.some((field, at) => times[at] !== undefined && isLong(line[field]))) {
+        for (const [at, field] of timeFields.entries()) {
+          if (times[at] !== undefined) line[field] = Number(line[field]);
+        }
+        return undefined;
+      }
+      const earliest = times.find((time) => time !== undefined)?.whole;
+      this.origin = first === undefined ? earliest : BigInt(Math.floor(first));
+    }
+    for (const [at, time] of times.entries()) {
+      if (time === undefined) continue;
+      const counted = Number(time.whole - (this.origin as bigint));
+      if (!Number.isSafeInteger(counted)) return String(time.whole);
+      line[timeFields[at] as string] = counted + time.fraction;
+    }
+    return undefined;
+  }
+}
+
+/** A bigint, a date, or a decimal with more digits than a double is sure to hold. */
+function isLong(value: unknown): boolean {
+  return typeof value === 'string' ? value.length > digitsSure : typeof value !== 'number';
+}
+
+const digitsSure = 15;
+
+function timeOf(value: unknown): Time | undefined {
+  if (typeof value === 'number') return decimalOf(String(value)) ?? undefined;
+  if (typeof value === 'string') return decimalOf(value.trim()) ?? dateOf(value.trim());
+  const text = (value as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
+  return typeof text === 'string' ? { whole: BigInt(text), fraction: 0 } : undefined;
+}
+
+function decimalOf(text: string): Time | undefined {
+  const match = /^(-?\d+)(?:\.(\d+))?$/.exec(text);
+  if (match === null) return undefined;
+  const [, whole = '', digits = '0'] = match;
+  const fraction = Number(`0.${digits}`);
+  if (!whole.startsWith('-') || fraction === 0) return { whole: BigInt(whole), fraction };
+  return { whole: BigInt(whole) - 1n, fraction: 1 - fraction };
+}
+
+const date = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?\s*(Z|[+-]\d\d:?\d\d)?$/i;
+
+function dateOf(text: string): Time | undefined {
+  const match = date.exec(text);
+  if (match === null) return undefined;
+  const [, day, clock, digits = '0', zone = 'Z'] = match;
+  const ms = Date.parse(
+    `${day}T${clock}${zone.replace(/^([+-]\d\d)(\d\d)$/, '$1:$2').toUpperCase()}`,
+  );
+  if (Number.isNaN(ms)) return undefined;
+  return { whole: BigInt(ms / 1000), fraction: Number(`0.${digits}`) };
 }

@@ -8,7 +8,6 @@ import { INFO, OK, type Columns } from '../columns.ts';
 import { sameValue } from '../interner.ts';
 import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../operation.ts';
-import { appended } from './append.ts';
 
 const kvKinds = {
   get: 'get',
@@ -155,4 +154,14 @@ export function missingAs(columns: Columns, init: unknown): unknown {
     if (op[row] === get && status[row] === OK && result[row] === 0) return null;
   }
   return init ?? null;
+}
+
+/**
+ * The result of `append`, shared with kvMachine.ts. Strings are joined and lists grow; null is the
+ * empty value of both.
+ */
+export function appended(old: unknown, more: unknown): unknown {
+  if (typeof more === 'string' && typeof old === 'string') return old + more;
+  if (old === null || old === undefined) return typeof more === 'string' ? more : [more];
+  return Array.isArray(old) ? [...(old as unknown[]), more] : [old, more];
 }

@@ -9,7 +9,7 @@ import { sameValue, showValue, type Interner } from '../interner.ts';
 import type { KnownEffects, Machine, Partition, RegisterKind, Registers, Start } from '../model.ts';
 import { HistoryError } from '../operation.ts';
 import { betweenPieces, betweenYields, type Turns } from '../turns.ts';
-import { appended } from './append.ts';
+import { appended } from './kv.ts';
 
 interface RegisterDialect extends Registers {
   /** Appends are not held to the one step that the reads leave them. */

@@ -6,8 +6,7 @@
  */
 import type { Machine, Partition } from '../model.ts';
 import { betweenYields, type Turns } from '../turns.ts';
-import { DominanceMemory } from './dominance.ts';
-import { InfoGroups } from './infoGroups.ts';
+import { DominanceMemory, InfoGroups } from './infoGroups.ts';
 import { LastMaker } from './lastMaker.ts';
 import type { Switches } from './switches.ts';
 import { ExactMemory, Visited, type Memory } from './visited.ts';

@@ -2,6 +2,7 @@
  * Places operations on a horizontal axis, in pixels at zoom 1. By default the axis keeps only the
  * order of events and is stretched until every label fits, so overlap still means concurrency.
  */
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { TimelineData } from './data.ts';
 import type { Offenders, Points } from './selection.ts';
 
@@ -136,13 +137,7 @@ function assignRows(data: TimelineData, bars: readonly Bar[]): number[] {
 
 /** The index of the first event whose time or position is at least `value`. */
 export function firstEventFrom({ events }: Layout, field: 'time' | 'x', value: number): number {
-  let [low, high] = [0, events.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((events[middle] as AxisEvent)[field] < value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(events, (event) => event[field] < value);
 }
 
 /** Interpolates between events; infinite outside them. */

@@ -5,6 +5,7 @@
  * no cycle. Only reads of null on deleted keys need a search, because their source is ambiguous.
  */
 import { adjacency } from '../../value/components.ts';
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
@@ -317,11 +318,6 @@ function lastUpTo(
   position: Int32Array,
   bound: number,
 ): number | undefined {
-  let [low, high] = [0, writers.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (position[writers[middle]!]! <= bound) low = middle + 1;
-    else high = middle;
-  }
-  return low === 0 ? undefined : writers[low - 1];
+  const count = partitionPoint(writers, (writer) => position[writer]! <= bound);
+  return count === 0 ? undefined : writers[count - 1];
 }

@@ -77,7 +77,7 @@ class Ready {
 
 /**
  * Each transaction's position in a likely commit order for snapshot isolation, from which
- * repairedOrder.ts starts. The order respects the edges between begins and commits, and otherwise
+ * `repairedOrder` starts. The order respects the edges between begins and commits, and otherwise
  * follows time.
  */
 export function likelyCommits(

@@ -3,8 +3,9 @@
  * key is unsound here, and no order is searched: written values are unique, so dependencies are
  * facts (transactionEdges.ts), and a cycle among them is an anomaly, named after Adya as Elle
  * does. What is reported is wrong in every order. An ok is proved by an order that explains every
- * read (foundOrder.ts) or leaves no cycle (repairedOrder.ts, versionOrder.ts), within a budget.
+ * read (foundOrder.ts) or leaves no cycle (versionOrder.ts), within a budget.
  */
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
@@ -14,7 +15,7 @@ import { anyOrder, foundOrder, type Search } from './foundOrder.ts';
 import { forbiddenCycle, isSnapshot } from './isolation.ts';
 import type { KeyWriters } from './keyWriters.ts';
 import { isInTimeOnKeys, timeEdges } from './realTime.ts';
-import { repairedOrder } from './repairedOrder.ts';
+import { repairedOrder } from './versionOrder.ts';
 import { likelyCommits } from './serialOrder.ts';
 import { DependencyReader, type DirectAnomaly, type Edge } from './transactionEdges.ts';
 import type { Contradiction } from './versionOrder.ts';
@@ -322,13 +323,5 @@ function latestAmong(
     const before = latest.at(-1) ?? each;
     latest.push(latestBy(each) > latestBy(before) ? each : before);
   }
-  return (isEarly) => {
-    let [low, high] = [0, sorted.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (isEarly(sorted[middle] as Operation)) low = middle + 1;
-      else high = middle;
-    }
-    return latest[low - 1];
-  };
+  return (isEarly) => latest[partitionPoint(sorted, isEarly) - 1];
 }

@@ -13,6 +13,7 @@
  * - causal-memory: besides, each session can explain all its reads in one order. Forbidden:
  *   WriteHBInitRead and CyclicHB, in the order that the reads of one session force (sessionView).
  */
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { CausalLevel } from '../consistency.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Operation } from '../operation.ts';
@@ -364,13 +365,8 @@ class CausalPatterns {
     const key = this.versions.keys[read] as number;
     for (const { session, writes } of this.#byKey.get(key) ?? []) {
       const count = order.count(read, session);
-      let [low, high] = [0, writes.length];
-      while (low < high) {
-        const middle = (low + high) >> 1;
-        if ((place[writes[middle] as number] as number) < count) low = middle + 1;
-        else high = middle;
-      }
-      if (low > 0) yield writes[low - 1] as number;
+      const known = partitionPoint(writes, (write) => place[write]! < count);
+      if (known > 0) yield writes[known - 1]!;
     }
   }
 }

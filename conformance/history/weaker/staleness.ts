@@ -6,6 +6,7 @@
  * stale here is stale in every order of the writes. A read that several writes may have served is
  * held to the freshest; one that none can have served is left out.
  */
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { SessionGuarantee } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
@@ -182,11 +183,5 @@ function column(writes: readonly Operation[], by: (write: Operation) => number):
 
 /** The earliest end among those past `bound`. */
 function beyond({ at, end }: Column, bound: number): number {
-  let [low, high] = [0, at.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((at[middle] as number) > bound) high = middle;
-    else low = middle + 1;
-  }
-  return end[low] ?? Infinity;
+  return end[partitionPoint(at, (each) => !(each > bound))] ?? Infinity;
 }

@@ -4,6 +4,7 @@
  * version is given to a read only where one write alone can have made it. Null and `init`, which every
  * key begins with, are one: a delete may leave either.
  */
+import { partitionPoint } from '../../value/partitionPoint.ts';
 import { operationsOf, toColumns } from '../columns.ts';
 import { Interner, showValue } from '../interner.ts';
 import { HistoryError, OperationError } from '../operation.ts';
@@ -107,13 +108,7 @@ function begunBy(
   writers: readonly number[],
   time: number,
 ): number {
-  let [low, high] = [0, writers.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((operations[writers[middle] as number] as Operation).invoke > time) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(writers, (writer) => operations[writer]!.invoke <= time);
 }
 
 /** Whether timing lets `reader` see `writer`, which must not be itself or later in its process. */

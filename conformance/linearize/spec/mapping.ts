@@ -2,7 +2,7 @@
  * Finds the rules for every operation of a history. An inferred rule must use all recorded fields,
  * since dropping one could hide a violation; only an explicit `--action` may ignore a field.
  */
-import { operationNamed } from '../../history/file/foreign/operationNames.ts';
+import { operationNamed } from '../../history/file/foreign/fieldNames.ts';
 import { asking } from '../../history/file/lineReader.ts';
 import { sameValue, showValue } from '../../history/interner.ts';
 import type { Operation } from '../../history/operation.ts';

@@ -1,6 +1,6 @@
 /**
- * Operations in other people's fields: `client_id`, `start_ns`, `response`. A table or a list of
- * objects is read where its fields can be told by their names; nothing is guessed from values.
+ * The names that other programs give to fields (`client_id`, `start_ns`, `response`) and
+ * operations. Fields are recognized by name only, never guessed from their values.
  */
 
 export type Field =
@@ -62,3 +62,22 @@ export function fieldsNamed(given: readonly string[]): ReadonlyMap<Field, string
 
 const isTime = (field: Field): boolean =>
   field === 'invoke' || field === 'return' || field === 'time';
+
+/** Unambiguous aliases of operations, without case, dashes and underscores. */
+const operationAliases: Readonly<Record<string, string>> = {
+  set: 'put',
+  del: 'delete',
+  compareandswap: 'cas',
+  compareandset: 'cas',
+  enq: 'enqueue',
+  deq: 'dequeue',
+  inc: 'increment',
+  dec: 'decrement',
+  incr: 'increment',
+  decr: 'decrement',
+  incrby: 'add',
+};
+
+export function operationNamed(name: string): string {
+  return operationAliases[name.toLowerCase().replace(/[^a-z]/g, '')] ?? name;
+}

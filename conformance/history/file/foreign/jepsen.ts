@@ -10,7 +10,7 @@ import { asking, HistoryFileError } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { EdnReader } from './edn.ts';
 import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';
-import { operationNamed } from './operationNames.ts';
+import { operationNamed } from './fieldNames.ts';
 import { textLines } from './textLines.ts';
 import { ToldFields } from './adapter.ts';
 

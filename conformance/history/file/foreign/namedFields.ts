@@ -6,8 +6,7 @@ import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
 import { asking } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
-import { fieldsNamed, type Field } from './fieldNames.ts';
-import { operationNamed } from './operationNames.ts';
+import { fieldsNamed, operationNamed, type Field } from './fieldNames.ts';
 import { ToldFields } from './adapter.ts';
 
 const begins = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];

@@ -7,9 +7,8 @@ import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
 import { asking } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
-import { fieldsNamed } from './fieldNames.ts';
+import { fieldsNamed, operationNamed } from './fieldNames.ts';
 import { NamedRecords } from './namedFields.ts';
-import { operationNamed } from './operationNames.ts';
 
 export function isPorcupine(record: Fields): boolean {
   return 'Input' in record && 'Call' in record && 'Return' in record;
