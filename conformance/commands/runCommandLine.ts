@@ -1,14 +1,58 @@
 /**
- * One command line, from its words to its exit code. Exit codes: 0 conforms, 1 violation, 2 usage,
- * 3 environment, 4 inconclusive, 130 interrupted.
+ * Parses and runs one command line. Exit codes: 0 conforms, 1 violation, 2 usage, 3 environment,
+ * 4 inconclusive, 130 interrupted.
  */
-import { buildApplication, buildRouteMap, run } from '@stricli/core';
-import type { StricliProcess } from '@stricli/core';
+import {
+  ArgumentScannerError,
+  buildApplication,
+  buildRouteMap,
+  formatMessageForArgumentScannerError,
+  run,
+  text_en,
+  type ApplicationText,
+  type StricliProcess,
+} from '@stricli/core';
 import { exitCodes } from '../report/exitCodes.ts';
-import { commandText } from './commandText.ts';
 import { subcommandsFor } from './subcommands.ts';
 
-// What few command lines need is loaded for those: a file costs a cold start nearly a millisecond.
+const help = 'Run bisim --help or bisim COMMAND --help for usage.';
+
+/** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
+const commandText: ApplicationText = {
+  ...text_en,
+  noCommandRegisteredForInput: (given) =>
+    said(text_en.noCommandRegisteredForInput(given).replace('No command', 'no subcommand'), help),
+  exceptionWhileParsingArguments: (exception) => {
+    if (!(exception instanceof ArgumentScannerError)) return said(messageOf(exception), help);
+    let next = help;
+    const text = formatMessageForArgumentScannerError(exception, {
+      ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
+        next = nextOf(cause) ?? help;
+        return `--${name} ${input}: ${messageOf(cause)}`.replace(/^--(?=[A-Z])/, '');
+      },
+    });
+    return said(text, next);
+  },
+  exceptionWhileLoadingCommandFunction: (exception) =>
+    said(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
+  exceptionWhileRunningCommand: (exception) => said(messageOf(exception), help),
+  commandErrorResult: (error) => said(messageOf(error), help),
+};
+
+function said(message: string, next: string): string {
+  return `bisim: ${message}\nnext: ${next}`;
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+function nextOf(error: unknown): string | undefined {
+  const { next } = error as { next?: unknown };
+  return typeof next === 'string' ? next : undefined;
+}
+
+// Rarely used modules are loaded on demand, because each file adds nearly a millisecond to a cold start.
 const getCurrentVersion = async (): Promise<string> =>
   (await import('../sources/packageVersion.ts')).packageVersion();
 

@@ -131,3 +131,6 @@ export interface ExplorerApi {
     file: string;
   }): Promise<{ readonly file: string; readonly text?: string }>;
 }
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);

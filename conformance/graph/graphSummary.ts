@@ -49,7 +49,7 @@ export function graphSummary(graph: StateGraph): GraphSummary {
     in: degreesOf(incoming),
     deadlocks: outgoing.reduce((count, degree) => count + (degree === 0 ? 1 : 0), 0),
     loops,
-    actions: actionsOf(graph),
+    actions: edgesByAction(graph),
   };
 }
 
@@ -85,7 +85,7 @@ function depthOf({ nodeCount, initial, edgeOffset, edgeTarget }: StateGraph): nu
   return depth;
 }
 
-function actionsOf({ labels, edgeLabel }: StateGraph): GraphSummary['actions'] {
+export function edgesByAction({ labels, edgeLabel }: StateGraph): GraphSummary['actions'] {
   const counts = new Map(labels.map(({ action }) => [action, 0]));
   for (const label of edgeLabel) {
     const action = labels[label]?.action ?? '';

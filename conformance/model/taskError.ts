@@ -3,8 +3,8 @@
  * kind that decides the exit code. Stack traces are kept for --debug alone.
  */
 import { resolve, sep } from 'node:path';
-import { GraphError } from '../graph/graphError.ts';
 import { BindingError } from '../binding/binding.ts';
+import { GraphError } from '../graph/graphError.ts';
 import { cacheFolder } from '../sources/cache.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
@@ -84,4 +84,10 @@ function withCauses(error: unknown): string {
   const stacks: string[] = [];
   for (let at = error; at instanceof Error; at = at.cause) stacks.push(at.stack ?? at.message);
   return stacks.join('\ncaused by ');
+}
+
+/** What failed and what to do next, where there is no room for an exit code or a stack. */
+export function errorText(error: unknown): string {
+  const { message, next } = taskError('', error);
+  return next === undefined ? message : `${message}\n${next}`;
 }

@@ -3,6 +3,7 @@
  * action and how many steps leave a state.
  */
 import { type EdgeLabel, type StateGraph, stateText } from '../graph/graph.ts';
+import { edgesByAction } from '../graph/graphSummary.ts';
 import type { DrawnGraph, GraphNode } from './reportPage.ts';
 
 /** Graphs beyond this are summarised, not drawn. */
@@ -16,21 +17,12 @@ export function drawnGraph(name: string, graph: StateGraph): DrawnGraph {
     name,
     states: nodeCount,
     edges: edgeCount,
-    actions: actionsOf(graph),
+    actions: edgesByAction(graph)
+      .filter(({ edges }) => edges > 0)
+      .sort((a, b) => (a.action < b.action ? -1 : 1)),
     degrees: degreesOf(graph),
     ...(small ? { nodes: nodesOf(graph), arrows: arrowsOf(graph) } : {}),
   };
-}
-
-function actionsOf({ labels, edgeLabel }: StateGraph): DrawnGraph['actions'] {
-  const byAction = new Map<string, number>();
-  for (const at of edgeLabel) {
-    const action = labels[at]?.action ?? '';
-    byAction.set(action, (byAction.get(action) ?? 0) + 1);
-  }
-  return [...byAction]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([action, edges]) => ({ action, edges }));
 }
 
 function degreesOf({ nodeCount, edgeOffset }: StateGraph): NonNullable<DrawnGraph['degrees']> {

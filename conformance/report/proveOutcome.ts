@@ -13,11 +13,11 @@ import {
   proofText,
   proofWarnings,
   scopeText,
+  shownCounterexample,
   solverText,
 } from './proofText.ts';
 import type { ShownBehaviour } from './reportPage.ts';
 import type { ObligationReport, ProofReport, ProveReport } from './schemas/proveReport.ts';
-import { shownCounterexample } from './shownCounterexample.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
 
 const verdicts = {

@@ -10,7 +10,7 @@ import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { verifyOnly } from '../report/verifyOnly.ts';
 import { hashParts } from '../sources/contentHash.ts';
-import { emptyReport } from './emptyReport.ts';
+import { emptyReport, noPictures, nothing, type ModelTask, type TaskResult } from './task.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import type { Exploration, ModelCheckResult } from '../check/modelGraph.ts';
 import { explore, isRepeatable, isUnedited } from '../check/modelGraph.ts';
@@ -24,10 +24,8 @@ import {
 } from './replayTask.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import { hasLockfile } from '../model/surroundings.ts';
-import type { ModelTask, TaskResult } from './task.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
-import { noPictures, nothing } from './task.ts';
 
 /** What one model's task works with. */
 interface Work extends ReplayWork {

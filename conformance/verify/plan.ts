@@ -1,20 +1,18 @@
 /**
- * Which tasks a run has, and what it leaves out and why. What must hold: whatever the project
- * names and this run does not do is listed as skipped with a reason.
+ * Plans the tasks of a run. Invariant: every check of the project that the run leaves out is listed
+ * as skipped, with a reason.
  */
 import { basename } from 'node:path';
+import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { Model, Mutant, Project } from '../model/project.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
-import { planCombinations } from './planCombinations.ts';
-import { planHarnesses } from './planHarnesses.ts';
-import { planProofs } from './planProofs.ts';
+import { UsageError } from '../sources/usageError.ts';
 import type { Scheduled } from './schedule.ts';
-import { longTier, requireSelection, whyNotSelected } from './selection.ts';
 import { directoryOf, type Task } from './task.ts';
 
 export interface PlanOptions {
   readonly tier: 'fast' | 'long';
-  /** Models whose name or room holds this text, and the mutants they kill. */
+  /** Selects the models whose name or directory contains this text, and the mutants that they kill. */
   readonly only?: string;
   readonly isTierExplicit?: boolean;
   readonly java: boolean;
@@ -36,7 +34,7 @@ export function plan(project: Project, options: PlanOptions): Plan {
   const chosen = project.models.filter((model) => whyNotSelected(model, options) === undefined);
   const names = new Set(chosen.map(({ name }) => name));
   const mutants = project.mutants.filter(({ model }) => names.has(model.name));
-  // A mutant's control runs too, else its killing would prove nothing.
+  // A mutant's control runs too, or killing the mutant would prove nothing.
   for (const { control } of mutants) names.add(control.name);
   const models = project.models.filter(({ name }) => names.has(name));
   const proofs = planProofs(project.proofs, options);
@@ -80,7 +78,7 @@ function inConfigOrder(
 
 const isSpec = ({ kind }: Mutant): boolean => kind === 'spec';
 
-// Seconds where the table says them, else a guess from the states TLC generates.
+// The seconds that models.json gives, or else an estimate from the number of generated states.
 function costOf({ row }: Model): number {
   const { expect, simulate, guided } = row;
   if (row.mode === 'guided') return 1 + (row.seconds ?? guided?.seconds ?? 10);
@@ -94,7 +92,7 @@ function costOf({ row }: Model): number {
 function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
   const hasSpecMutants = mutants.some((each) => isSpec(each) && each.model.name === model.name);
   const task: Task = { kind: 'model', name: model.name, model, hasSpecMutants };
-  // Models go before mutants: what waits for their graphs then never waits long.
+  // Models run before mutants, so that no task waits long for a graph.
   return { task, id: model.name, cost: 1_000 + costOf(model), ...subjectsOf(model) };
 }
 
@@ -176,4 +174,126 @@ function leftOut(project: Project, { names, mutants, options }: LeftOut): Verify
     skipped.push({ what, reason: 'no Java: TLC runs them' });
   }
   return skipped;
+}
+
+export function planProofs(proofs: readonly DeclaredProof[], options: PlanOptions): Plan {
+  const tasks: Scheduled<Task>[] = [];
+  const skipped: VerifyReport['skipped'] = [];
+  for (const proof of proofs) {
+    const { name } = proof;
+    const reason =
+      whyNotSelected(proof, options) ??
+      (options.java ? undefined : 'no Java: SANY reads the specs of proofs');
+    const mutants = proof.mutants.filter(
+      ({ tier }) => reason === undefined && (tier !== 'long' || options.tier === 'long'),
+    );
+    if (reason !== undefined) skipped.push({ what: name, reason });
+    // Proofs start among the larger models, since no task waits for them and each takes a while.
+    else tasks.push({ task: { kind: 'proof', name, proof, mutants }, id: name, cost: 1_020 });
+    for (const { id, file } of proof.mutants.filter((row) => !mutants.includes(row))) {
+      skipped.push({ what: `mutant ${id} (${file})`, reason: reason ?? longTier });
+    }
+  }
+  return { tasks, skipped };
+}
+
+/** Roughly what the engine finds in a second; it only orders the tasks. */
+const statesPerSecond = 10_000;
+
+/** Every entry runs in both tiers. The tier chooses its budget. */
+function planCombinations(project: Project, options: PlanOptions): Plan {
+  const { tier, java } = options;
+  const tasks: Scheduled<Task>[] = [];
+  const skipped: VerifyReport['skipped'] = [];
+  for (const entry of project.combinations) {
+    const { name, room, row } = entry;
+    const reason = whyNotSelected(entry, options);
+    if (reason !== undefined) {
+      skipped.push({ what: name, reason });
+    } else if (!java) {
+      skipped.push({ what: name, reason: 'no Java: SANY reads the specs of combinations' });
+    } else {
+      const models = project.models.filter((model) => model.room === room);
+      const task: Task = { kind: 'combinations', name, entry, models, tier };
+      tasks.push({ task, id: name, cost: 1_000 + row.states[tier] / statesPerSecond });
+    }
+  }
+  return { tasks, skipped };
+}
+
+/** A harness waits for the graphs and counterexamples of its directory, and then starts first. */
+function planHarnesses(
+  project: Project,
+  options: PlanOptions,
+  specMutantTasks: readonly Scheduled<Task>[],
+): Plan {
+  const { tier, java } = options;
+  const tasks: Scheduled<Task>[] = [];
+  const skipped: VerifyReport['skipped'] = [];
+  for (const harness of project.harnesses) {
+    const { name, room } = harness;
+    const reason =
+      whyNotSelected(harness, options) ?? (java ? undefined : 'no Java: a harness needs the specs');
+    if (reason !== undefined) {
+      skipped.push({ what: name, reason });
+      continue;
+    }
+    const isOwn = (model: Model): boolean =>
+      model.room === room && (tier === 'long' || model.row.tier === 'fast');
+    const models = project.models.filter(
+      (model) =>
+        isOwn(model) && model.row.mode === 'check' && (model.row.replay || model.row.tours),
+    );
+    const mutants = project.mutants.filter(({ kind, model }) => kind === 'spec' && isOwn(model));
+    const after = [
+      ...models.map((model) => model.name),
+      ...specMutantTasks.filter(({ task }) => directoryOf(task) === room).map(({ id }) => id),
+    ];
+    const task: Task = { kind: 'harness', name, harness, tier, models, mutants };
+    tasks.push({ task, id: `harness ${name}`, cost: Number.MAX_SAFE_INTEGER, after });
+  }
+  return { tasks, skipped };
+}
+
+const longTier = 'long tier: npm run long, or --tier long';
+
+interface Selectable {
+  readonly name: string;
+  /** The spec directory. */
+  readonly room: string;
+  readonly row?: object & { readonly tier?: 'fast' | 'long' };
+}
+
+/**
+ * Undefined if the check is selected. `--only` with a name reaches into the long tier unless a tier
+ * was given; with a spec directory it never does.
+ */
+function whyNotSelected(
+  { name, room, row }: Selectable,
+  { tier, only, isTierExplicit = false }: PlanOptions,
+): string | undefined {
+  if (only !== undefined && !`${room}/${name}`.includes(only))
+    return `not chosen by --only ${only}`;
+  const isNamed = only !== undefined && (only === name || !`${room}/`.includes(only));
+  return tier === 'fast' && row?.tier === 'long' && (isTierExplicit || !isNamed)
+    ? longTier
+    : undefined;
+}
+
+/** A misspelt name would otherwise check nothing. */
+function requireSelection(checks: readonly Selectable[], options: PlanOptions): void {
+  const reasons = checks.map((check) => whyNotSelected(check, options));
+  if (options.only === undefined || reasons.includes(undefined)) return;
+  if (reasons.includes(longTier))
+    throw new UsageError(
+      'only',
+      `--only ${options.only} matches only checks of the long tier`,
+      'Use --tier long.',
+    );
+  const directories = [...new Set(checks.map(({ room }) => room))].join(', ');
+  throw new UsageError(
+    'only',
+    `--only ${options.only} matches no model, proof or spec directory`,
+    `Use part of a name in models.json, or one of the directories: ${directories}.`,
+  );
 }

@@ -1,12 +1,20 @@
-/** Runs one task of the main job; whatever goes wrong is an answer, not an exception. */
-import { runCheckerControls } from '../replay/checkerControls.ts';
-import { emptyReport } from './emptyReport.ts';
-import { runModel } from './modelTask.ts';
-import { runCodeMutants, runSpecMutants } from './mutantTasks.ts';
-import type { Task, TaskResult } from './task.ts';
+/** Runs one task of `verify`. A failure is returned as a result, and never thrown. */
+import { engineAgrees, explore } from '../check/modelGraph.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
-import { nothing } from './task.ts';
-import { taskError } from '../model/taskError.ts';
+import { judgeCodeMutants, judgeSpecMutants, type SeededResults } from '../mutate/seeded.ts';
+import { runCheckerControls } from '../replay/checkerControls.ts';
+import { Cache } from '../sources/cache.ts';
+import {
+  emptyReport,
+  errorResult,
+  nothing,
+  unjudged,
+  type CodeMutantsTask,
+  type SpecMutantsTask,
+  type Task,
+  type TaskResult,
+} from './task.ts';
+import { runModel } from './modelTask.ts';
 
 export async function runTask(
   task: Task,
@@ -17,10 +25,9 @@ export async function runTask(
     return await dispatch(task, context, tools);
   } catch (error) {
     if (tools.signal.aborted) return { ...nothing, line: 'interrupted' };
-    const failed = taskError(task.name, error);
     const models =
       task.kind === 'model' ? [{ ...emptyReport(task.model), verdict: 'error' as const }] : [];
-    return { ...nothing, models, errors: [failed], line: failed.message.split('\n')[0] ?? '' };
+    return { ...errorResult(task, error), models };
   }
 }
 
@@ -44,4 +51,45 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return { ...nothing, knownBad, line: `${count} of ${knownBad.length} rejected` };
     }
   }
+}
+
+async function runSpecMutants(
+  { mutants, isLong, keepsCounterexamples }: SpecMutantsTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const run = { context, tools, cache: new Cache({ folder: context.cache, warn: tools.warn }) };
+  return taskResult(
+    await judgeSpecMutants(mutants, run, {
+      confirmAll: isLong,
+      keepsCounterexamples,
+      engineAgrees: (model) => engineAgrees({ ...run, model }),
+    }),
+  );
+}
+
+async function runCodeMutants(
+  task: CodeMutantsTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const { model, mutants, isLong } = task;
+  const cache = new Cache({ folder: context.cache, warn: tools.warn });
+  const run = { model, context, tools, cache };
+  const explored = await explore(run);
+  if (explored.facts?.verdict !== 'ok' || model.binding === undefined)
+    return unjudged(task, undefined);
+  const namesConjuncts = isLong && context.tlc !== undefined;
+  return taskResult(await judgeCodeMutants(mutants, { ...run, explored }, namesConjuncts));
+}
+
+function taskResult({ mutants, errors }: SeededResults): TaskResult {
+  const [first] = mutants;
+  const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const outcome =
+    mutants.length === 1
+      ? `${first?.verdict}, ${first?.reason}`
+      : `${killed} of ${mutants.length} killed`;
+  const isCached = first !== undefined && mutants.every(({ cached }) => cached);
+  return { ...nothing, mutants, errors, line: outcome + (isCached ? ', cached' : '') };
 }

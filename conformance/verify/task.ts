@@ -4,15 +4,17 @@
  */
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
-import type { HarnessReport } from '../report/schemas/harnessReport.ts';
-import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
-import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
-import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import type { DeclaredProof } from '../model/declaredProof.ts';
-import type { MutantRow } from '../model/tables.ts';
 import type { Model, Mutant } from '../model/project.ts';
 import type { TaskError } from '../model/runContext.ts';
+import type { MutantRow } from '../model/tables.ts';
+import { taskError } from '../model/taskError.ts';
+import { notJudged } from '../mutate/judge/verdict.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
+import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
+import type { HarnessReport } from '../report/schemas/harnessReport.ts';
+import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
+import type { VerifyPictures } from '../report/verifyOutcome.ts';
 
 export interface ModelTask {
   readonly kind: 'model';
@@ -111,3 +113,45 @@ export const nothing: TaskResult = {
   pictures: noPictures,
   line: '',
 };
+
+/** The report of a model before anything has run. */
+export function emptyReport({
+  name,
+  room,
+  row,
+}: Pick<Model, 'name' | 'room' | 'row'>): ModelReport {
+  return {
+    name,
+    room,
+    mode: row.mode,
+    verdict: 'ok',
+    source: 'none',
+    modelChecked: false,
+    cached: false,
+    distinct: 0,
+    generated: 0,
+    depth: 0,
+    seconds: 0,
+    edges: 0,
+    replayed: 0,
+    replaySeconds: 0,
+    actions: [],
+    behaviours: 0,
+    histories: 0,
+    problems: [],
+  };
+}
+
+/** The result of a task whose model did not pass. */
+export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskResult {
+  const mutants = notJudged(task.mutants, report?.verdict ?? 'not run');
+  const skipped = mutants
+    .filter(({ verdict }) => verdict === 'skipped')
+    .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));
+  return { ...nothing, mutants, skipped, line: `not judged: ${mutants[0]?.reason}` };
+}
+
+export function errorResult(task: Task, error: unknown): TaskResult {
+  const failed = taskError(task.name, error);
+  return { ...nothing, errors: [failed], line: failed.message.split('\n')[0] ?? '' };
+}

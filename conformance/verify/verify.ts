@@ -1,37 +1,30 @@
 /**
- * The main job: everything the config names, checked by TLC, replayed on the code, and the
- * checks themselves checked. What must hold: whatever ends the run, no JVM and no temporary
- * folder of it is left.
+ * `verify`: checks every model of the config with TLC, replays it on the code, and tests the checks
+ * themselves. Invariant: however the run ends, it leaves no JVM and no temporary directory behind.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { findConfig, loadConfig, type LoadedConfig } from '../config.ts';
-import type { ProgressSink } from '../report/progress.ts';
-import { makeProgress } from '../report/progress.ts';
-import type { VerifyPictures } from '../report/verifyOutcome.ts';
+import { loadProject, type Project } from '../model/project.ts';
+import type { RunContext } from '../model/runContext.ts';
+import { surroundings } from '../model/surroundings.ts';
+import { originOf } from '../report/failureOrigin.ts';
+import { makeProgress, type ProgressSink } from '../report/progress.ts';
+import { confirmedCounterexamples } from '../report/proveOutcome.ts';
+import type { ShownBehaviour } from '../report/reportPage.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
+import type { VerifyPictures } from '../report/verifyOutcome.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { makeFolder } from '../sources/makeFolder.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
-import type { Jar, JarOptions } from '../tlc/jar.ts';
-import { getJar } from '../tlc/jar.ts';
-import type { Java } from '../tlc/java.ts';
-import { findJava } from '../tlc/java.ts';
-import { unjudged } from './emptyReport.ts';
+import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
+import { findJava, type Java } from '../tlc/java.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
-import type { Listener, TaskPool } from './pool.ts';
-import type { Project } from '../model/project.ts';
-import { loadProject } from '../model/project.ts';
 import { schedule } from './schedule.ts';
 import { summarize } from './summary.ts';
-import { surroundings } from '../model/surroundings.ts';
-import type { Task, TaskResult } from './task.ts';
-import type { RunContext } from '../model/runContext.ts';
-import { directoryOf, nothing } from './task.ts';
-import { taskError } from '../model/taskError.ts';
-import { makeFolder } from '../sources/makeFolder.ts';
-import { counterexamplesOf } from './failureOrigins.ts';
+import { directoryOf, errorResult, unjudged, type Task, type TaskResult } from './task.ts';
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
@@ -123,7 +116,7 @@ function jarOption({ jar, signal }: VerifyOptions): JarOptions {
   return jar === undefined ? { signal } : { jar };
 }
 
-/** No Java at all is no error here: recorded graphs are replayed. One that is too old is. */
+/** Without Java, recorded graphs are replayed. A Java that is too old is an error. */
 async function javaIfAny(): Promise<Java | undefined> {
   try {
     return await findJava();
@@ -189,10 +182,13 @@ async function runAll(
     progress.started(task.name);
     const answer =
       unjudgedAnswer(task, answers) ??
-      (await answerOf(pool, task, {
-        detail: (text) => progress.detail(task.name, text),
-        warn: (text) => progress.note(`warning: ${text}`),
-      }));
+      // A task that fails still has a result, so that the others continue.
+      (await pool
+        .run(task, {
+          detail: (text) => progress.detail(task.name, text),
+          warn: (text) => progress.note(`warning: ${text}`),
+        })
+        .catch((error: unknown) => errorResult(task, error)));
     answers.push(answer);
     progress.finished(task.name, answer.line);
   };
@@ -212,12 +208,19 @@ function unjudgedAnswer(task: Task, answers: readonly TaskResult[]): TaskResult 
   return report?.verdict === 'ok' ? undefined : unjudged(task, report);
 }
 
-// A task that fails is an answer too: the others go on.
-async function answerOf(pool: TaskPool, task: Task, listener: Listener): Promise<TaskResult> {
-  try {
-    return await pool.run(task, listener);
-  } catch (error) {
-    const failed = taskError(task.name, error);
-    return { ...nothing, errors: [failed], line: failed.message.split('\n')[0] ?? '' };
-  }
+/** A task's counterexamples. Those that fail the run get the origin that the explorer needs. */
+function counterexamplesOf(answer: TaskResult, project: Project): readonly ShownBehaviour[] {
+  const { libraries: libraryPaths, root, seed } = project;
+  const [proof] = answer.proofs ?? [];
+  const declared = project.proofs.find(({ name }) => name === proof?.name);
+  if (proof && declared)
+    return confirmedCounterexamples(proof, originOf({ ...declared, libraryPaths }));
+  const { counterexamples } = answer.pictures;
+  const failed = answer.models.find(({ verdict }) => verdict !== 'ok');
+  const model = project.models.find(({ name }) => name === failed?.name);
+  if (model === undefined) return counterexamples;
+  const { binding, exec } = model;
+  const code = exec === undefined ? { binding: binding?.path } : { exec, execDirectory: root };
+  const origin = { ...originOf({ ...model, libraryPaths }), ...code, seed };
+  return counterexamples.map((shown) => ({ ...shown, origin }));
 }

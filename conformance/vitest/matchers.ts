@@ -1,22 +1,19 @@
 /**
- * Matchers for single expectations. What must hold: the message of a failure is what a person needs to
- * find the cause (the step, what was allowed, what differs), never a diff of objects; and a check that
- * could not be made is a failure, also under `.not`.
+ * Matchers for single expectations. A failure's message gives the step, what was allowed and what
+ * differs, never a diff of objects. A check that could not be made fails, also under `.not`.
  */
 import { expect, type MatcherState } from 'vitest';
+import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
 import type { Model as HistoryModel } from '../history/model.ts';
 import type { Operation } from '../history/operation.ts';
-import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
-import { awaited } from './awaited.ts';
+import { GraphSystem } from '../system/graphSystem.ts';
+import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
 import { ConformanceError } from './conformanceError.ts';
-import { historyModelOf } from './historyModelOf.ts';
-import { historyText } from './historyText.ts';
+import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayHere, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
-import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
-import { GraphSystem } from '../system/graphSystem.ts';
 import { traceFailure, traceSteps, type GivenTrace } from './traceSteps.ts';
 
 /** Options for the `toConform` matcher. */
@@ -133,4 +130,31 @@ export function registerMatchers(): void {
     toBeLinearizable,
     toBeStepOf,
   });
+}
+
+function atEnd({ task }: MatcherState, check: () => void): void {
+  // Vitest cannot tell which of several concurrent tests called `expect`.
+  if (task === undefined || task.concurrent === true) return;
+  try {
+    task.context.onTestFinished(() => {
+      if (task.result?.state === 'pass') check();
+    });
+  } catch {
+    // The matcher was called inside such a hook, where Vitest accepts no further ones.
+  }
+}
+
+/** Fails a test that ends before its asynchronous matcher does. Without `await`, anything would pass. */
+export function awaited<A extends unknown[], R>(
+  name: string,
+  matcher: (this: MatcherState, ...args: A) => Promise<R>,
+): (this: MatcherState, ...args: A) => Promise<R> {
+  return function (...args) {
+    let isAnswered = false;
+    atEnd(this, () => {
+      if (!isAnswered)
+        throw new ConformanceError(`the test ended before ${name} completed: await it`);
+    });
+    return matcher.apply(this, args).finally(() => (isAnswered = true));
+  };
 }

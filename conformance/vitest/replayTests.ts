@@ -7,7 +7,7 @@ import type { Path } from '../graph/tour.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
 import { historyOf, type HistoryEvent } from '../history/operation.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
-import { taskError } from '../model/taskError.ts';
+import { errorText } from '../model/taskError.ts';
 import { byCause } from '../replay/causes.ts';
 import { EdgeCoverage, labelText } from '../replay/coverage.ts';
 import { type CodeBinding, refines } from '../replay/driver.ts';
@@ -25,8 +25,7 @@ import { guidedSummary } from '../report/guidedText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { ConformanceError } from './conformanceError.ts';
 import type { SuiteOptions } from './conformanceSuite.ts';
-import { historyModelOf } from './historyModelOf.ts';
-import { historyText } from './historyText.ts';
+import { historyModelOf, historyText } from './histories.ts';
 
 export interface Suite {
   readonly binding: CodeBinding;
@@ -90,8 +89,7 @@ function fail(text: string): void {
 }
 
 export function asTestError(error: unknown): ConformanceError {
-  const { message, next } = taskError('replay', error);
-  return new ConformanceError(next === undefined ? message : `${message}\n${next}`);
+  return new ConformanceError(errorText(error));
 }
 
 type Check = (run: ReplayRun, context: TestContext) => unknown;

@@ -4,6 +4,8 @@ import { checkModel, exitOf, type CheckOptions, type ModelResult } from '../../c
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { ReportCase } from '../../report/outcome.ts';
+import type { ShownBehaviour } from '../../report/reportPage.ts';
+import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
 import type { GraphFlags } from '../graph.ts';
@@ -43,6 +45,9 @@ export function checkWithFlags(
     ...options,
   });
 }
+
+export const counterexampleOf = ({ tlc, parameterNames }: ModelResult): ShownBehaviour =>
+  shownBehaviour(tlc, { parameterNames });
 
 interface Reported {
   readonly spec: string;

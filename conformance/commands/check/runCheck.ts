@@ -4,6 +4,9 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
 import { distributedSearch } from '../../check/distributedSearch.ts';
 import type { ModelInput } from '../../check/modelInput.ts';
+import { outFolder } from '../../check/outFolder.ts';
+import { writeItf } from '../../graph/traces/itf.ts';
+import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { translated } from '../../model/translated.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
@@ -18,13 +21,15 @@ import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { writeAtomically } from '../../sources/writeAtomically.ts';
+import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
+import type { TlcResult } from '../../tlc/result.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
 import type { CheckFlags } from '../check.ts';
 import { checksProgress } from './checkProgress.ts';
-import { checkText } from './checkText.ts';
-import { keepCounterexamples } from './keepCounterexamples.ts';
-import { defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
 import { runChecks, worst, type Checked } from './checkRun.ts';
+import { checkText } from './checkText.ts';
+import { counterexampleOf, defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
 import { requireHost } from './runWorker.ts';
 
 export interface CommandEnvironment {
@@ -68,7 +73,7 @@ export async function runCheck(
     const { save } = flags;
     return outcomeOf(
       spec,
-      save === undefined ? found : await keepCounterexamples(found, { save, cwd: around.cwd }),
+      save === undefined ? found : await saveCounterexamples(found, { save, cwd: around.cwd }),
       // The explorer cannot open a translation that exists only in a temporary copy.
       flags.translate && !flags.writeTranslation ? [] : files,
     );
@@ -207,7 +212,7 @@ export function outcomeOf(
 }
 
 function caseOf(spec: string, { run, result }: Checked): ReportCase {
-  const details = run.verdict === 'ok' ? '' : behaviourText(shown(result));
+  const details = run.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result));
   return { ...reportCase({ ...run, spec }, details), ...placeOf(run, result.model) };
 }
 
@@ -222,9 +227,6 @@ function placeOf({ spec, location }: CheckRun, { closure, files }: ModelInput): 
 }
 
 type Place = Pick<ReportCase, 'file' | 'line'>;
-
-const shown = ({ tlc, parameterNames }: ModelResult): ShownBehaviour =>
-  shownBehaviour(tlc, { parameterNames });
 
 const shownFurther = ({ tlc, parameterNames }: ModelResult): ShownBehaviour[] =>
   tlc.further.map((each) => shownBehaviour({ verdict: 'violation', ...each }, { parameterNames }));
@@ -246,7 +248,7 @@ function pageOf(
   const counterexamples = all.flatMap(({ run, result }, i) => {
     if (run.verdict === 'ok') return [];
     const origin = files[i] && originOf(files[i]);
-    return [shown(result), ...shownFurther(result)].map((each) => ({ ...each, origin }));
+    return [counterexampleOf(result), ...shownFurther(result)].map((each) => ({ ...each, origin }));
   });
   return {
     title: `check ${all[0]?.run.spec ?? ''}`,
@@ -280,3 +282,57 @@ function factsOf(all: readonly Checked[]): ReportPage['facts'] {
     ['Seconds', seconds(sum((run) => run.seconds))],
   ];
 }
+
+/**
+ * Saves each counterexample as `<cfg>-<property>`, in ITF and NDJSON, for other tools and for
+ * `bisim replay --trace`. One that is incomplete, or has a value that no file can hold, gets a note instead.
+ */
+async function saveCounterexamples(
+  all: readonly Checked[],
+  { save, cwd }: { readonly save: string; readonly cwd: string },
+): Promise<Checked[]> {
+  const folder = resolve(cwd, save);
+  await outFolder(folder);
+  const kept: Checked[] = [];
+  for (const each of all) {
+    const { run, result } = each;
+    const files = result.tlc.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
+    const saved = files?.map((path) => relative(cwd, path)) ?? [];
+    const none = 'no counterexample was saved: it has no whole behaviour that a file can hold';
+    const notes = files?.length === 0 ? [...run.notes, none] : run.notes;
+    kept.push({ result, run: { ...run, notes, saved } });
+  }
+  return kept;
+}
+
+async function writeTraces({ result, run }: Checked, folder: string): Promise<string[]> {
+  const { tlc, parameterNames } = result;
+  const found: Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
+    tlc,
+    ...tlc.further,
+  ];
+  const written: string[] = [];
+  for (const each of found) {
+    const { property, kind = 'violation', message = kind } = each;
+    const trace = isWhole(each.trace) ? counterexampleTrace(each) : undefined;
+    if (trace === undefined) continue;
+    const cfg = basename(run.cfg, '.cfg');
+    const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
+    const description = `${property ?? kind}: ${message.split('\n')[0]}`;
+    const facts = { source: run.spec, cfg: run.cfg, description };
+    const { loop } = trace;
+    const o = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
+    for (const [end, text] of [
+      ['.itf.json', writeItf(trace, o)],
+      ['.ndjson', writeNdjsonTrace(trace, o)],
+    ] as const) {
+      const path = join(folder, `${name}${end}`);
+      await writeAtomically(path, text);
+      written.push(path);
+    }
+  }
+  return written;
+}
+
+/** A distributed search may lose the first states. The first step then has an action. */
+const isWhole = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;

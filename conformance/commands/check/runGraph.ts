@@ -9,16 +9,14 @@ import { columns, grouped, seconds } from '../../report/columns.ts';
 import { drawnGraph } from '../../report/drawnGraph.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { printedText } from '../../report/printedText.ts';
-import type { ShownBehaviour } from '../../report/reportPage.ts';
-import type { GraphReport } from '../../report/schemas/graphReport.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { warningText } from '../../report/warningText.ts';
+import type { GraphReport } from '../../report/schemas/graphReport.ts';
 import { Cache } from '../../sources/cache.ts';
 import type { GraphFlags } from '../graph.ts';
 import { checksProgress } from './checkProgress.ts';
+import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 import type { CommandEnvironment } from './runCheck.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
-import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 
 export async function runGraph(
   spec: string,
@@ -53,8 +51,7 @@ function outcomeOf(
   files: SpecFiles,
   { cwd, out }: { cwd: string; out: string | null },
 ): Outcome {
-  const { tlc, warnings, parameterNames, boundedLeaves = false } = found;
-  const shown = (): ShownBehaviour => shownBehaviour(tlc, { parameterNames });
+  const { tlc, warnings, boundedLeaves = false } = found;
   const summary = graph ? graphSummary(graph) : undefined;
   const { verdict, kind, message } = graphVerdict(tlc, graph);
   const report: GraphReport = {
@@ -75,7 +72,7 @@ function outcomeOf(
   };
   const said = summary
     ? summaryText(report, summary)
-    : `${report.cfg}: ${verdict}\n${behaviourText(shown())}\n`;
+    : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(found))}\n`;
   const text = `${said}${printedText(tlc.prints)}${warningText(warnings)}`;
   return {
     exitCode: exitCodeOf(verdict, found.kind),
@@ -87,7 +84,7 @@ function outcomeOf(
       verdict,
       facts: [],
       ...(graph ? { graphs: [drawnGraph(files.name, graph)] } : {}),
-      ...(graph ? {} : { counterexamples: [shown()] }),
+      ...(graph ? {} : { counterexamples: [counterexampleOf(found)] }),
     },
   };
 }

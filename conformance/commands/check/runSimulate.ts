@@ -14,15 +14,14 @@ import { behaviourText } from '../../report/behaviourText.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { printedText } from '../../report/printedText.ts';
+import { warningText } from '../../report/warningText.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
-import { warningText } from '../../report/warningText.ts';
 import { Cache } from '../../sources/cache.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
 import type { SimulateFlags } from '../simulate.ts';
+import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 import type { CommandEnvironment } from './runCheck.ts';
-import { checkWithFlags, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
 
 export async function runSimulate(
   spec: string,
@@ -110,7 +109,6 @@ function counterexamplePage(
   files: SpecFiles,
   { spec, cfg, seed, verdict }: SimulateReport,
 ): ReportPage {
-  const shown = shownBehaviour(found.tlc, { parameterNames: found.parameterNames });
   return {
     title: `simulate ${spec}`,
     verdict,
@@ -118,14 +116,14 @@ function counterexamplePage(
       ['Model', cfg],
       ['Seed', String(seed)],
     ],
-    counterexamples: [{ ...shown, origin: originOf(files) }],
+    counterexamples: [{ ...counterexampleOf(found), origin: originOf(files) }],
   };
 }
 
 function textOf(found: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
   if (report.verdict !== 'ok') {
-    const shown = shownBehaviour(found.tlc, { parameterNames: found.parameterNames });
-    const said = report.kind === 'empty' ? (report.message ?? '') : behaviourText(shown);
+    const said =
+      report.kind === 'empty' ? (report.message ?? '') : behaviourText(counterexampleOf(found));
     return `${report.cfg}: ${report.verdict}\n${said}\n`;
   }
   if (out === undefined) {

@@ -1,4 +1,5 @@
 /** The body of `bisim explore`: serves the explorer, or writes its offline page. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { openTargets } from '../../explore/results/openTargets.ts';
@@ -12,7 +13,6 @@ import type { ExploreReport } from '../../report/schemas/exploreReport.ts';
 import { showError } from '../../report/showError.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { CommandContext, CommandOutcome } from '../command.ts';
-import { openBrowser } from './openBrowser.ts';
 import type { ExploreFlags } from '../explore.ts';
 
 export async function runExplore(
@@ -110,4 +110,15 @@ function outcomeOf(
   const report: ExploreReport = { schema: 'bisim.explore.1', verdict: 'ok', ...fields };
   const cases = [{ group: 'explore', name: `${fields.model} opens`, verdict: 'passed' }] as const;
   return { exitCode: exitCodes.ok, report, text, cases };
+}
+
+const openers: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer.exe' };
+
+/** Failure is silent, because the address is printed too. */
+function openBrowser(url: string, environment: Readonly<NodeJS.ProcessEnv>): void {
+  const program = environment['BROWSER'] || (openers[process.platform] ?? 'xdg-open');
+  // Detached, so that Ctrl-C does not close the browser.
+  spawn(program, [url], { detached: true, stdio: 'ignore' })
+    .on('error', () => undefined)
+    .unref();
 }

@@ -13,10 +13,15 @@ import { EnvironmentError } from '../../tlc/environmentError.ts';
 import { asyncFiles } from './asyncExample.ts';
 import { exampleFiles, surroundingFiles } from './exampleFiles.ts';
 import { pluscalFiles } from './pluscalExample.ts';
-import { missingParts, needsToolkit, newManifest } from './manifest.ts';
-import { packageManagerOf } from './packageManager.ts';
+import {
+  missingParts,
+  needsToolkit,
+  newManifest,
+  packageManagerOf,
+  workflow,
+  workflowPath,
+} from './projectSetup.ts';
 import { packTarball } from './tarball.ts';
-import { workflow, workflowPath } from './workflow.ts';
 import { ownPackage } from '../../sources/packageVersion.ts';
 import { makeFolder } from '../../sources/makeFolder.ts';
 

@@ -1,26 +1,27 @@
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
+import { outFolder } from '../../check/outFolder.ts';
 import { specFiles } from '../../model/specFiles.ts';
-import { withDeadline } from '../../runtime/deadline.ts';
 import { loadInput } from '../../prove/loadInput.ts';
 import { prove } from '../../prove/prove.ts';
-import type { ProofRequest } from '../../prove/request.ts';
-import { defaultProperties } from '../../prove/request.ts';
+import { defaultProperties, type ProofRequest } from '../../prove/request.ts';
+import type { ProofProgress } from '../../prove/run.ts';
 import { findSolver } from '../../prove/solver/findSolver.ts';
 import { Solver } from '../../prove/solver/solver.ts';
 import { suggest } from '../../prove/suggest/suggest.ts';
+import { originOf } from '../../report/failureOrigin.ts';
 import type { Outcome } from '../../report/outcome.ts';
+import { isLive } from '../../report/progress.ts';
 import { proveOutcome } from '../../report/proveOutcome.ts';
+import { withDeadline } from '../../runtime/deadline.ts';
+import { defaultLimits } from '../../runtime/limits.ts';
+import type { Translation } from '../../smt/translation.ts';
 import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { outFolder } from '../../check/outFolder.ts';
 import type { CommandContext } from '../command.ts';
-import { dumpQueries } from './dumpQueries.ts';
-import { proveProgress } from './proveProgress.ts';
-import { originOf } from '../../report/failureOrigin.ts';
 import type { ProveFlags } from '../prove.ts';
-import { defaultLimits } from '../../runtime/limits.ts';
 
 function scopeOf({ any, fixed, finite }: ProveFlags): ProofRequest['scope'] {
   if ([any, fixed, finite].filter(Boolean).length > 1) {
@@ -101,4 +102,49 @@ export async function runProve(
       solver.close();
     }
   });
+}
+
+const clearLine = '\r\u001b[2K';
+
+interface ProveProgress {
+  readonly update: (progress: ProofProgress) => void;
+  readonly show: (activity: string) => void;
+  end(): void;
+}
+
+/** One live line on a terminal, and a plain line every ten seconds elsewhere. */
+function proveProgress({ progress: sink, environment }: CommandContext): ProveProgress {
+  const live = isLive({ sink, environment });
+  let line = 'reading the spec';
+  const draw = (): void => {
+    sink.write(live ? clearLine + line.slice(0, (sink.columns || 80) - 1) : `${line}\n`);
+  };
+  const timer = setInterval(draw, live ? 100 : 10_000);
+  return {
+    update({ isInstance, proved, total, activity }) {
+      line = `[${proved}/${total}] ${isInstance ? 'cfg' : 'open'} constants: ${activity}`;
+    },
+    show(activity) {
+      line = activity;
+    },
+    end() {
+      clearInterval(timer);
+      if (live) sink.write(clearLine);
+    },
+  };
+}
+
+const earlierQuery = /^\d{4,}-(definedness|initiation|consecution|implication)-[\w-]*\.smt2$/;
+
+/** Writes one standalone file for each query. An obligation holds if all its files are `unsat`. */
+function dumpQueries(folder: string, { obligations }: Translation): void {
+  for (const name of readdirSync(folder)) if (earlierQuery.test(name)) rmSync(join(folder, name));
+  const queries = obligations.flatMap(({ id, queries }) => queries.map((query) => ({ id, query })));
+  for (const [index, { id, query }] of queries.entries()) {
+    const name = `${String(index + 1).padStart(4, '0')}-${id.replaceAll(/\W+/g, '-').slice(0, 100)}`;
+    writeFileSync(
+      join(folder, `${name}.smt2`),
+      `(set-logic ALL)\n${query.script()}\n(check-sat)\n`,
+    );
+  }
 }

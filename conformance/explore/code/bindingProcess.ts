@@ -1,19 +1,32 @@
 // Runs a binding in a process of its own. An endless loop or a crash is then an error at one step,
 // and a reload sees every edit, whereas Node never evaluates a JavaScript module twice.
 
+import { type ChildProcess, fork } from 'node:child_process';
+import { type Reply, thrownAgain } from '../../model/workerJob.ts';
+import { workerOf } from '../../model/workerPool.ts';
 import { defaultStepMs } from '../../replay/running/answerLimit.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { guard, killGroup } from '../../tlc/children.ts';
+import { watch } from '../../tlc/watchdog.ts';
 import type {
+  Call,
   CodeResult,
   CodeSide,
   CodeStep,
   ModelSignature,
   OfferedCall,
-  RunningTraits,
   PathNode,
+  RunningTraits,
 } from '../model/codeSide.ts';
-import { leftEarlier } from './comparison.ts';
-import { HostProcess } from './hostProcess.ts';
-import type { BindingFacts, BindingSource } from './hostProtocol.ts';
+import { leftEarlier, stepsAfter } from './comparison.ts';
+import {
+  heartbeatMs,
+  type BindingFacts,
+  type BindingSource,
+  type Host,
+  type HostMessage,
+  type SentPath,
+} from './hostProtocol.ts';
 
 const loadMs = 60_000;
 
@@ -89,5 +102,97 @@ export class BindingProcess implements CodeSide {
       this.#host.kill('the code could not be loaded');
       throw error;
     }
+  }
+}
+
+/**
+ * One process that hosts a binding. Every request ends in an answer or an error, and neither the
+ * process nor the programs that it starts outlive Bisim.
+ */
+class HostProcess {
+  /** The call that the latest request offered last. */
+  lastOffer: Call | undefined;
+  readonly #child: ChildProcess;
+  readonly #pending = new Map<number, (reply: Reply<unknown> | undefined) => void>();
+  readonly #numbers = new Map<PathNode, number>();
+  #requests = 0;
+  #messages = 0;
+  #endReason: string | undefined;
+
+  constructor(cwd: string) {
+    const child = (this.#child = fork(workerOf('bindingHost.js', import.meta.url), {
+      cwd,
+      detached: process.platform !== 'win32',
+      execArgv: [],
+      serialization: 'advanced',
+      // What the code prints goes to stderr, because stdout is for the report.
+      stdio: ['ignore', 2, 2, 'ipc'],
+    }));
+    const releases = [guard({ pid: child.pid }), watch(child.pid)];
+    child.on('message', (message: HostMessage) => {
+      this.#messages += 1;
+      if ('id' in message) this.#pending.get(message.id)?.(message);
+      else this.lastOffer = message.offer ?? this.lastOffer;
+    });
+    child.on('error', ({ message }) => this.kill(`the code's process failed: ${message}`));
+    child.on('close', (status, signal) => {
+      this.kill(`the code's process ended with ${signal ?? `exit code ${status}`}`);
+      for (const release of releases) release();
+    });
+  }
+
+  get hasEnded(): boolean {
+    return this.#endReason !== undefined;
+  }
+
+  /** Kills the process if it shows no sign of life for `limitMs`. */
+  async ask<M extends keyof Host>(
+    method: M,
+    argument: Parameters<Host[M]>[0],
+    limitMs: number,
+  ): Promise<Awaited<ReturnType<Host[M]>>> {
+    const id = this.#requests++;
+    const timer = this.#killWhenSilent(limitMs);
+    this.lastOffer = undefined;
+    const reply = await new Promise<Reply<unknown> | undefined>((resolve) => {
+      this.#pending.set(id, resolve);
+      if (this.hasEnded) resolve(undefined);
+      else this.#child.send({ id, method, argument });
+    });
+    clearInterval(timer);
+    this.#pending.delete(id);
+    if (reply === undefined)
+      throw new UsageError('code-ended', this.#endReason!, 'Correct the binding or its code.');
+    if ('error' in reply) throw thrownAgain(reply.error);
+    return reply.answer as Awaited<ReturnType<Host[M]>>;
+  }
+
+  /** Includes only the nodes that the process has not received yet. */
+  pathTo(node: PathNode): SentPath {
+    const numbers = this.#numbers;
+    const added = stepsAfter((at) => numbers.has(at), node).map((step) => {
+      const { parent, action, args, picked, state } = step;
+      numbers.set(step, numbers.size);
+      return { parent: parent && numbers.get(parent), action, args, picked, state };
+    });
+    return { added, node: numbers.get(node)! };
+  }
+
+  kill(reason: string): void {
+    if (this.hasEnded) return;
+    this.#endReason = reason;
+    killGroup(this.#child.pid);
+    for (const settle of this.#pending.values()) settle(undefined);
+  }
+
+  /** Counts ticks, which unlike a clock stop while the server itself is busy. */
+  #killWhenSilent(limitMs: number): NodeJS.Timeout {
+    let [seen, silentMs] = [this.#messages, 0];
+    return setInterval(() => {
+      silentMs = seen === this.#messages ? silentMs + heartbeatMs : 0;
+      seen = this.#messages;
+      if (silentMs > limitMs + 4 * heartbeatMs)
+        this.kill(`the code did not return within ${limitMs} ms`);
+    }, heartbeatMs);
   }
 }

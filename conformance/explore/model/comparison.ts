@@ -1,6 +1,7 @@
 // Compares the code with the model along the tree, calling the code once per node and never concurrently.
 
 import type { ShownStep } from '../../report/reportPage.ts';
+import { messageOf } from '../api.ts';
 import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
 import { foreignStep, patternOf, type MatchedStep } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
@@ -17,9 +18,6 @@ export interface Compared {
 }
 
 const initialStatesMax = 1_000;
-
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
 
 export class Comparison {
   readonly #results = new Map<TreeNode, Compared>();

@@ -1,21 +1,22 @@
 // The explorer's API for one model. It imports no Node module: the server and the offline page both run it.
 
-import type {
-  Evaluation,
-  ExplorerApi,
-  NodeId,
-  NodeView,
-  Overview,
-  Path,
-  PathStep,
-  SearchResult,
-  StepKey,
-  Successor,
+import {
+  messageOf,
+  type Evaluation,
+  type ExplorerApi,
+  type NodeId,
+  type NodeView,
+  type Overview,
+  type Path,
+  type PathStep,
+  type SearchResult,
+  type StepKey,
+  type Successor,
 } from '../api.ts';
 import { initialStatus, successorPage, survey, uncheckedCalls, type Survey } from './actions.ts';
 import { AllowedSteps } from './allowedSteps.ts';
 import type { CodeSide, PathNode } from './codeSide.ts';
-import { Comparison, messageOf } from './comparison.ts';
+import { Comparison } from './comparison.ts';
 import { Model, type Compiled, type ModelData, type State } from './model.ts';
 import { Expressions, type Compile } from './expressions.ts';
 import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';

@@ -1,8 +1,8 @@
 // Starts the explorer of an offline page.
 
 import { readPageData } from '../../viewer/pageData.ts';
+import { messageOf } from '../api.ts';
 import type { CodeSide } from '../model/codeSide.ts';
-import { messageOf } from '../model/comparison.ts';
 import { Explorer } from '../model/explorer.ts';
 import type { OfflineData, OfflineGlobals } from './pageContent.ts';
 

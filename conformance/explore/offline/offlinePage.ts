@@ -1,10 +1,17 @@
 // One HTML file that explores a model without a server.
 
+import { createRequire, isBuiltin } from 'node:module';
+import { join, relative } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import type * as Rolldown from 'rolldown';
+import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
+import { ownPackage } from '../../sources/packageVersion.ts';
+import { UsageError } from '../../sources/usageError.ts';
+import { browserScript } from '../../viewer/browserScript.ts';
+import { messageOf } from '../api.ts';
 import type { Scenario } from '../model/givenPath.ts';
 import type { LoadedModel } from '../model/loadModel.ts';
-import { browserScript } from '../../viewer/browserScript.ts';
 import { explorerHtml } from '../page/explorerHtml.ts';
-import { bundleBinding } from './bundleBinding.ts';
 import type { OfflineData } from './pageContent.ts';
 
 export interface OfflineOptions {
@@ -51,4 +58,97 @@ export async function offlinePage({
     data: { offline },
     scripts: [factories, ...code, browserScript('offline')],
   });
+}
+
+const useServer = 'Run bisim explore without --out, or give the spec instead of the binding.';
+const entryId = '\0entry';
+const libraryId = '\0bisim';
+
+function loadBundler(binding: string): typeof Rolldown {
+  let cause: unknown;
+  for (const from of [binding, import.meta.url]) {
+    try {
+      return createRequire(from)('rolldown') as typeof Rolldown;
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new UsageError(
+    'no-bundler',
+    'an offline page with a binding needs the package rolldown',
+    'Run npm install --save-dev rolldown, or give the spec instead of the binding.',
+    cause,
+  );
+}
+
+const toolkitFile = (name: string): string =>
+  join(ownPackage()!.folder, 'dist/conformance', `${name}.js`);
+const quotedFile = (name: string): string => JSON.stringify(toolkitFile(name));
+
+const entryText = (binding: string): string => `
+  import * as exported from ${JSON.stringify(binding)};
+  import { pureCode } from ${quotedFile('explore/code/pureCode')};
+  const binding = Object.values(exported).find((each) => each?.spec && each.actions && each.view);
+  export const start = (signature) => pureCode(binding, signature);`;
+
+/** The exports of `bisim` that need no Node module. */
+const libraryText = (): string => `
+  export { defineBinding } from ${quotedFile('binding/binding')};
+  export { defineRecordedSpec } from ${quotedFile('binding/recordedSpec')};
+  export { isModelValue, memo, modelValue } from ${quotedFile('value/value')};
+  export { ValueTable } from ${quotedFile('value/table')};
+  export { z } from 'zod';`;
+
+function browserModules(binding: string, nodeImports: Set<string>): Rolldown.Plugin {
+  return {
+    name: 'bisim',
+    resolveId(id, importer = binding) {
+      if (id === entryId) return id;
+      if (id === 'bisim') return libraryId;
+      if (importer === libraryId) return this.resolve(id, toolkitFile('index'));
+      if (!isBuiltin(id)) return null;
+      nodeImports.add(`${relative('.', importer)} imports ${id}`);
+      return { id, external: true };
+    },
+    load(id) {
+      if (id === entryId) return entryText(binding);
+      return id === libraryId ? libraryText() : null;
+    },
+  };
+}
+
+/** Returns a script that defines `bisimCode`. */
+export async function bundleBinding(binding: string): Promise<string> {
+  const name = relative('.', binding);
+  if (isRunning(await loadAnyBinding(binding)))
+    throw new UsageError(
+      'running-binding',
+      `${name} is a running binding, which an offline page cannot run`,
+      useServer,
+    );
+  const nodeImports = new Set<string>();
+  const unusable = (reason: string, cause?: unknown): UsageError =>
+    new UsageError(
+      'not-for-browsers',
+      `${name} cannot run in a browser: ${reason}`,
+      useServer,
+      cause,
+    );
+  const { output } = await loadBundler(binding)
+    .build({
+      input: entryId,
+      platform: 'browser',
+      write: false,
+      plugins: [browserModules(binding, nodeImports)],
+      onLog: (_level, log, report) => {
+        if (log.code === 'UNRESOLVED_IMPORT') report('error', log);
+      },
+      output: { format: 'iife', name: 'bundle', minify: true, keepNames: true },
+    })
+    .catch((error: unknown) => {
+      throw unusable(stripVTControlCharacters(messageOf(error)), error);
+    });
+  if (nodeImports.size > 0) throw unusable([...nodeImports].sort().slice(0, 5).join('; '));
+  // Inside a function, so that the page can report an error that a module throws as it loads.
+  return `globalThis.bisimCode = (signature) => {\n${output[0].code}\nreturn bundle.start(signature);\n};`;
 }

@@ -1,8 +1,7 @@
 /** Mounts the explorer on the API that an earlier script of the page provides. */
 import { render } from 'preact';
-import type { ExplorerApi } from '../api.ts';
+import { messageOf, type ExplorerApi } from '../api.ts';
 import { Banner, ExplorerPage } from './explorerPage.tsx';
-import { messageOf } from './navigation.ts';
 
 declare const bisimExplorer: ExplorerApi | Promise<ExplorerApi>;
 

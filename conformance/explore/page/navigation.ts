@@ -2,18 +2,17 @@
  * Where the user is: the branches, the current step and what the model says about it. Operations run
  * one at a time, and each publishes a whole snapshot, so the page never mixes two states or revisions.
  */
-import type {
-  ExplorerApi,
-  NodeId,
-  NodeView,
-  Overview,
-  Path,
-  PathStep,
-  StepKey,
-  Successor,
+import {
+  messageOf,
+  type ExplorerApi,
+  type NodeId,
+  type NodeView,
+  type Overview,
+  type Path,
+  type PathStep,
+  type StepKey,
+  type Successor,
 } from '../api.ts';
-import type { Route } from './route.ts';
-import { parseFragment } from './route.ts';
 
 export interface Branch extends Path {
   /** Retains steps that an edit made impossible, so that undoing the edit restores them. */
@@ -58,9 +57,6 @@ const firstPageSize = 5;
 export const pageSize = 25;
 const busyAfterMs = 300;
 const retryMs = 2_000;
-
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
 
 export const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, ms));
@@ -342,4 +338,34 @@ export class Navigation {
       return { items: [], hasMore: false, offset, error: messageOf(error) };
     }
   }
+}
+
+/** A path by its step keys, which outlive node ids, and its form in the URL's fragment. */
+interface Route {
+  /** Where the path begins. A scenario may hold steps that the spec cannot take. */
+  readonly scenario?: number | undefined;
+  /** How many of the scenario's steps come before `keys`. All, if undefined. */
+  readonly from?: number | undefined;
+  readonly keys: readonly StepKey[];
+}
+
+export function fragmentOf({ scenario, from, keys }: Route, current: number): string {
+  const fields = new URLSearchParams();
+  if (scenario !== undefined) fields.set('scenario', String(scenario));
+  if (from !== undefined) fields.set('from', String(from));
+  if (keys.length > 0) fields.set('path', keys.join('.'));
+  fields.set('at', String(current + 1));
+  return `#${fields}`;
+}
+
+function parseFragment(fragment: string): { route: Route; current: number } | undefined {
+  const fields = new URLSearchParams(fragment.slice(1));
+  if (!['scenario', 'path', 'at'].some((name) => fields.has(name))) return undefined;
+  const count = (name: string): number | undefined =>
+    /^\d{1,9}$/.test(fields.get(name) ?? '') ? Number(fields.get(name)) : undefined;
+  const keys = fields.get('path')?.split('.').filter(Boolean) ?? [];
+  return {
+    route: { scenario: count('scenario'), from: count('from'), keys },
+    current: (count('at') ?? Infinity) - 1,
+  };
 }

@@ -1,8 +1,8 @@
 /** Searches from the current state for a violation or a goal. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { NodeId, SearchResult } from '../api.ts';
-import { messageOf, pause } from './navigation.ts';
+import { messageOf, type NodeId, type SearchResult } from '../api.ts';
+import { pause } from './navigation.ts';
 import type { PanelProps } from './panel.tsx';
 import { Panel } from './panel.tsx';
 

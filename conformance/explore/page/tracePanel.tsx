@@ -7,9 +7,8 @@ import type { TraceColumn } from '../../report/trace/traceList.tsx';
 import { TraceList } from '../../report/trace/traceList.tsx';
 import { Value } from '../../report/trace/value.tsx';
 import { useStored } from '../../viewer/useStored.ts';
-import type { Evaluation, NodeId } from '../api.ts';
+import { messageOf, type Evaluation, type NodeId } from '../api.ts';
 import type { Branch } from './navigation.ts';
-import { messageOf } from './navigation.ts';
 import type { PanelProps } from './panel.tsx';
 import { Panel } from './panel.tsx';
 

@@ -1,14 +1,26 @@
 // From the arguments of `bisim explore [SPEC | BINDING] [RESULT…]` to models and their scenarios.
+// A result file never causes code to run by itself. Without a spec or binding on the command line,
+// only the current project's config and the bindings that it lists are loaded.
 
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { loadConfig } from '../../config.ts';
+import { readItf } from '../../graph/traces/itf.ts';
+import { bindingFiles } from '../../model/bindingFiles.ts';
+import { projectRoot, specFiles } from '../../model/specFiles.ts';
+import { keptFacts } from '../../replay/savedFailure.ts';
 import type { SavedScenario } from '../../report/schemas/scenario.ts';
+import { shownTrace } from '../../report/shownBehaviour.ts';
+import { cacheFolder } from '../../sources/cacheFolder.ts';
+import { configNames } from '../../sources/configNames.ts';
+import { shellWord } from '../../sources/shellWord.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { itfScenario } from './itfScenario.ts';
+import { parseCfg } from '../../spec/cfg.ts';
+import { readCfgText } from '../../tlc/cfgText.ts';
+import { modelValuesIn } from '../../validate/loadModel.ts';
 import { readResultFile } from './readResultFile.ts';
 import { unpackSteps } from './savedSteps.ts';
 import type { Scenario, Target } from './target.ts';
-import { requireOwnConfig, trustedPath } from './trustedPath.ts';
 
 export interface OpenOptions {
   readonly cwd: string;
@@ -99,4 +111,67 @@ async function openScenario(
       : '';
   const played = { steps: unpackSteps(steps), lasso };
   return { title, description: note + description, target, watches, ...played };
+}
+
+async function itfScenario(
+  text: string,
+  { file, target, cwd }: { file: string; target: Target; cwd: string },
+): Promise<Scenario> {
+  const { path } = target;
+  const given = { from: cwd, ...(target.cfg !== undefined && { cfg: target.cfg }) };
+  const { cfg } = path.endsWith('.tla')
+    ? await specFiles({ ...given, spec: path })
+    : (await bindingFiles({ ...given, path })).files;
+  // ITF writes model values as strings.
+  const modelValues = modelValuesIn(parseCfg(readCfgText(cfg), cfg));
+  const trace = readItf(text, { file, modelValues });
+  const title = basename(file);
+  const description = trace.facts['description'] ?? '';
+  const shown = shownTrace(trace, { title, reason: description });
+  const isFailure = keptFacts(trace.facts) !== undefined;
+  const steps = shown.steps.map(({ action, args, state }, i) => ({
+    action,
+    args,
+    state,
+    ...(isFailure && i === trace.length - 1 && { problem: `Saved failure: ${description}.` }),
+  }));
+  return { title, description, target, watches: [], steps, lasso: shown.lasso };
+}
+
+function configOf(folder: string): string | undefined {
+  const root = projectRoot(folder);
+  return configNames.map((name) => join(root, name)).find((path) => existsSync(path));
+}
+
+async function isListed(binding: string, configPath: string | undefined): Promise<boolean> {
+  if (configPath === undefined) return false;
+  const { root, config } = await loadConfig(configPath, cacheFolder('transpiled'));
+  const listed = config.rooms.flatMap((room) => room.binding ?? []);
+  return listed.some((path) => resolve(root, path) === binding);
+}
+
+/** Returns the binding if the project lists it, and otherwise the spec. */
+async function trustedPath(
+  { spec, binding }: { spec: string; binding: string | undefined },
+  { file, cwd }: { file: string; cwd: string },
+): Promise<string> {
+  const own = configOf(cwd);
+  if (binding !== undefined && (await isListed(binding, own))) return binding;
+  requireOwnConfig(spec, { file, cwd, trusted: [cwd] });
+  return spec;
+}
+
+/** Opening a module runs the config of its project, which must be that of a trusted directory. */
+function requireOwnConfig(
+  path: string,
+  { file, cwd, trusted }: { file: string; cwd: string; trusted: readonly string[] },
+): void {
+  const config = configOf(dirname(path));
+  if (config === undefined || trusted.some((folder) => configOf(folder) === config)) return;
+  const flag = path.endsWith('.tla') ? '' : '--config ';
+  throw new UsageError(
+    'untrusted-result',
+    `${file} refers to another project, and opening it would run ${config}`,
+    `If you trust that project, add ${flag}${shellWord(relative(cwd, path))} to the command.`,
+  );
 }

@@ -7,13 +7,13 @@ import { commandWords } from '../../replay/exec/commandWords.ts';
 import { codeClosure } from '../../sources/codeClosure.ts';
 import { specClosure } from '../../sources/specClosure.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { BindingProcess } from '../code/bindingProcess.ts';
 import type { BindingFacts } from '../code/hostProtocol.ts';
 import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
 import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
 import type { Target } from '../results/target.ts';
-import { targetCfg } from '../results/targetCfg.ts';
 
 export interface ModelOptions {
   readonly cwd: string;
@@ -148,4 +148,20 @@ async function openBinding(target: Target, options: ModelOptions): Promise<Sourc
   } finally {
     signal.removeEventListener('abort', interrupt);
   }
+}
+
+/** Applies a scenario's constants and invariants to the text of its cfg. */
+function targetCfg(text: string, target: Target): string {
+  const { constants = {}, invariants, isUnconstrained } = target;
+  if (target.constants === undefined && invariants === undefined && !isUnconstrained) return text;
+  const cfg = parseCfg(text, target.cfg);
+  return formatCfg({
+    ...cfg,
+    constants: [
+      ...cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name)),
+      ...Object.entries(constants).map(([name, value]) => ({ name, kind: '=' as const, value })),
+    ],
+    ...(invariants && { invariants, properties: [] }),
+    ...(isUnconstrained && { constraints: [], actionConstraints: [] }),
+  });
 }

@@ -1,13 +1,14 @@
-// Saves a path of the explorer as an ITF trace or a vitest test.
+// Saves a path of the explorer as an ITF trace or a vitest test: only in a new file, and only inside
+// the project.
 
-import { realpathSync } from 'node:fs';
-import { dirname, relative, resolve, sep } from 'node:path';
+import { closeSync, lstatSync, openSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { projectRoot, specFiles } from '../../model/specFiles.ts';
+import { makeFolder } from '../../sources/makeFolder.ts';
 import type { ExplorerApi, NodeId } from '../api.ts';
 import { codeTest, specTest } from '../code/regressionTest.ts';
 import type { Explorer } from '../model/explorer.ts';
 import type { OpenModel } from './openModel.ts';
-import { projectPath, writeNewFile } from './projectFile.ts';
 
 type SaveRequest = Parameters<ExplorerApi['save']>[0];
 
@@ -76,4 +77,44 @@ async function testText(
     throw new Error(`This path cannot be a test: ${reason}. Save it up to an earlier step.`);
   const seeded = { ...options, ...(seed !== undefined && { seed }) };
   return codeTest({ title, code, itf: explorer.itf(node), options: seeded });
+}
+
+/** Resolves symbolic links in the part of the path that exists. Throws for a dangling one. */
+function realPath(path: string): string {
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return realpathSync(path);
+  return dirname(path) === path ? path : join(realPath(dirname(path)), basename(path));
+}
+
+/** The real path of `file`, which is relative to `cwd` and must be inside `root`. */
+function projectPath(
+  file: string,
+  { cwd, root }: { readonly cwd: string; readonly root: string },
+): string {
+  if (/\p{Cc}/u.test(file)) throw new Error('A file name cannot contain control characters.');
+  const given = resolve(cwd, file);
+  const path = join(realPath(dirname(given)), basename(given));
+  const inner = relative(realpathSync(root), path);
+  if (inner.split(sep)[0] === '..' || isAbsolute(inner))
+    throw new Error(`${file} is outside the project. Choose a file in ${root}.`);
+  return path;
+}
+
+function writeNewFile(path: string, text: string): void {
+  makeFolder(dirname(path));
+  let descriptor: number;
+  try {
+    // This also refuses a symbolic link, wherever it points.
+    descriptor = openSync(path, 'wx');
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw cause;
+    throw new Error(`${basename(path)} already exists. Choose another name.`, { cause });
+  }
+  try {
+    writeFileSync(descriptor, text);
+  } catch (error) {
+    rmSync(path);
+    throw error;
+  } finally {
+    closeSync(descriptor);
+  }
 }

@@ -12,7 +12,7 @@ import type {
 } from '../api.ts';
 import { Explorer } from '../model/explorer.ts';
 import type { Scenario, Target } from '../results/target.ts';
-import { errorText } from './errorText.ts';
+import { errorText } from '../../model/taskError.ts';
 import { type ModelOptions, type OpenModel, openModel } from './openModel.ts';
 import { savePath } from './savePath.ts';
 import { WatchedFiles } from './watchedFiles.ts';

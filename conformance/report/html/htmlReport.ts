@@ -9,14 +9,16 @@ import { browserScript } from '../../viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../viewer/pageShell.tsx';
 import type { Outcome } from '../outcome.ts';
 import type { ReportPage } from '../reportPage.ts';
-import { combinationsSection } from './combinationsSection.ts';
+import {
+  combinationsSection,
+  harnessSection,
+  historySection,
+  proofSection,
+} from './articleSections.ts';
 import { graphSection } from './graphSection.ts';
-import { harnessSection } from './harnessSection.ts';
-import { historySection } from './historySection.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
 import { pageScript } from './pageScript.ts';
 import { pageStyle } from './pageStyle.ts';
-import { proofSection } from './proofSection.ts';
 import type { Section } from './section.ts';
 import { fitting } from './section.ts';
 import {

@@ -11,8 +11,8 @@ export interface Section {
   /** What stands beside the title: how many there are. */
   readonly count: number;
   readonly pieces: readonly Markup[];
-  /** Puts the pieces that fit together. */
-  readonly frame: (pieces: readonly Markup[]) => Markup;
+  /** Wraps the pieces that fit. Default: they follow each other. */
+  readonly frame?: (pieces: readonly Markup[]) => Markup;
   /** What a piece is called where some are left out. */
   readonly unit: string;
 }
@@ -36,7 +36,7 @@ export function fitting(
       : markup`<p class="cut">${leftOut} of ${pieces.length} ${unit} left out: this file is capped in size. The JSON report has them all.</p>`;
   const html = markup`<section id="${id}" aria-labelledby="${id}-title">
 <h2 id="${id}-title">${title} <span class="count">${count}</span></h2>
-${taken.length === 0 && leftOut > 0 ? undefined : frame(taken)}${note}
+${taken.length === 0 && leftOut > 0 ? undefined : (frame?.(taken) ?? taken)}${note}
 </section>
 `;
   return { html, bytes: html.bytes, leftOut };

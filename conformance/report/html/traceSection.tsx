@@ -7,7 +7,7 @@ import type { ShownBehaviour, ShownStep } from '../reportPage.ts';
 import { Ending } from '../trace/stepper.tsx';
 import type { TraceData } from '../trace/traceViewer.tsx';
 import { StaticTrace } from '../trace/traceViewer.tsx';
-import { Markup, markup, shortened } from './markup.ts';
+import { Markup, shortened } from './markup.ts';
 import type { Section } from './section.ts';
 
 const valueMax = 4_000;
@@ -21,7 +21,6 @@ export function traceSection(behaviours: readonly ShownBehaviour[]): Section {
     pieces: behaviours.map((behaviour, index) =>
       Markup.trusted(renderToString(article(behaviour, `b${index}`))),
     ),
-    frame: (pieces) => markup`${pieces}`,
     unit: 'counterexamples',
   };
 }

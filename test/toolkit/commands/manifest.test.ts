@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { needsToolkit } from '../../../conformance/commands/init/manifest.ts';
+import { needsToolkit } from '../../../conformance/commands/init/projectSetup.ts';
 
 it.each([
   ['^0.1.0', true],

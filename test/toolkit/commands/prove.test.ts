@@ -5,7 +5,7 @@ import { loadConfig } from '../../../conformance/config.ts';
 import type { Project } from '../../../conformance/model/project.ts';
 import { loadProject } from '../../../conformance/model/project.ts';
 import { verifyOutcome } from '../../../conformance/report/verifyOutcome.ts';
-import { planProofs } from '../../../conformance/verify/planProofs.ts';
+import { planProofs } from '../../../conformance/verify/plan.ts';
 import { noPictures } from '../../../conformance/verify/task.ts';
 import { commandHere } from '../commandHere.ts';
 import { bucketCfg, bucketSpec } from '../prove/bucketSpec.ts';

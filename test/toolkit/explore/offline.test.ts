@@ -9,8 +9,7 @@ import {
   loadExplorerModel,
   type LoadedModel,
 } from '../../../conformance/explore/model/loadModel.ts';
-import { bundleBinding } from '../../../conformance/explore/offline/bundleBinding.ts';
-import { offlinePage } from '../../../conformance/explore/offline/offlinePage.ts';
+import { bundleBinding, offlinePage } from '../../../conformance/explore/offline/offlinePage.ts';
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
 import { hasJava } from '../tlcPresent.ts';

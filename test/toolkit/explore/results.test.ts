@@ -3,11 +3,11 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { withExploreCommands } from '../../../conformance/explore/results/exploreCommands.ts';
 import {
   storedFailuresMax,
   storeFailure,
-} from '../../../conformance/explore/results/failureStore.ts';
+  withExploreCommands,
+} from '../../../conformance/explore/results/exploreCommands.ts';
 import { openTargets } from '../../../conformance/explore/results/openTargets.ts';
 import { packSteps, unpackSteps } from '../../../conformance/explore/results/savedSteps.ts';
 import type { FailureOrigin } from '../../../conformance/report/failureOrigin.ts';

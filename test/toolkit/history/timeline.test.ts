@@ -12,7 +12,7 @@ import { layOut } from '../../../conformance/history/timeline/layout.ts';
 import { offendersOf, pointsOf } from '../../../conformance/history/timeline/selection.ts';
 import { timelineData } from '../../../conformance/history/timeline/timelineData.ts';
 import { inOneGo } from '../../../conformance/history/turns.ts';
-import { historySection } from '../../../conformance/report/html/historySection.ts';
+import { historySection } from '../../../conformance/report/html/articleSections.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
 

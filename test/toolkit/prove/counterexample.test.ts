@@ -5,7 +5,7 @@ import {
   type CounterexampleInput,
 } from '../../../conformance/prove/counterexample/counterexample.ts';
 import { behaviourText } from '../../../conformance/report/behaviourText.ts';
-import { shownCounterexample } from '../../../conformance/report/shownCounterexample.ts';
+import { shownCounterexample } from '../../../conformance/report/proofText.ts';
 import type { Model, Obligation } from '../../../conformance/smt/translation.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { contentKey } from '../../../conformance/spec/contentKey.ts';

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { drawnGraph } from '../../../conformance/report/drawnGraph.ts';
-import { graphDrawing } from '../../../conformance/report/html/graphDrawing.ts';
+import { graphDrawing } from '../../../conformance/report/html/graphSection.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/html/markup.ts';
 import { linearize } from '../../../conformance/linearize/linearize.ts';

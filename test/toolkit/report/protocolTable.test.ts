@@ -7,7 +7,7 @@ import type {
   MutantReport,
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
-import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
+import { emptyReport } from '../../../conformance/verify/task.ts';
 
 function model(name: string, room: string): ModelReport {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });

@@ -1,8 +1,6 @@
 /** The checks are checked: a known-bad case that passes, or none at all, is no pass. */
 import { describe, expect, it } from 'vitest';
-import type { TaskResult } from '../../../conformance/verify/task.ts';
-import { nothing } from '../../../conformance/verify/task.ts';
-import { emptyReport } from '../../../conformance/verify/emptyReport.ts';
+import { emptyReport, nothing, type TaskResult } from '../../../conformance/verify/task.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { replaySettings } from '../../../conformance/replay/shards/shard.ts';

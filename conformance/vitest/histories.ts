@@ -1,6 +1,17 @@
-/** Why a history is not linearizable, for the message of a matcher or a test. */
+/** Linearizability in tests: the choice of a model, and the message of a failure. */
 import type { HistoryResult } from '../history/linearizability.ts';
+import type { Model } from '../history/model.ts';
+import { modelNamed, modelNames } from '../history/models/models.ts';
 import { involvedLines, prefixLines } from '../history/why/prefixLines.ts';
+import { UsageError } from '../sources/usageError.ts';
+
+export function historyModelOf(given: string | Model): Model {
+  if (typeof given !== 'string') return given;
+  const found = modelNamed(given);
+  if (found !== undefined) return found;
+  const next = `Use one of ${modelNames.join(', ')}, or pass a model object.`;
+  throw new UsageError('no-history-model', `unknown history model ${given}`, next);
+}
 
 export function historyText(result: HistoryResult): string {
   const { verdict, operations, reason, longestPrefix } = result;

@@ -1,0 +1,146 @@
+/** How a project of `bisim init` is installed: its package manager, its package.json and its CI workflow. */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+/** What differs between a scaffold for npm and one for pnpm. */
+interface PackageManager {
+  readonly name: 'npm' | 'pnpm';
+  readonly add: string;
+  readonly exec: string;
+  readonly cleanInstall: string;
+  /** Workflow steps that install the package manager itself. */
+  readonly setup: string;
+  /** Settings that a new project needs, by path. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+const npm: PackageManager = {
+  name: 'npm',
+  add: 'npm install --save-dev',
+  exec: 'npx',
+  cleanInstall: 'npm ci',
+  setup: '',
+  files: {},
+};
+
+const pnpmSettings = `# pnpm rejects install scripts that are not listed here. Only the triad store uses this package.
+allowBuilds:
+  classic-level: false
+`;
+
+function pnpm(version: string): PackageManager {
+  return {
+    name: 'pnpm',
+    add: 'pnpm add --save-dev --allow-build=classic-level',
+    exec: 'pnpm exec',
+    cleanInstall: 'pnpm install --frozen-lockfile',
+    setup: `\n      - run: npm install --global pnpm@${version}`,
+    files: { 'pnpm-workspace.yaml': pnpmSettings },
+  };
+}
+
+/** The one whose lockfile is in `folder`, or else the one that started this process. */
+export function packageManagerOf(folder: string): PackageManager {
+  if (existsSync(join(folder, 'package-lock.json'))) return npm;
+  const major = /^pnpm\/(\d+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
+  if (major !== undefined) return pnpm(major);
+  return existsSync(join(folder, 'pnpm-lock.yaml')) ? pnpm('latest') : npm;
+}
+
+const vitestRange = '^4.0.0';
+/** The last line of TypeScript whose parser can be called: `bisim mutate` needs it. */
+const typescriptRange = '^6.0.0';
+
+/** bisim is always a file dependency: in a registry, its name could belong to another package. */
+export function newManifest(folder: string, toolkit: string): string {
+  const name = basename(folder)
+    .toLowerCase()
+    .replace(/[^a-z0-9-]+/g, '-')
+    .replace(/^-+|-+$/g, '');
+  const manifest = {
+    name: name === '' ? 'protocol' : name,
+    private: true,
+    type: 'module',
+    scripts: { test: 'vitest run', verify: 'bisim verify' },
+    devDependencies: { bisim: toolkit, typescript: typescriptRange, vitest: vitestRange },
+  };
+  return `${JSON.stringify(manifest, null, 2)}\n`;
+}
+
+/** Whether the project lacks bisim, or takes it from a registry or from a path outside its checkout. */
+export function needsToolkit(manifest: string): boolean {
+  const { dependencies, devDependencies } = readManifest(manifest);
+  const source = devDependencies?.['bisim'] ?? dependencies?.['bisim'];
+  // A version range or a tag has no protocol, no path and no archive suffix.
+  if (source === undefined || !/[:/]|\.tgz$/.test(source)) return true;
+  return /^(?:file:|link:)?(?:\.\.|~?\/|[A-Za-z]:)/.test(source);
+}
+
+/** The commands that add what an existing package.json lacks. */
+export function missingParts(manifest: string, toolkit: string, manager: PackageManager): string[] {
+  const { scripts = {}, ...packages } = readManifest(manifest);
+  const known = { ...packages.dependencies, ...packages.devDependencies };
+  const wanted = { vitest: 'vitest', typescript: `typescript@${typescriptRange}` };
+  const lacks = Object.entries(wanted)
+    .filter(([name]) => !Object.hasOwn(known, name))
+    .map(([, range]) => range);
+  if (needsToolkit(manifest)) lacks.unshift(toolkit);
+  const placeholder = /no test specified/.test(scripts['test'] ?? 'no test specified');
+  return [
+    ...(lacks.length > 0 ? [`${manager.add} ${lacks.join(' ')}`] : []),
+    ...(placeholder ? ['npm pkg set scripts.test="vitest run"'] : []),
+    ...(scripts['verify'] === undefined ? ['npm pkg set scripts.verify="bisim verify"'] : []),
+  ];
+}
+
+type Named = Readonly<Record<string, string>>;
+
+function readManifest(path: string): {
+  scripts?: Named;
+  dependencies?: Named;
+  devDependencies?: Named;
+} {
+  try {
+    return (JSON.parse(readFileSync(path, 'utf8')) ?? {}) as ReturnType<typeof readManifest>;
+  } catch {
+    return {};
+  }
+}
+
+export const workflowPath = '.github/workflows/conformance.yml';
+
+export const workflow = (manager: PackageManager): string => `name: conformance
+on: [push, pull_request]
+jobs:
+  verify:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4${manager.setup}
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: ${manager.name}
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 21
+      - uses: actions/cache@v4
+        with:
+          path: .bisim-cache
+          key: bisim-\${{ github.sha }}
+          restore-keys: bisim-
+      - run: ${manager.cleanInstall}
+      - run: ${manager.name} test
+        env:
+          BISIM_CACHE: .bisim-cache
+      # On GitHub Actions, bisim also writes annotations and a job summary.
+      - run: ${manager.exec} bisim verify --reporter text --reporter html=reports/bisim.html
+        env:
+          BISIM_CACHE: .bisim-cache
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: conformance
+          path: reports/
+          if-no-files-found: ignore
+`;

@@ -1,0 +1,159 @@
+/** The sections that have one article for each proof, `combinations` entry, harness or history. */
+import { embeddedTimeline } from '../../history/timeline/timelineHtml.tsx';
+import { grouped } from '../columns.ts';
+import { combinationsSummary, modelLabel, tupleSummary } from '../combinationsText.ts';
+import { countsSummary, runsSummary } from '../harnessText.ts';
+import { constantText, obligationCounts, obligationTitle } from '../proofText.ts';
+import type { ShownHistory, ShownProof } from '../reportPage.ts';
+import type {
+  CombinationsReport,
+  GeneratedModel,
+  TupleCoverage,
+} from '../schemas/combinationsReport.ts';
+import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { ObligationReport } from '../schemas/proveReport.ts';
+import { suggestionText } from '../suggestionText.ts';
+import { Markup, markup, none, shortened } from './markup.ts';
+import type { Section } from './section.ts';
+import { badge, table } from './tables.ts';
+
+/** Worst first: a cell with several obligations shows the first mark that applies. */
+const marks = [
+  { label: 'refuted', symbol: '✗', tone: 'bad' },
+  { label: 'undecided', symbol: '?', tone: 'warn' },
+  { label: 'skipped', symbol: '–', tone: 'dull' },
+  { label: 'proved', symbol: '✓', tone: 'good' },
+  { label: 'proved without the solver', symbol: '·', tone: 'good' },
+] as const;
+
+function labelOf({ status, queries }: ObligationReport): string {
+  return queries === 0 ? 'proved without the solver' : status;
+}
+
+function cell(obligations: readonly ObligationReport[]): Markup {
+  const mark = marks.find(({ label }) => obligations.some((each) => labelOf(each) === label));
+  if (mark === undefined) return markup`<td></td>`;
+  const title = obligations.map((each) => `${obligationTitle(each)}: ${labelOf(each)}`).join('\n');
+  return markup`<td class="${mark.tone}" title="${title}" aria-label="${mark.label}">${mark.symbol}</td>`;
+}
+
+function grid({ obligations, lemmas, properties, satisfiability }: ShownProof): Markup {
+  const rowOf = ({ action, kind }: ObligationReport): string =>
+    action ?? (kind === 'definedness' ? '(defined)' : '(implied)');
+  const goals = [
+    ...new Set([undefined, ...lemmas, ...properties, ...obligations.map(({ goal }) => goal)]),
+  ];
+  const head = goals.map(
+    (goal) => markup`<th scope="col"><span>${goal ?? '(defined)'}</span></th>`,
+  );
+  const rows = [...new Set(obligations.map(rowOf))].map((row) => {
+    const inRow = obligations.filter((each) => rowOf(each) === row);
+    const cells = goals.map((goal) => cell(inRow.filter((each) => each.goal === goal)));
+    const { answer = 'sat' } =
+      satisfiability.find(({ kind, name }) => kind === 'action' && name === row) ?? {};
+    const finding = answer === 'unsat' ? 'never enabled' : 'not shown enabled';
+    const warning = answer === 'sat' ? none : markup` <span class="badge warn">${finding}</span>`;
+    return markup`<tr><th scope="row" class="code">${row}${warning}</th>${cells}</tr>\n`;
+  });
+  const legend = marks.map(
+    ({ label, symbol, tone }) =>
+      markup`<span><span class="badge ${tone}">${symbol}</span> ${label}</span>`,
+  );
+  return markup`<div class="scroll"><table class="proof"><thead><tr><td></td>${head}</tr></thead><tbody>
+${rows}</tbody></table></div><p class="proof-legend">${legend}</p>`;
+}
+
+function proofArticle(proof: ShownProof): Markup {
+  const facts = [
+    ...proof.constants.map((constant) => [constant.name, constantText(constant)] as const),
+    ...proof.unused.map((entry) => ['Not used', entry] as const),
+    ...proof.notes.map((note) => ['Note', note] as const),
+  ].map(([label, text]) => markup`<div><dt>${label}</dt><dd>${shortened(text, 400)}</dd></div>`);
+  const suggestion = proof.suggestion
+    ? markup`<pre class="scroll">${suggestionText(proof.suggestion)}</pre>`
+    : none;
+  return markup`<article><h3>${proof.name} ${badge(proof.result)} <span class="muted">${obligationCounts(proof)}</span></h3>
+<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? none : grid(proof)}${suggestion}</article>\n`;
+}
+
+/** Each proof as a grid with a row for each action and a column for each lemma and property. */
+export function proofSection(proofs: readonly ShownProof[]): Section {
+  const pieces = proofs.map(proofArticle);
+  return { id: 'proofs', title: 'Proofs', count: proofs.length, pieces, unit: 'proofs' };
+}
+
+function tupleList(title: string, coverage: TupleCoverage): Markup {
+  if (coverage.total === 0) return none;
+  const lines = coverage.list.map((tuple) => tuple.join('; ')).join('\n');
+  return markup`<details><summary>${title}: ${tupleSummary(coverage)}</summary><pre class="scroll">${lines}</pre></details>`;
+}
+
+function modelRow(model: GeneratedModel): Markup {
+  const { status, distinct, depth, reason = '' } = model;
+  return markup`<tr><th scope="row" class="code">${modelLabel(model)}</th><td>${badge(status)}</td>
+<td class="n">${grouped(distinct)}</td><td class="n">${depth}</td><td class="why">${shortened(reason, 600)}</td></tr>\n`;
+}
+
+function combinationsArticle(report: CombinationsReport): Markup {
+  const { name, verdict, narrowest, listed, generated } = report;
+  const models = table(['Model', 'Search', 'States', 'Depth', 'Reason'], generated.map(modelRow));
+  return markup`<article><h3>${name} ${badge(verdict)} <span class="muted">${combinationsSummary([report])}</span></h3>
+<p>Narrowest model: ${narrowest.join('; ')}</p><p>Compared with: ${listed.join(', ') || 'no listed model'}</p>
+${tupleList('Pairs', report.pairs)}${tupleList('Triples', report.triples)}
+<details><summary>Generated models: ${grouped(generated.length)}</summary>${models}</details></article>\n`;
+}
+
+/** For each `combinations` entry: its uncovered pairs and triples, and its generated models. */
+export function combinationsSection(reports: readonly CombinationsReport[]): Section {
+  const pieces = reports.map(combinationsArticle);
+  const count = reports.length;
+  return { id: 'combinations', title: 'Combinations', count, pieces, unit: 'entries' };
+}
+
+function deviationList({ deviations }: HarnessReport): Markup {
+  if (deviations.length === 0) return none;
+  const rows = deviations.map(
+    ({ behaviour, step, action, reason }) =>
+      markup`<tr><th scope="row">${behaviour}</th><td class="n">${step}</td><td class="code">${action}</td><td class="why">${reason}</td></tr>\n`,
+  );
+  return markup`<details><summary>Behaviours not followed to their end: ${deviations.length}</summary>${table(['Behaviour', 'Step', 'Action', 'Reason'], rows)}</details>`;
+}
+
+function harnessArticle(report: HarnessReport): Markup {
+  return markup`<article><h3>${report.name} ${badge(report.verdict)} <span class="muted">${runsSummary(report)}</span></h3>
+<p>Covered: ${countsSummary(report.counts)}</p>${deviationList(report)}</article>\n`;
+}
+
+/** For each harness: its runs, what they covered, and the behaviours that it did not follow. */
+export function harnessSection(reports: readonly HarnessReport[]): Section {
+  const [pieces, count] = [reports.map(harnessArticle), reports.length];
+  return { id: 'harnesses', title: 'Whole system', count, pieces, unit: 'harnesses' };
+}
+
+/** Timelines beyond this total stay static, so that the report's size cap does not drop them. */
+const dataBytesMax = 7_000_000;
+
+const staticNote = markup`<p class="cut">This timeline is static because the report is capped in size. For an interactive one, run <code>bisim linearize FILE --html PAGE</code>.</p>`;
+
+export function historySection(histories: readonly ShownHistory[]): Section {
+  let bytesLeft = dataBytesMax;
+  const embed = (page: string): Markup => {
+    const { picture, data } = embeddedTimeline(page);
+    const bytes = Buffer.byteLength(data);
+    if (bytes > bytesLeft) return markup`${Markup.trusted(picture)}${staticNote}`;
+    bytesLeft -= bytes;
+    return Markup.trusted(picture + data);
+  };
+  const failuresFirst = [...histories].sort(
+    (a, b) => Number(a.verdict === 'ok') - Number(b.verdict === 'ok'),
+  );
+  const pieces = failuresFirst.map(({ title, verdict, reason, timeline }) => {
+    const said =
+      reason === undefined ? none : markup`<p class="reason">${shortened(reason, 4_000)}</p>`;
+    return markup`<article class="history"><h3>${title} ${badge(verdict)}</h3>${said}
+${timeline === '' ? none : embed(timeline)}</article>
+`;
+  });
+  const [id, title] = ['histories', 'Histories'];
+  return { id, title, count: histories.length, pieces, unit: 'histories' };
+}
