@@ -9,7 +9,7 @@ import { budgetOf, within } from '../engine/value/budget.ts';
 import type { Model } from '../model/project.ts';
 import { includesModule } from '../sources/specClosure.ts';
 import { formatCfg, parseCfg, type Cfg, type CfgConstant } from '../spec/cfg.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import type { SpecSource } from '../spec/loadSpec.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { ValueError } from '../value/valueError.ts';

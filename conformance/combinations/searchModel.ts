@@ -21,7 +21,7 @@ import type { ShownBehaviour } from '../report/reportPage.ts';
 import type { GeneratedModel } from '../report/schemas/combinationsReport.ts';
 import { shownBehaviour } from '../report/shownBehaviour.ts';
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import type { SpecSource } from '../spec/loadSpec.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { Attempt } from './rounds.ts';

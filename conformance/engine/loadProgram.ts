@@ -8,7 +8,7 @@ import { Cache, cacheKey } from '../sources/cache.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { contentKey, hasContent } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Action } from './actionSteps.ts';
 import { startProgram, fromBytes, toBytes, type Program, type ProgramHost } from './program.ts';
 import type { ReadProgram } from './readProgram.ts';

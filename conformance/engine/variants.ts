@@ -3,8 +3,7 @@
 // edited files, or the variant is refused: an edit must stay within one definition.
 
 import { basename } from 'node:path';
-import { loadSyntax } from '../spec/loadSpec.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import type { Program } from './program.ts';

@@ -3,7 +3,7 @@
  * of, by SANY's tree and its places. What must hold: only text that SANY names is touched, and every
  * edit changes what the piece says.
  */
-import { boundsOf } from '../types/operatorTypes.ts';
+import { boundsOf } from '../types/expressionType.ts';
 import { levelOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import type { Edit } from './edit.ts';

@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { parseCfg } from '../spec/cfg.ts';
-import { loadSyntax } from '../spec/loadSpec.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import type { ProofRequest } from './request.ts';
 

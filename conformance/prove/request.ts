@@ -6,7 +6,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { checkConstants } from '../spec/checkCfg.ts';
-import type { SpecSource } from '../spec/sany.ts';
+import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 
 export interface ProofRequest {

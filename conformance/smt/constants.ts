@@ -1,22 +1,23 @@
-// Sets up evaluation for a choice of fixed and open constants.
+// Sets up evaluation for a choice of fixed and open constants. If no assumption gives an open constant a type, the
+// type is generalized from its value in the cfg.
 
-import { declaredIn } from '../engine/write.ts';
 import { TermReader } from '../engine/term.ts';
+import { declaredIn } from '../engine/write.ts';
 import type { Cfg, CfgConstant } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { binderRules } from './evaluate/binders.ts';
 import { enabled } from './evaluate/branches.ts';
-import { builtinRules } from './evaluate/builtins.ts';
+import { builtinRules, standardRules } from './evaluate/builtins.ts';
 import { Definedness } from './evaluate/definedness.ts';
 import { Evaluator, type Environment, type StateReader } from './evaluate/evaluator.ts';
 import { Names, type Closure } from './evaluate/scope.ts';
-import { standardRules } from './evaluate/standardModules.ts';
-import { atomText, describeType, generalize } from './generalize.ts';
-import { definitionNamed } from './lemmas.ts';
-import { allOf, implies } from './logic/connectives.ts';
+import { definitionNamed, TypedValues, typeFacts } from './lemmas.ts';
+import { allOf, implies } from './logic/operators.ts';
 import { TRUE, type Expr } from './logic/expr.ts';
-import { Atoms } from './symbolic/atoms.ts';
+import { Atoms, isStringSort } from './symbolic/atoms.ts';
 import { Choices } from './symbolic/choice.ts';
+import { union, wholeSort } from './symbolic/sets.ts';
+import { powerSet } from './symbolic/typeSets.ts';
 import {
   constantElements,
   isListed,
@@ -25,7 +26,46 @@ import {
   type Value,
 } from './symbolic/value.ts';
 import { Untranslatable, type ConstantScope, type TranslationInput } from './translation.ts';
-import { TypedValues, typeFacts } from './typeFacts.ts';
+
+const atomText = (value: Value): string | undefined =>
+  value.kind === 'scalar' && typeof value.expr.literal === 'string'
+    ? value.expr.literal
+    : undefined;
+
+const elementsOf = (samples: readonly Value[]): readonly Value[] =>
+  samples.flatMap((each) =>
+    each.kind === 'set' ? each.parts(maxListSize).map(({ value }) => value) : [],
+  );
+
+/** Undefined for empty sets, and for functions, whose domain may or may not be meant to vary. */
+function generalize(samples: readonly Value[], atoms: Atoms): SetValue | undefined {
+  if (samples.length === 0) return undefined;
+  if (samples.every(({ kind }) => kind === 'set')) {
+    const elements = generalize(elementsOf(samples), atoms);
+    return elements && powerSet(elements);
+  }
+  const types = new Map<string, () => SetValue>();
+  for (const sample of samples) {
+    if (sample.kind !== 'scalar') return undefined;
+    const [text, { sort }] = [atomText(sample), sample.expr];
+    if (text !== undefined) types.set(atoms.named(text).sort, () => atoms.universe(text));
+    else if (sort === 'Int' || sort === 'Bool') types.set(sort, () => wholeSort(sort));
+    else return undefined;
+  }
+  return union([...types.values()].map((create) => create()));
+}
+
+function describeType(samples: readonly Value[], plural = ''): string {
+  const nouns = samples.map((sample) => {
+    if (sample.kind !== 'scalar') return 'set';
+    const { sort } = sample.expr;
+    if (sort === 'Int') return 'integer';
+    if (sort === 'Bool') return 'Boolean';
+    return isStringSort(sort) ? 'string' : 'model value';
+  });
+  const text = [...new Set(nouns)].map((noun) => noun + plural).join(' or ');
+  return nouns.includes('set') ? `${text} of ${describeType(elementsOf(samples), 's')}` : text;
+}
 
 const rules = new Map(
   Object.entries({ ...builtinRules, ...binderRules, ...standardRules, ENABLED: enabled }),

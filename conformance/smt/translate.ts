@@ -5,12 +5,11 @@ import { isStackOverflow, UnsupportedError } from '../engine/refused.ts';
 import { TermReader } from '../engine/term.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
-import { readActions, readInit } from './actions.ts';
 import { Constants, openableEntries } from './constants.ts';
 import type { Closure, Names } from './evaluate/scope.ts';
 import { definitionNamed, readInvariant } from './lemmas.ts';
 import { resetExpressions } from './logic/expr.ts';
-import { Obligations, type Property } from './obligations.ts';
+import { Obligations, readActions, readInit, type Property } from './obligations.ts';
 import {
   Untranslatable,
   type Named,

@@ -4,8 +4,7 @@
  */
 import { type Cfg, type CfgConstant, isOwnModelValue } from './cfg.ts';
 import { declarationsOf, type SpecDeclarations } from './declarations.ts';
-import { loadSyntax } from './loadSpec.ts';
-import type { SpecSource } from './sany.ts';
+import { loadSyntax, type SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 
 interface AddedValues {

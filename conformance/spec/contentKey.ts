@@ -8,7 +8,7 @@ import { isStillAsync } from '../sources/contentHash.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 import { jarFor } from '../tlc/jar.ts';
 import { specBytesMax } from '../tlc/stage.ts';
-import type { SpecSource } from './sany.ts';
+import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 
 /** Changes with the form of what is cached. */

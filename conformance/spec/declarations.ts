@@ -5,10 +5,9 @@ import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.t
 import { behaviourSpec, type BehaviourSpec, standIn } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { checkCfg } from './checkCfg.ts';
-import { loadSyntax } from './loadSpec.ts';
+import { loadSyntax, type SpecSource } from './loadSpec.ts';
 import { nextLeaves, type Leaf, type Names } from './nextLeaves.ts';
 import { orUntranslated } from './untranslated.ts';
-import type { SpecSource } from './sany.ts';
 import { SpecError } from './specError.ts';
 import { readSources, type TextAt } from './sourceText.ts';
 import { placeOf, spanOf, type Definition, type Level, type SpecSyntax } from './syntax.ts';

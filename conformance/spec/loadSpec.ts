@@ -1,12 +1,75 @@
-// Reads a spec through SANY once per content: all cfgs of one module and all verbs share the reading.
+// Parses a spec with SANY, once per content: all cfgs of a module and all commands share the result.
+// Invariant: a spec that SANY rejects throws a SpecError with SANY's message and, if it gives one, the location.
 
+import { basename } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../sources/cache.ts';
-import { contentKey, hasContent } from './contentKey.ts';
-import { exportXml, type SpecSource } from './sany.ts';
-import { SpecSyntax } from './syntax.ts';
+import { jarFor, type JarOptions } from '../tlc/jar.ts';
+import { findJava } from '../tlc/java.ts';
+import { runJavaTool } from '../tlc/javaTool.ts';
+import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
+import { missingModule } from '../tlc/missingModule.ts';
+import { SanyMessages } from '../tlc/sanyMessages.ts';
+import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
+import { assertSpecExists, contentKey, hasContent } from './contentKey.ts';
 import { SpecError } from './specError.ts';
+import { SpecSyntax } from './syntax.ts';
+import { translateNext } from './untranslated.ts';
 import { parseXml, XmlError } from './xml.ts';
+
+export interface SpecSource {
+  /** Path of the root module's .tla. */
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+  readonly jar?: JarOptions;
+  readonly signal?: AbortSignal;
+}
+
+const mend = 'Correct the spec; `bisim check` shows the same message.';
+
+/** SANY's own messages, some of which the exporter omits. */
+async function explain(
+  stage: Stage,
+  o: SpecSource,
+  name: string,
+  exported: string,
+): Promise<SpecError> {
+  const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], o);
+  const messages = new SanyMessages();
+  for (const line of stdout.split(/\r?\n/)) messages.line(line);
+  const problem = messages.problem();
+  const words = problem?.message ?? `SANY refuses the spec: ${exported.trim().slice(0, 2_000)}`;
+  return new SpecError(
+    'parse',
+    words,
+    missingModule(words) ??
+      limitAdvice(words) ??
+      translateNext(o.module) ??
+      (problem ? mend : javaFailureAdvice),
+    problem?.location,
+  );
+}
+
+export async function exportXml(o: SpecSource): Promise<string> {
+  await assertSpecExists(o.module);
+  const [jar] = await Promise.all([jarFor(o), findJava()]);
+  const stage = await makeStage(o, jar);
+  try {
+    const name = basename(o.module, '.tla');
+    // -o: offline, without checking the XML against its schema. -I: where modules are looked for.
+    const run = await runJavaTool(stage, ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name], o);
+    const start = run.stdout.indexOf('<?xml');
+    if (run.end === 'aborted')
+      throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
+    // The exporter continues after semantic errors, with levels that mean nothing (measured).
+    const refused = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
+    if (run.exitCode !== 0 || start < 0 || refused) throw await explain(stage, o, name, run.stderr);
+    return run.stdout.slice(start);
+  } finally {
+    await stage.remove();
+  }
+}
 
 const syntaxesMax = 8;
 const syntaxes = new Map<string, Promise<SpecSyntax>>();
@@ -41,7 +104,7 @@ async function exported(o: SpecSource, key: string): Promise<SpecSyntax> {
   return syntax;
 }
 
-/** An error of the spec's kind: whoever can do without the syntax, as a counterexample can, then does. */
+/** A `SpecError`, so that callers that can work without the syntax, such as a counterexample, continue. */
 export function readExport(xml: string): SpecSyntax {
   try {
     return new SpecSyntax(parseXml(xml));

@@ -1,16 +1,22 @@
-// Runs TLC once: staged, with its own folders, a time limit and a memory limit, and reads what it says.
-// What must hold: the verdict is TLC's own; whatever happens, no process and no folder of the run is left.
+// Runs TLC once in its own staged folders, under time and memory limits, and parses its output.
+// Invariants: the verdict is TLC's own, and no process or folder outlives the run.
 
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { open, readdir, readFile, statfs, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { cfgForJar } from './cfgSections.ts';
 import { cfgText } from './cfgText.ts';
 import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
-import { runWithDump, type DumpedRun } from './dump.ts';
+import { EnvironmentError } from './environmentError.ts';
+import {
+  jvmFlags,
+  tlcFlags,
+  type Checkpoints,
+  type DepthFirstMode,
+  type SimulateMode,
+} from './flags.ts';
 import { FrameReader } from './frames.ts';
-import { tlcFlags, jvmFlags, type Checkpoints, type DepthFirstMode } from './flags.ts';
-import type { SimulateMode } from './flags.ts';
 import { jarFor, type Jar, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
@@ -22,6 +28,94 @@ import { hasIoCode, sideEffects, usedOperator } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
 import { moduleTexts, specOrder } from './stringOrder/specOrder.ts';
+
+// Reads the state graph from a regular file while TLC writes it. A named pipe would save the disk space, but Windows
+// has no mkfifo, and on macOS Node never reports the end of one.
+
+const chunkBytes = 256 * 1024;
+const pollMs = 20;
+const reserveBytes = 64 * 1024 * 1024;
+
+interface DumpOptions {
+  readonly path: string;
+  readonly read: (stream: AsyncIterable<Uint8Array>) => Promise<void>;
+  /** Like `signal`, this also limits the reading of what is left after TLC exits. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface DumpedRun {
+  readonly ended: JvmRun;
+  /** What the reader threw. */
+  readonly failure?: { readonly error: unknown } | undefined;
+}
+
+/** TLC ignores write errors in its dump, so the run must stop before the disk is full. */
+async function requireSpace(path: string, readBytes: number): Promise<void> {
+  const disk = await statfs(path).catch(() => undefined);
+  // Some file systems report no size.
+  if (disk === undefined || disk.blocks === 0) return;
+  if (disk.bavail * disk.bsize > Math.min(readBytes, reserveBytes)) return;
+  throw new EnvironmentError(
+    'disk',
+    'The temporary folder has too little free space for the state graph.',
+    'Free some space, set TMPDIR to a folder on a larger disk, or make the model smaller.',
+  );
+}
+
+async function* follow(
+  file: FileHandle,
+  path: string,
+  writerEnd: () => JvmRun['end'] | undefined,
+): AsyncGenerator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(chunkBytes);
+  let position = 0;
+  for (;;) {
+    // Checked before reading: only an empty read that began after the exit marks the end.
+    const end = writerEnd();
+    if (end !== undefined && end !== 'exited') return;
+    const { bytesRead } = await file.read(buffer, 0, chunkBytes, position);
+    position += bytesRead;
+    if (bytesRead > 0) {
+      await requireSpace(path, position);
+      yield Buffer.from(buffer.subarray(0, bytesRead));
+    } else if (end === 'exited') return;
+    else await sleep(pollMs);
+  }
+}
+
+/** Runs TLC and the reader concurrently. If the reader fails, TLC is stopped. */
+export async function runWithDump(
+  o: DumpOptions,
+  run: (onStart: (stop: () => void) => void) => Promise<JvmRun>,
+): Promise<DumpedRun> {
+  const deadline = performance.now() + o.timeoutMs;
+  const file = await open(o.path, 'w+', 0o600);
+  let end: JvmRun['end'] | undefined;
+  let failure: DumpedRun['failure'];
+  let stop = (): void => undefined;
+  const stream = follow(file, o.path, () => {
+    if (end === 'exited' && o.signal?.aborted) end = 'aborted';
+    if (end === 'exited' && performance.now() > deadline) end = 'timeout';
+    return end;
+  });
+  const reading = o.read(stream).catch((error: unknown) => {
+    failure = { error };
+    stop();
+  });
+  try {
+    const ended = await run((stopJvm) => {
+      stop = stopJvm;
+      if (failure) stop();
+    });
+    end = ended.end;
+    await reading;
+    return { ended: { ...ended, end }, failure };
+  } finally {
+    end ??= 'stopped';
+    await file.close();
+  }
+}
 
 export type { SimulateMode } from './flags.ts';
 
@@ -64,7 +158,7 @@ export interface TlcOptions {
   readonly jar?: JarOptions;
 }
 
-/** What the end of the process says beyond what TLC said. */
+/** What the exit of the process adds to TLC's output. */
 export function afterEnd(
   reading: TlcReading,
   run: JvmRun,
@@ -217,7 +311,7 @@ async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
   // A JVM that was killed may have written only part of the archive.
   if (ended.end === 'exited' && ended.exitCode !== undefined) await s.archive.keep();
   const reading = afterEnd(reader.finish(ended.exitCode), ended, o);
-  // Where TLC itself has something to say, its graph is a partial one and the reader may well refuse it.
+  // If TLC reports a problem, its graph is partial and the reader may reject it.
   if (failure && (ended.end === 'stopped' || reading.verdict === 'ok')) throw failure.error;
   return {
     ...reading,

@@ -1,13 +1,435 @@
-/**
- * Infers the type of a TLA+ expression from SANY's tree. Definitions are followed to a depth; what
- * cannot be told is `unknown`, with the place and the reason. What must hold: a type that is given
- * allows every value that the expression can have.
- */
-import { childText, child, type XmlElement } from '../spec/xml.ts';
+// Infers the type of a TLA+ expression from SANY's tree, with one rule for each built-in and standard operator.
+// Definitions are followed to a limited depth. A type that cannot be inferred is `unknown`, with its location and the
+// reason.
+// Invariant: an inferred type admits every value that the expression can have.
+
 import { placeOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
-import { atType } from './exceptType.ts';
-import { boundsOf, builtinType, standardModules, standardType } from './operatorTypes.ts';
-import { join, noType, setOf, type SetType, type TlaType, unknownType } from './tlaType.ts';
+import { child, childText, type XmlElement } from '../spec/xml.ts';
+import {
+  booleanType,
+  integerType,
+  join,
+  joinAll,
+  noType,
+  setOf,
+  stringType,
+  unknownType,
+  type FunctionType,
+  type RecordType,
+  type SetType,
+  type TlaType,
+} from './tlaType.ts';
+
+/** One step of a path: a field's name, a literal number, or any argument. */
+interface Step {
+  readonly field?: string;
+  readonly index?: number;
+}
+
+function stepOf(expression: XmlElement): Step {
+  const field = childText(expression, 'StringValue');
+  if (expression.name === 'StringNode') return { field };
+  const index = childText(expression, 'IntValue');
+  return index === '' ? {} : { index: Number(index) };
+}
+
+const pathOf = (types: ExpressionTypes, sequence: XmlElement): Step[] =>
+  types.syntax.operands(sequence).map(stepOf);
+
+function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const [base, ...updates] = types.syntax.operands(expression);
+  if (!base) return types.unknown(expression, 'EXCEPT without a base value');
+  let type = types.of(base, scope);
+  for (const update of updates) {
+    const value = types.of(types.second(update), scope);
+    type = updated(type, pathOf(types, types.first(update)), value);
+  }
+  return type;
+}
+
+/** The old value at the place that is updated. */
+function atType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const [base, path] = expression.children.filter(({ name }) => name === 'OpApplNode');
+  if (!base || !path) return types.unknown(expression, '@ outside of EXCEPT');
+  return pathOf(types, path).reduce(stepped, types.of(base, scope));
+}
+
+function stepped(type: TlaType, step: Step): TlaType {
+  switch (type.kind) {
+    case 'function':
+      return type.range;
+    case 'sequence':
+      return type.of;
+    case 'tuple':
+      return step.index === undefined
+        ? joinAll(type.parts)
+        : (type.parts[step.index - 1] ?? noType);
+    case 'record':
+      return step.field === undefined
+        ? joinAll(Object.values(type.fields))
+        : (type.fields[step.field] ?? noType);
+    case 'union':
+      return joinAll(type.parts.map((each) => stepped(each, step)));
+    default:
+      return type.kind === 'unknown' ? type : noType;
+  }
+}
+
+function updated(type: TlaType, [step, ...rest]: readonly Step[], value: TlaType): TlaType {
+  if (!step) return value;
+  const inner = (old: TlaType): TlaType => join(old, updated(old, rest, value));
+  switch (type.kind) {
+    case 'function':
+      return { ...type, range: inner(type.range) };
+    case 'sequence':
+      return { ...type, of: inner(type.of) };
+    case 'tuple':
+      return {
+        ...type,
+        parts: type.parts.map((each, at) =>
+          step.index === undefined || step.index === at + 1 ? inner(each) : each,
+        ),
+      };
+    case 'record': {
+      const fields = Object.entries(type.fields).map(([name, each]) => {
+        return [
+          name,
+          step.field === undefined || step.field === name ? inner(each) : each,
+        ] as const;
+      });
+      return { ...type, fields: Object.fromEntries(fields) };
+    }
+    case 'union':
+      return joinAll(type.parts.map((each) => updated(each, [step, ...rest], value)));
+    default:
+      return type;
+  }
+}
+
+const standardModules = new Set(
+  ['Naturals', 'Integers', 'Reals', 'Sequences', 'FiniteSets', 'TLC', 'Bags'].concat('TLCExt'),
+);
+
+const naturals: TlaType = { kind: 'integer', min: 0 };
+
+interface Bound {
+  readonly ids: readonly string[];
+  readonly isTuple: boolean;
+  readonly domain: XmlElement;
+}
+
+/** The names a quantifier binds, by number; unlike `binders` of the syntax, those without bounds are left out. */
+export function boundsOf(expression: XmlElement): Bound[] {
+  const all = child(expression, 'boundSymbols')?.children ?? [];
+  return all.flatMap((bound) => {
+    const ids = bound.children
+      .filter((each) => each.name === 'FormalParamNodeRef')
+      .map((each) => childText(each, 'UID'));
+    const domain = bound.children.at(-1);
+    if (bound.name !== 'bound' || !domain) return [];
+    return [{ ids, isTuple: child(bound, 'tuple') !== undefined, domain }];
+  });
+}
+
+type Rule = (types: ExpressionTypes, expression: XmlElement, scope: Scope) => TlaType;
+
+const isBoolean: Rule = () => booleanType;
+const isInteger: Rule = () => integerType;
+const isNatural: Rule = () => naturals;
+const first: Rule = (types, expression, scope) => types.of(types.first(expression), scope);
+
+const builtins: Readonly<Record<string, Rule>> = {
+  ...Object.fromEntries(
+    ['$ConjList', '$DisjList', '\\land', '\\lor', '\\lnot', '=>', '\\equiv', '=', '/=', '\\in']
+      .concat(['\\notin', '\\subseteq', '$BoundedForall', '$BoundedExists', '$UnboundedForall'])
+      .concat(['$UnboundedExists', 'TRUE', 'FALSE', 'ENABLED', 'UNCHANGED', '$SquareAct'])
+      .map((name) => [name, isBoolean]),
+  ),
+  BOOLEAN: () => setOf(booleanType),
+  STRING: () => setOf(stringType),
+  "'": first,
+  SUBSET: (types, e, scope) => setOf({ ...types.set(types.first(e), scope), part: true }),
+  UNION: unionOfSets,
+  '\\union': union,
+  '\\intersect': (types, e, scope) => ({ ...types.set(types.first(e), scope), part: true }),
+  '\\': difference,
+  $SetEnumerate: enumeration,
+  $SubsetOf: subset,
+  $SetOfAll: (types, e, scope) => ({
+    ...setOf(types.of(types.first(e), types.bind(e, scope))),
+    part: true,
+  }),
+  $SetOfFcns: (types, e, scope) =>
+    setOf(functionOf(types.set(types.first(e), scope), types.elements(types.second(e), scope))),
+  $FcnConstructor: functionValue,
+  $NonRecursiveFcnSpec: functionValue,
+  $RecursiveFcnSpec: functionValue,
+  $FcnApply: apply,
+  $Except: exceptType,
+  $Tuple: (types, e, scope) => ({
+    kind: 'tuple',
+    parts: types.syntax.operands(e).map((each) => types.of(each, scope)),
+  }),
+  $CartesianProd: (types, e, scope) =>
+    setOf({
+      kind: 'tuple',
+      parts: types.syntax.operands(e).map((each) => types.elements(each, scope)),
+    }),
+  $RcdConstructor: (types, e, scope) => record(types, e, (value) => types.of(value, scope)),
+  $SetOfRcds: (types, e, scope) => setOf(record(types, e, (value) => types.elements(value, scope))),
+  $RcdSelect: select,
+  $IfThenElse: (types, e, scope) => {
+    const [, ...branches] = types.syntax.operands(e);
+    return joinAll(branches.map((each) => types.of(each, scope)));
+  },
+  $Case: (types, e, scope) =>
+    joinAll(types.syntax.operands(e).map((pair) => types.of(types.second(pair), scope))),
+  $BoundedChoose: (types, e, scope) => {
+    const [bound] = boundsOf(e);
+    return bound ? types.elements(bound.domain, scope) : types.unknown(e, 'CHOOSE without a set');
+  },
+  $UnboundedChoose: (types, e) =>
+    types.unknown(e, 'CHOOSE without a set: give the operator a model value in the cfg'),
+  DOMAIN: (types, e, scope) => domainOf(types, e, types.of(types.first(e), scope)),
+};
+
+function builtinType(
+  types: ExpressionTypes,
+  expression: XmlElement,
+  { name }: Definition,
+  scope: Scope,
+): TlaType {
+  const rule = Object.hasOwn(builtins, name) ? builtins[name] : undefined;
+  return (
+    rule?.(types, expression, scope) ??
+    types.unknown(expression, `cannot infer the type of ${name}`)
+  );
+}
+
+const standard: Readonly<Record<string, Rule>> = {
+  Nat: () => setOf(naturals),
+  Int: () => setOf(integerType),
+  '..': interval,
+  Seq: (types, e, scope) => setOf({ kind: 'sequence', of: types.elements(types.first(e), scope) }),
+  Len: isNatural,
+  Cardinality: isNatural,
+  Append: (types, e, scope) => sequence(types, e, scope, types.of(types.second(e), scope)),
+  '\\o': (types, e, scope) =>
+    join(sequence(types, e, scope, noType), asSequence(types.of(types.second(e), scope))),
+  Head: (types, e, scope) => itemOf(types.of(types.first(e), scope)),
+  Tail: (types, e, scope) => sequence(types, e, scope, noType),
+  SubSeq: (types, e, scope) => sequence(types, e, scope, noType),
+  SelectSeq: (types, e, scope) => sequence(types, e, scope, noType),
+  ':>': (types, e, scope) => {
+    const key = types.of(types.first(e), scope);
+    return functionOf({ kind: 'set', of: key }, types.of(types.second(e), scope));
+  },
+  '@@': (types, e, scope) =>
+    join(types.of(types.first(e), scope), types.of(types.second(e), scope)),
+  ToString: () => stringType,
+  ...Object.fromEntries(['+', '-', '-.', '*', '\\div', '%', '^'].map((n) => [n, isInteger])),
+  ...Object.fromEntries(
+    ['<', '>', '\\leq', '\\geq', 'IsFiniteSet', 'Assert', 'Print', 'PrintT'].map((n) => [
+      n,
+      isBoolean,
+    ]),
+  ),
+};
+
+function standardType(
+  types: ExpressionTypes,
+  expression: XmlElement,
+  { name }: Definition,
+  scope: Scope,
+): TlaType {
+  const rule = Object.hasOwn(standard, name) ? standard[name] : undefined;
+  return (
+    rule?.(types, expression, scope) ??
+    types.unknown(expression, `cannot infer the type of ${name}`)
+  );
+}
+
+function functionOf(domain: SetType, range: TlaType): FunctionType {
+  return { kind: 'function', domain, range };
+}
+
+function functionValue(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const [domain, ...more] = domainsOf(types, expression, scope);
+  if (!domain) return types.unknown(expression, 'a function without a domain');
+  const range = types.of(types.first(expression), types.bind(expression, scope));
+  if (more.length === 0) return functionOf(domain, range);
+  const parts = [domain, ...more].map(({ of }) => of);
+  return functionOf(setOf({ kind: 'tuple', parts }), range);
+}
+
+/** The sets that the bound names of a function range over. */
+function domainsOf(types: ExpressionTypes, expression: XmlElement, scope: Scope): SetType[] {
+  return boundsOf(expression).flatMap(({ ids, isTuple, domain }) => {
+    const set = types.set(domain, scope);
+    return isTuple ? [set] : ids.map(() => set);
+  });
+}
+
+function unionOfSets(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const inner = types.elements(types.first(expression), scope);
+  if (inner.kind === 'set') return { ...setOf(inner.of), part: true };
+  if (inner.kind === 'none' || inner.kind === 'unknown') return setOf(inner);
+  return types.unknown(expression, 'UNION of values that are not sets');
+}
+
+function union(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const [a, b] = [types.first(expression), types.second(expression)].map((e) =>
+    types.set(e, scope),
+  );
+  const part = a!.part === true || b!.part === true;
+  return { kind: 'set', of: join(a!.of, b!.of), ...(part && { part }) };
+}
+
+/** S \\ {"a"} excludes "a": a union of string literals stays one. */
+function difference(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const whole = types.set(types.first(expression), scope);
+  const less = types.set(types.second(expression), scope).of;
+  const { of } = whole;
+  if (of.kind !== 'literals' || less.kind !== 'literals') return setOf(of);
+  return setOf({ kind: 'literals', values: of.values.filter((v) => !less.values.includes(v)) });
+}
+
+function enumeration(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const elements = types.syntax.operands(expression);
+  const of = joinAll(elements.map((each) => types.of(each, scope)));
+  if (of.kind !== 'integer') return setOf(of);
+  const numbers = elements.map((each) => childText(each, 'IntValue'));
+  if (numbers.includes('')) return setOf(of);
+  const values = new Set(numbers.map(Number));
+  const oneTo = [...values].every((value) => value >= 1 && value <= values.size);
+  return { kind: 'set', of, oneTo };
+}
+
+function subset(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const [bound] = boundsOf(expression);
+  if (!bound) return types.unknown(expression, 'a subset of a value that is not a set');
+  return { ...setOf(types.elements(bound.domain, scope)), part: true };
+}
+
+function apply(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const applied = types.of(types.first(expression), scope);
+  const at = childText(types.second(expression), 'IntValue');
+  return applied.kind === 'tuple' && at !== ''
+    ? (applied.parts[Number(at) - 1] ?? noType)
+    : resultOf(types, expression, applied);
+}
+
+function resultOf(types: ExpressionTypes, expression: XmlElement, applied: TlaType): TlaType {
+  switch (applied.kind) {
+    case 'function':
+      return applied.range;
+    case 'sequence':
+      return applied.of;
+    case 'tuple':
+      return joinAll(applied.parts);
+    case 'record':
+      return joinAll(Object.values(applied.fields));
+    case 'union':
+      return joinAll(applied.parts.map((each) => resultOf(types, expression, each)));
+    case 'none':
+    case 'unknown':
+      return applied;
+    default:
+      return types.unknown(expression, `a ${applied.kind} is applied`);
+  }
+}
+
+function record(
+  types: ExpressionTypes,
+  expression: XmlElement,
+  of: (value: XmlElement) => TlaType,
+): RecordType {
+  const fields = types.syntax.operands(expression).map((pair) => {
+    return [childText(types.first(pair), 'StringValue'), of(types.second(pair))] as const;
+  });
+  return { kind: 'record', fields: Object.fromEntries(fields) };
+}
+
+function select(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const name = childText(types.second(expression), 'StringValue');
+  return fieldOf(types, expression, types.of(types.first(expression), scope), name);
+}
+
+/** In a union, only the records that have the field count, because TLC evaluates no other. */
+function fieldOf(
+  types: ExpressionTypes,
+  expression: XmlElement,
+  type: TlaType,
+  name: string,
+): TlaType {
+  if (type.kind === 'union') {
+    const having = type.parts.filter((each) => each.kind !== 'record' || name in each.fields);
+    return joinAll(having.map((each) => fieldOf(types, expression, each, name)));
+  }
+  if (type.kind === 'unknown' || type.kind === 'none') return type;
+  if (type.kind === 'function') return type.range;
+  const field = type.kind === 'record' ? type.fields[name] : undefined;
+  return field ?? types.unknown(expression, `no field ${name} is known`);
+}
+
+function domainOf(types: ExpressionTypes, expression: XmlElement, type: TlaType): TlaType {
+  switch (type.kind) {
+    case 'function':
+      return type.domain;
+    case 'sequence':
+      return { kind: 'set', of: { kind: 'integer', min: 1 }, part: true };
+    case 'tuple':
+      return { kind: 'set', of: { kind: 'integer', min: 1, max: type.parts.length }, oneTo: true };
+    case 'record':
+      return setOf({ kind: 'literals', values: Object.keys(type.fields) });
+    case 'unknown':
+    case 'none':
+      return setOf(type);
+    default:
+      return types.unknown(expression, `DOMAIN of a ${type.kind}`);
+  }
+}
+
+/** Literal bounds are retained; bounds that depend on constants differ between cfgs. */
+function interval(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+  const low = types.of(types.first(expression), scope);
+  const high = types.of(types.second(expression), scope);
+  const min = low.kind === 'integer' ? low.min : undefined;
+  const max = high.kind === 'integer' ? high.max : undefined;
+  const isFixed = low.kind === 'integer' && low.min !== undefined && low.min === low.max;
+  return {
+    kind: 'set',
+    of: {
+      kind: 'integer',
+      ...(min !== undefined && { min }),
+      ...(max !== undefined && { max }),
+    },
+    ...(isFixed && { oneTo: low.min === 1 }),
+  };
+}
+
+function itemOf(type: TlaType): TlaType {
+  if (type.kind === 'sequence') return type.of;
+  if (type.kind === 'tuple') return type.parts[0] ?? noType;
+  if (type.kind === 'union') return joinAll(type.parts.map(itemOf));
+  return type;
+}
+
+function sequence(
+  types: ExpressionTypes,
+  expression: XmlElement,
+  scope: Scope,
+  added: TlaType,
+): TlaType {
+  const of = types.of(types.first(expression), scope);
+  return join(asSequence(of), { kind: 'sequence', of: added });
+}
+
+function asSequence(type: TlaType): TlaType {
+  if (type.kind === 'tuple') return { kind: 'sequence', of: joinAll(type.parts) };
+  if (type.kind === 'union') return joinAll(type.parts.map(asSequence));
+  return type;
+}
 
 /** Parameters and bound names, by SANY's numbers. */
 export type Scope = ReadonlyMap<string, TlaType>;
@@ -17,7 +439,7 @@ const depthMax = 40;
 
 export class ExpressionTypes {
   readonly syntax: SpecSyntax;
-  /** What the cfg puts in the place of constants and operators. */
+  /** The cfg's overrides of constants and operators. */
   readonly #given: (name: string) => TlaType | undefined;
   /** The types of variables as far as they are known. */
   readonly variables = new Map<string, TlaType>();
@@ -29,7 +451,7 @@ export class ExpressionTypes {
     this.#given = given;
   }
 
-  /** A reason with the place it speaks of. */
+  /** An unknown type, with its reason and location. */
   unknown(expression: XmlElement, why: string): TlaType {
     const { file, line } = placeOf(spanOf(expression));
     return unknownType(`${file} line ${line}: ${why}`);
@@ -96,7 +518,7 @@ export class ExpressionTypes {
     }
     if (!operator.body) return this.unknown(expression, `${operator.name} has no definition`);
     const inner = this.inside(expression, operator, scope);
-    // A constant without parameters has one type wherever it stands.
+    // A constant without parameters has one type wherever it occurs.
     const isFixed = operator.arity === 0 && operator.level === 0 && scope.size === 0;
     const known = isFixed ? this.#values.get(operator.id) : undefined;
     if (known) return known;
@@ -105,7 +527,7 @@ export class ExpressionTypes {
     return type;
   }
 
-  /** The scope of an operator's body: what is around a LET, and the parameters of this application. */
+  /** The scope of an operator's body: the scope around a LET, and the parameters of this application. */
   inside(expression: XmlElement, operator: Definition, scope: Scope): Scope {
     if (operator.params.length === 0) return scope;
     const operands = this.syntax.operands(expression);
@@ -135,7 +557,7 @@ export class ExpressionTypes {
     return set.of;
   }
 
-  /** A set; of unknown elements where the expression is none that can be read. */
+  /** A set type, whose elements are unknown if the expression is not a recognizable set. */
   set(expression: XmlElement, scope: Scope): SetType {
     const type = this.of(expression, scope);
     if (type.kind === 'set') return type;
@@ -153,7 +575,7 @@ export class ExpressionTypes {
   }
 }
 
-/** The component of a tuple, or what any element of a sequence is. */
+/** The component of a tuple, or the element type of a sequence. */
 function partOf(type: TlaType, at: number): TlaType {
   switch (type.kind) {
     case 'tuple':

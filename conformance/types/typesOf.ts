@@ -1,31 +1,169 @@
-/**
- * Makes the text of a generated file: zod schemas and TypeScript types of a spec's constants,
- * variables and action arguments, under one cfg. One start of Java, for SANY.
- *
- * A second description of the state would drift, so `bisim types` derives types from `TypeOK` and
- * the quantifiers of `Next`. Omitted variables are inferred from assignments, with a warning. If
- * that fails, they are typed as any TLA+ value. Hashes in the generated file reveal staleness
- * without Java. The types admit every reachable state, and possibly more.
- */
+// Generates the zod schemas and TypeScript types of a spec's constants, variables and action arguments under one cfg.
+// Java starts once, for SANY.
+// A second description of the state would drift, so `bisim types` derives types from `TypeOK` and the quantifiers of
+// `Next`. Omitted variables are inferred from assignments, with a warning. If that fails, they are typed as any TLA+
+// value. Hashes in the generated file reveal staleness without Java.
+// Invariants: the types admit every reachable state, and possibly more. The file compiles under --strict, and the
+// compiler checks the schemas against the types.
+
 import { basename } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { behaviourSpec, standIn } from '../spec/behaviourSpec.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
-import { declarationsOf } from '../spec/declarations.ts';
-import type { SpecDeclarations } from '../spec/declarations.ts';
+import { declarationsOf, type SpecDeclarations } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { translateNext } from '../spec/untranslated.ts';
-import { actionTypes, type ActionType } from './actionTypes.ts';
-import { givenTypes } from './constantTypes.ts';
-import { ExpressionTypes } from './expressionType.ts';
-import { fileText } from './fileText.ts';
-import { headerLine } from './header.ts';
-import { variableTypes } from './stateTypes.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { type TlaType, unknownType, whyUnknown } from './tlaType.ts';
+import { actionTypes, givenTypes, variableTypes, type ActionType } from './declarationTypes.ts';
+import { ExpressionTypes } from './expressionType.ts';
+import { headerLine } from './staleTypes.ts';
+import { laidOut, list, type Doc } from './layout.ts';
+import { unknownType, whyUnknown, type TlaType } from './tlaType.ts';
+import { key, objectSchema, quoted, schemaDoc, typeDoc } from './typeText.ts';
+
+interface Named {
+  readonly name: string;
+  readonly type: TlaType;
+}
+
+function fileText(types: SpecTypes, from: string): string {
+  const { module } = types;
+  const body = [
+    '/** The variables of a state, as bindings are given it and give it back. */',
+    typeText('State', types.variables),
+    '/** The constants, as a cfg gives them. */',
+    typeText('Constants', types.constants),
+    '/** By action: its arguments. */',
+    argumentsText(types),
+    'export type Action = keyof Arguments;\n',
+    `export const actions = ${arrayText(types.actions.map(({ name }) => name))} as const satisfies readonly Action[];\n`,
+    schemasText('variables', 'State', types.variables),
+    'export const state: z.ZodType<State> = z.strictObject(variables);\n',
+    schemasText('constants', 'Constants', types.constants),
+    argumentSchemas(types),
+    boundText(module),
+  ].join('\n');
+  return `${head(types)}${imports(body, from)}\n${anyText(body)}${body}`;
+}
+
+function head({ module, unknown }: SpecTypes): string {
+  const lines = [`// Made by bisim types from ${module}; do not edit.`];
+  if (unknown.length > 0) {
+    lines.push('// Any TLA+ value, because the spec does not say more:');
+    for (const each of unknown) lines.push(`// - ${each}`);
+  }
+  return `${lines.join('\n')}\n`;
+}
+
+function imports(body: string, from: string): string {
+  const values = ['z'];
+  if (/\bisModelValue\b/.test(body)) values.unshift('isModelValue');
+  const types = ['Bound as ActionsOf'];
+  if (/\bModelValue\b/.test(body)) types.push('ModelValue');
+  types.push('Schemas');
+  if (/\b(TlaValue|anyValue)\b/.test(body)) types.push('TlaValue');
+  types.push('TypedBinding', 'TypedRunningBinding');
+  const source = quoted(from);
+  const list = (names: readonly string[]): string =>
+    laidOut(listOf(names), 0, 'import type '.length, source.length + 7);
+  return `import ${list(values)} from ${source};\nimport type ${list(types)} from ${source};\n`;
+}
+
+const listOf = (names: readonly string[]): Doc => list('{', names, '}', { spaced: true });
+
+function anyText(body: string): string {
+  if (!/\banyValue\b/.test(body)) return '';
+  const test = '(value) => value !== undefined && value !== null';
+  return `const anyValue = z.custom<TlaValue>(${test});\n\n`;
+}
+
+const rows = (all: readonly Named[]): string =>
+  all
+    .map(({ name, type }) => {
+      const lead = `  readonly ${key(name)}: `;
+      return `${comment(type)}${lead.trimEnd()}${padded(laidOut(typeDoc(type), 2, lead.length))};\n`;
+    })
+    .join('');
+
+/** A union that is broken over lines begins on the next one. */
+const padded = (text: string): string => (text.startsWith('\n') ? text : ` ${text}`);
+
+function comment(type: TlaType): string {
+  const why = whyUnknown(type);
+  return why === undefined ? '' : `  // ${why.replace(/\s+/g, ' ')}\n`;
+}
+
+function typeText(name: string, all: readonly Named[]): string {
+  if (all.length === 0) return `export type ${name} = Readonly<Record<never, never>>;\n`;
+  return `export type ${name} = {\n${rows(all)}};\n`;
+}
+
+const namedOf = (args: Readonly<Record<string, TlaType>>): Named[] =>
+  Object.entries(args).map(([name, type]) => ({ name, type }));
+
+function argumentsText({ actions }: SpecTypes): string {
+  const all = actions.map(({ name, args, isOptional }) => {
+    const fields = namedOf(args).map((each): Doc => [
+      'readonly ',
+      key(each.name),
+      ': ',
+      typeDoc(each.type),
+    ]);
+    const none = fields.length === 0;
+    const doc = none
+      ? 'Readonly<Record<never, never>>'
+      : list('{', fields, '}', { spaced: true, separator: ';' });
+    const lead = `  readonly ${key(name)}${isOptional ? '?' : ''}: `;
+    return `${lead}${laidOut(doc, 2, lead.length)};\n`;
+  });
+  return `export type Arguments = {\n${all.join('')}};\n`;
+}
+
+function schemasText(name: string, type: string, all: readonly Named[]): string {
+  const lines = all.map((each) => {
+    const lead = `  ${key(each.name)}: `;
+    return `${lead}${laidOut(schemaDoc(each.type), 2, lead.length)},\n`;
+  });
+  const open = lines.length === 0 ? '{}' : `{\n${lines.join('')}}`;
+  return `export const ${name} = ${open} satisfies Schemas<${type}>;\n`;
+}
+
+function argumentSchemas({ actions }: SpecTypes): string {
+  const lines = actions.map(({ name, args }) => {
+    const lead = `  ${key(name)}: `;
+    return `${lead}${laidOut(objectSchema(args, false), 2, lead.length)},\n`;
+  });
+  return `export const argumentsOf = {\n${lines.join('')}} satisfies Schemas<Arguments>;\n`;
+}
+
+function arrayText(names: readonly string[]): string {
+  const lead = 'export const actions = '.length;
+  return laidOut(
+    list('[', names.map(quoted), ']'),
+    0,
+    lead,
+    ' as const satisfies readonly Action[];'.length,
+  );
+}
+
+function boundText(module: string): string {
+  // A module's name may begin with a digit, a type's may not.
+  const name = module.replace(/^MC/, '').replace(/^(?=\d)/, '_');
+  return `export interface Spec {
+  readonly state: State;
+  readonly constants: Constants;
+  readonly arguments: Arguments;
+}
+
+/** For \`defineBinding<Code, ${name}Binding<Code>>\`: an action that is missing does not compile. */
+export type ${name}Binding<Code> = TypedBinding<Code, Spec>;
+export type Running${name}Binding<Subject> = TypedRunningBinding<Subject, Spec>;
+export type Bound<Code> = ActionsOf<Code, Spec>;
+`;
+}
 
 interface TypedName {
   readonly name: string;
@@ -39,16 +177,16 @@ export interface SpecTypes {
   readonly constants: readonly TypedName[];
   readonly variables: readonly TypedName[];
   readonly actions: readonly ActionType[];
-  /** Why there are no actions, where Next cannot be taken apart. */
+  /** Why there are no actions, if Next cannot be split. */
   readonly noActions?: string;
-  /** What could not be typed: a line each. */
+  /** One line for each name that could not be typed. */
   readonly unknown: readonly string[];
 }
 
 interface TypesOptions {
-  /** Where the file will stand. */
+  /** The path of the generated file. */
   readonly out: string;
-  /** What it imports the toolkit from: "bisim" unless given. */
+  /** The module that it imports the toolkit from. Default: "bisim". */
   readonly from?: string;
   readonly jar?: string;
   readonly signal?: AbortSignal;
@@ -59,7 +197,7 @@ interface TypesText {
   readonly types: SpecTypes;
 }
 
-/** What the spec's types are, before they are text. */
+/** The spec's types, before they are printed. */
 export async function inferTypes(
   files: Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'>,
   o: Pick<TypesOptions, 'jar' | 'signal'> = {},
@@ -82,7 +220,7 @@ export async function inferTypes(
   const { initials, next } = behaviour.found ?? { initials: [], next: undefined };
   const { invariants } = cfg;
   const variables = variableTypes(types, declarations.variables, { initials, next, invariants });
-  // What takes parameters is part of the spec, not a value that a binding could be given.
+  // An operator constant is part of the spec, not a value that a binding could be given.
   const valued = declarations.constants.filter(
     (name) => !declarations.operatorConstants.includes(name),
   );
@@ -114,7 +252,7 @@ export async function inferTypes(
   };
 }
 
-/** Types of nothing would pass for those of the algorithm. */
+/** Empty types would be mistaken for those of the algorithm. */
 function refuseUntranslated({ module, variables }: SpecDeclarations, path: string): void {
   const next = variables.length === 0 ? translateNext(path) : undefined;
   if (next !== undefined) throw new SpecError('no-actions', `${module} has no variables`, next);

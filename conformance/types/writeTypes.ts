@@ -11,7 +11,7 @@ import type { Outcome } from '../report/outcome.ts';
 import type { TypesReport } from '../report/schemas/typesReport.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { isOfFirstForm, readHeader, staleness } from './header.ts';
+import { isOfFirstForm, readHeader, staleness } from './staleTypes.ts';
 import { laidOut } from './layout.ts';
 import { typeDoc } from './typeText.ts';
 import { type SpecTypes, typesOf } from './typesOf.ts';

@@ -7,18 +7,20 @@
 import { fromTla } from '../engine/fromTla.ts';
 import { patternOf } from '../recording/pattern.ts';
 import { called } from '../spec/actions.ts';
+import { bodyInRoot } from '../spec/instanceBody.ts';
+import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import type { RouteLayer } from '../spec/routes.ts';
-import { placeOf, spanOf } from '../spec/syntax.ts';
-import type { XmlElement } from '../spec/xml.ts';
+import { readSources, type TextAt } from '../spec/sourceText.ts';
+import { placeOf, spanOf, type SpecSyntax } from '../spec/syntax.ts';
+import { child, type XmlElement } from '../spec/xml.ts';
 import { oneLine } from '../system/explain.ts';
-import type { TlcResult } from '../tlc/result.ts';
+import type { TlcLocation, TlcResult } from '../tlc/result.ts';
 import { nearest, rowDifferences } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 import { runGenerated, type TlcLimits } from './batch.ts';
-import { GuardReader, type Guard } from './guards.ts';
 import type { LoadedModel } from './loadModel.ts';
-import { differenceOf, partText, matcherOf } from './matching.ts';
+import { differenceOf, matcherOf, partText } from './matching.ts';
 import {
   bareRejection,
   type FalseGuard,
@@ -26,15 +28,117 @@ import {
   type Rejection,
   type VariableDiff,
 } from './rejection.ts';
-import { routeLines, traceModule, type Addition } from './traceModule.ts';
 import { plainStrings } from './tlaText.ts';
+import { routeLines, traceModule, type Addition } from './traceModule.ts';
 import {
   argumentTexts,
   type PlannedCall,
   type PlannedEvent,
-  type TracePlan,
   type PlannedTrace,
+  type TracePlan,
 } from './tracePlan.ts';
+
+// A false guard is found from the prefixes of an action's definition: `A1`, `A1 /\ A2`, …, also inside its
+// quantifiers and LETs. The first prefix that is not ENABLED ends in that guard. Each prefix consists of the spec's
+// own text, so it has the spec's meaning, and no conjunct is evaluated unless those before it are true.
+
+interface Guard {
+  /** The last conjunct of the prefix, as the spec writes it, on one line. */
+  readonly text: string;
+  readonly location: TlcLocation;
+  /** The whole prefix, as TLA+ text over the action's parameters. */
+  readonly formula: string;
+}
+
+/** An action of hundreds of conjuncts would make a module too large to be worth it. */
+const guardsMax = 80;
+
+class GuardReader {
+  readonly #syntax: SpecSyntax;
+  readonly #text: TextAt;
+
+  constructor(syntax: SpecSyntax, text: TextAt) {
+    this.#syntax = syntax;
+    this.#text = text;
+  }
+
+  static async of(o: SpecSource): Promise<GuardReader> {
+    const syntax = await loadSyntax(o);
+    return new GuardReader(syntax, await readSources({ ...o, names: syntax.modules }));
+  }
+
+  /** In the order of the definition; empty if it cannot be split. */
+  guardsOf(action: string): readonly Guard[] {
+    const syntax = this.#syntax;
+    const imported = syntax.visible.filter(({ name }) => name.endsWith(`!${action}`));
+    const definition = syntax.named(action) ?? (imported.length === 1 ? imported[0] : undefined);
+    const body = definition && bodyInRoot(syntax, definition);
+    if (body?.name === 'SubstInNode') return [];
+    return body === undefined ? [] : this.#beginnings(body).slice(0, guardsMax);
+  }
+
+  #whole(expression: XmlElement): string {
+    return `(${this.#text(spanOf(expression))})`;
+  }
+
+  #shown(expression: XmlElement): string {
+    return oneLine(this.#text(spanOf(expression)));
+  }
+
+  #beginnings(expression: XmlElement): Guard[] {
+    if (expression.name === 'LetInNode') return this.#let(expression);
+    const operator = this.#syntax.operator(expression)?.name;
+    if (operator === '$ConjList' || operator === '\\land') return this.#conjuncts(expression);
+    if (operator === '$BoundedExists') return this.#exists(expression);
+    const location = placeOf(spanOf(expression));
+    return [{ text: this.#shown(expression), location, formula: this.#whole(expression) }];
+  }
+
+  #conjuncts(expression: XmlElement): Guard[] {
+    const found: Guard[] = [];
+    let before = '';
+    for (const each of this.#syntax.operands(expression)) {
+      for (const guard of this.#beginnings(each)) {
+        found.push({ ...guard, formula: `${before}${guard.formula}` });
+      }
+      before += `${this.#whole(each)}\n/\\ `;
+    }
+    return found;
+  }
+
+  #exists(expression: XmlElement): Guard[] {
+    const [body] = this.#syntax.operands(expression);
+    const binders = this.#syntax.binders(expression);
+    const location = placeOf(spanOf(expression));
+    if (body === undefined || binders === undefined) {
+      return [{ text: this.#shown(expression), location, formula: this.#whole(expression) }];
+    }
+    const quantifiers = binders.map(({ names, isTuple, domain }) => {
+      const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
+      return `\\E ${bound} \\in ${this.#whole(domain)} :\n`;
+    });
+    const opening = quantifiers.join('');
+    const text = `${this.#shown(expression).split(' :')[0] ?? ''} : TRUE`;
+    return [
+      { text, location, formula: `(${opening} TRUE)` },
+      ...this.#beginnings(body).map((guard) => ({
+        ...guard,
+        formula: `(${opening} (${guard.formula}))`,
+      })),
+    ];
+  }
+
+  #let(expression: XmlElement): Guard[] {
+    const body = child(expression, 'body')?.children[0];
+    if (body === undefined) return [];
+    const [outer, inner] = [spanOf(expression), spanOf(body)];
+    const opening = this.#text({ ...outer, endLine: inner.line, endColumn: inner.column - 1 });
+    return this.#beginnings(body).map((guard) => ({
+      ...guard,
+      formula: `(${opening}\n (${guard.formula}))`,
+    }));
+  }
+}
 
 /** Registers of TLC that count what was printed; far from those of the traces. */
 const counters = { states: 1_000_001, results: 1_000_002, enabled: 1_000_003, fits: 1_000_004 };

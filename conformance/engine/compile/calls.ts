@@ -1,19 +1,88 @@
-// Operators and their arguments. Invariants: an argument that may never be asked for is not evaluated before it is;
-// an operator that needs nothing from around it becomes one function, however often it is called.
+// Compiles operator calls and their arguments.
+// Invariants: an argument that may be unused is evaluated lazily. An operator that captures no names becomes one
+// function, however often it is called.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
+import { levelOf, speaksOfNext, type Analysis } from './analysis.ts';
+import type { Code } from './code.ts';
 import type { Compiler } from './compiler.ts';
-import { levelOf, speaksOfNext } from './analysis.ts';
 import { bare, withNames, type Named, type Scope } from './scope.ts';
-import { Remembered } from './remembered.ts';
 import { isJavaOnly, isStandard, standardOperator } from './standard.ts';
 
+/** Variables beyond this number share a bit. */
+const bitsMax = 30;
+const readsMax = 12;
+
+/**
+ * Memoizes operators that iterate over a set and take at most one argument. A cached value is used only
+ * while every variable that it was computed from is unchanged.
+ */
+class Memoizer {
+  readonly #loops = new Map<string, boolean>();
+
+  constructor(
+    private readonly analysis: Analysis,
+    private readonly code: Code,
+  ) {}
+
+  /** Whether the term iterates over a set, directly or through a call. */
+  #isLong(term: Term | undefined): boolean {
+    if (term === undefined) return false;
+    if (term.kind === 'binding') return true;
+    if (term.kind === 'let' || term.kind === 'instance') return this.#isLong(term.body);
+    if ('args' in term && term.args.some((each) => this.#isLong(each))) return true;
+    if (term.kind !== 'call') return false;
+    const { id, body, name, module } = term.operator;
+    if (isStandard(name, module)) return false;
+    const known = this.#loops.get(id);
+    if (known !== undefined) return known;
+    this.#loops.set(id, false);
+    const is = this.#isLong(body);
+    this.#loops.set(id, is);
+    return is;
+  }
+
+  /** The JavaScript names of the variables that the operator reads; undefined if memoizing is not worthwhile. */
+  reads(operator: Operator, { isNext, given }: Scope): readonly string[] | undefined {
+    if (operator.params.length > 1 || given !== undefined) return undefined;
+    const { variables, primes, applies } = this.analysis.needsOfOperator(operator);
+    if (primes || applies || !this.#isLong(operator.body)) return undefined;
+    if (variables >>> bitsMax !== 0) return undefined;
+    const places = Array.from({ length: bitsMax }, (_, i) => i).filter((i) => (variables >> i) & 1);
+    return places.length > readsMax ? undefined : places.map((i) => `${isNext ? 'n' : 's'}${i}`);
+  }
+
+  /** Returns the name of a function that calls `name` only on a cache miss. */
+  function(name: string, param: string | undefined, reads: readonly string[]): string {
+    const { code } = this;
+    const [own, known] = [code.fresh('g'), code.fresh('r')];
+    code.outside(`const ${known} = new Recent();`);
+    if (reads.length > 0) code.outside(`var ${reads.map((each) => `${known}${each}`).join(', ')};`);
+    const differs = reads.map((each) => `${known}${each} !== ${each}`).join(' || ');
+    const given = param ?? '0';
+    code.functionNamed(`${known}f`, [], () => {
+      for (const each of reads) code.add(`${known}${each} = ${each};`);
+      code.add(`${known}.forget();`);
+    });
+    code.functionNamed(own, param === undefined ? [] : [param], () => {
+      if (reads.length > 0) code.add(`if (${differs}) ${known}f();`);
+      code.add(`const of = ${known}.of(${given});`);
+      code.add('if (of !== undefined) return of;');
+      code.add(`const found = ${name}(${param ?? ''});`);
+      // The call may have evaluated another state.
+      if (reads.length > 0) code.add(`if (${differs}) ${known}f();`);
+      code.add(`return ${known}.keep(${given}, found);`);
+    });
+    return own;
+  }
+}
+
 const inlineMax = 100;
-/** Letters of a definition that is written where it is asked for: a function costs whether it is called or not. */
+/** The longest definition to inline, in characters: a function has a cost even if it is never called. */
 const shortMax = 500;
 
-/** A name for a value, and what finds it. */
+/** A name for a value, and the code that computes it. */
 interface Kept {
   readonly js: string;
   readonly lines: string;
@@ -26,12 +95,12 @@ const keeping = ({ js, lines, result }: Kept): string =>
 export class Calls {
   readonly #c: Compiler;
   readonly #functions = new Map<string, string>();
-  readonly #remembered: Remembered;
+  readonly #memoizer: Memoizer;
   #inlined = 0;
 
   constructor(c: Compiler) {
     this.#c = c;
-    this.#remembered = new Remembered(c.analysis, c.code);
+    this.#memoizer = new Memoizer(c.analysis, c.code);
   }
 
   call(called: Operator, args: readonly Term[], scope: Scope): string {
@@ -60,7 +129,7 @@ export class Calls {
     return `${name}(${given.map(({ js }) => js).join(', ')})`;
   }
 
-  /** It may ask for the next value of an argument that has another one there. */
+  /** Whether it may prime an argument whose value differs in the next state. */
   primesState(operator: Operator, args: readonly Term[], scope: Scope): boolean {
     if (!this.#c.analysis.primesArguments(operator)) return false;
     return args.some((each) => this.#c.level(each, scope).readsState);
@@ -133,7 +202,7 @@ export class Calls {
       const arg = args[i];
       if (arg === undefined) throw new UnsupportedError(`${operator.name} without its arguments`);
       if (param.arity > 0) return [param.id, this.#operatorGiven(arg, scope)];
-      // What speaks of the next state may be what gives it a value.
+      // An argument that refers to the next state may be the one that assigns it.
       const isOpen = inside.isSearching && speaksOfNext(this.#c.level(arg, scope), scope);
       const { js, named } = this.#argument(operator, i, arg, scope, isOpen);
       return [param.id, { ...named, js: code.name(js) }];
@@ -159,7 +228,7 @@ export class Calls {
     return { js, named: { kind: 'lazy', js, ...found, of } as const };
   }
 
-  /** Found once, unless the search may give it another value by the next time. */
+  /** Evaluated once, unless the search may change its value between uses. */
   #lazy(term: Term, scope: Scope): string {
     if (this.#isOpen(term, scope)) return `(${this.#c.later(() => this.#c.value(term, scope))})`;
     return keeping(this.#kept(term, scope));
@@ -177,7 +246,7 @@ export class Calls {
     return { js, ...written };
   }
 
-  /** It has a value for certain, and costs nothing. */
+  /** Whether evaluating it is free and cannot fail. */
   #isSure(term: Term, scope: Scope): boolean {
     if (term.kind === 'number' || term.kind === 'string' || term.kind === 'at') return true;
     if (term.kind === 'parameter') return scope.names.get(term.id)?.kind === 'value';
@@ -200,8 +269,8 @@ export class Calls {
     const params = operator.params.map(() => code.fresh('a'));
     const isPlain =
       given.every(({ named }) => named.kind === 'value') && this.#c.places === undefined;
-    const reads = isPlain ? this.#remembered.reads(operator, scope) : undefined;
-    const called = reads === undefined ? name : this.#remembered.function(name, params[0], reads);
+    const reads = isPlain ? this.#memoizer.reads(operator, scope) : undefined;
+    const called = reads === undefined ? name : this.#memoizer.function(name, params[0], reads);
     this.#functions.set(key, called);
     const names = operator.params.map(({ id }, i): [string, Named] => {
       const { kind, isRigid } = given[i]!.named;
@@ -214,13 +283,13 @@ export class Calls {
     return called;
   }
 
-  /** LET: each definition has its value once, and not before it is asked for. */
+  /** LET: each definition is evaluated lazily, at most once. */
   defined(term: Extract<Term, { kind: 'let' }>, scope: Scope): Scope {
     const { analysis } = this.#c;
     const reached = analysis.reached(term.body);
     let inside = scope;
     for (const operator of term.operators) {
-      // What nobody asks for may speak of names that are not looked up either.
+      // An unused definition may refer to names that are never resolved.
       if (!reached.has(operator.id)) continue;
       const needs = analysis.needsOfOperator(operator);
       if (needs.free.size === 0 && (!needs.readsState || operator.params.length > 0)) continue;
@@ -242,7 +311,7 @@ export class Calls {
       isRigid: !readsState,
       of: { term: operator.body, scope },
     };
-    // What speaks of the next state is found anew: it may be another one by then.
+    // A definition that refers to the next state is evaluated again, because that state may have changed.
     if (mayPrime) return { kind: 'operator', operator, scope };
     if (analysis.surely(body, id))
       return { kind: 'value', js: code.name(this.#c.value(operator.body, scope)), ...found };
@@ -254,7 +323,7 @@ export class Calls {
     return { kind: 'lazy', js: code.name(keeping(kept)), ...found };
   }
 
-  /** One that calls itself, and needs names from around it. */
+  /** A recursive operator that captures names from its scope. */
   #local(operator: Operator, scope: Scope): Named {
     const { code, analysis } = this.#c;
     const js = code.fresh('f');

@@ -1,9 +1,172 @@
-// Records the state graph during a search, and then checks the temporal properties on it.
+// Checks temporal properties on the state graph that a search records. A violation is an accepting cycle in the
+// product of the graph and the formula's tableau. Fairness conjuncts are tested on the components of the product,
+// because each of them would multiply the size of the tableau.
 
+import { components, type Arc } from '../../value/components.ts';
 import type { Program } from '../program.ts';
+import { spend } from '../value/budget.ts';
 import type { Value } from '../value/value.ts';
-import { findLasso, type LabelledStep, type StateLasso } from './findLasso.ts';
-import type { Formula, Letter } from './tableau.ts';
+import { Tableau, type Fairness, type Formula, type Letter } from './tableau.ts';
+
+interface LabelledStep {
+  readonly to: number;
+  readonly letter: Letter;
+}
+
+export interface LabelledGraph {
+  readonly initial: readonly number[];
+  /** By state, including its stuttering step. */
+  readonly steps: readonly (readonly LabelledStep[])[];
+}
+
+/** The states of `prefix`, and then those of `cycle` for ever. */
+interface StateLasso {
+  readonly prefix: readonly number[];
+  readonly cycle: readonly number[];
+}
+
+interface Node {
+  readonly state: number;
+  readonly obligations: bigint;
+  readonly parent: number;
+}
+
+type Transition = Arc & LabelledStep;
+/** A kind of transition that the cycle must contain. */
+type Goal = (transition: Transition) => boolean;
+
+/** A node without a parent has a negative one. */
+export function pathTo(node: number, parentOf: (node: number) => number): number[] {
+  const path: number[] = [];
+  for (let at = node; at >= 0; at = parentOf(at)) path.push(at);
+  return path.reverse();
+}
+
+function* product(graph: LabelledGraph, tableau: Tableau): Generator<void, [Node[], Transition[]]> {
+  const nodes: Node[] = [];
+  const numbers = new Map<bigint, Map<number, number>>();
+  const numberOf = (state: number, obligations: bigint, parent: number): number => {
+    let byState = numbers.get(obligations);
+    if (byState === undefined) numbers.set(obligations, (byState = new Map<number, number>()));
+    if (!byState.has(state)) byState.set(state, nodes.push({ state, obligations, parent }) - 1);
+    return byState.get(state)!;
+  };
+  for (const state of graph.initial) numberOf(state, tableau.initial, -1);
+  const transitions: Transition[] = [];
+  for (const [from, { state, obligations }] of nodes.entries()) {
+    for (const { to, letter } of graph.steps[state] ?? [])
+      for (const next of tableau.next(obligations, letter))
+        transitions.push({ from, to: numberOf(to, next, from), letter });
+    yield;
+  }
+  return [nodes, transitions];
+}
+
+/** A cycle from the first node of a component that meets all goals. */
+function cycleThrough(component: readonly Transition[], goals: readonly Goal[]): Transition[] {
+  const outgoing = grouped(component, ({ from }) => from);
+  const start = component[0]!.from;
+  const cycle: Transition[] = [];
+  const extend = (goal: Goal): void => {
+    const reached = new Map<number, Transition | undefined>([
+      [cycle.at(-1)?.to ?? start, undefined],
+    ]);
+    for (const node of reached.keys()) {
+      const last = outgoing.get(node)!.find(goal);
+      if (last !== undefined) {
+        for (const each of pathTo(node, (at) => reached.get(at)?.from ?? -1).slice(1))
+          cycle.push(reached.get(each)!);
+        cycle.push(last);
+        return;
+      }
+      for (const each of outgoing.get(node)!) if (!reached.has(each.to)) reached.set(each.to, each);
+    }
+  };
+  for (const goal of goals) if (!cycle.some(goal)) extend(goal);
+  if (cycle.at(-1)?.to !== start) extend(({ to }) => to === start);
+  return cycle;
+}
+
+function fairCycle(
+  transitions: readonly Transition[],
+  goals: readonly Goal[],
+  strong: readonly Fairness[],
+): Transition[] | undefined {
+  const takes =
+    ({ taken }: Fairness): Goal =>
+    ({ letter }) =>
+      letter[taken]!;
+  for (const component of innerEdges(transitions)) {
+    spend(component.length);
+    if (!goals.every((goal) => component.some(goal))) continue;
+    const due = strong.filter(({ enabled }) => component.some(({ letter }) => letter[enabled]));
+    const starved = due.find((each) => !component.some(takes(each)));
+    if (starved === undefined) return cycleThrough(component, [...goals, ...due.map(takes)]);
+    // A fair cycle may still avoid the states that enable the starved action.
+    const cycle = fairCycle(
+      component.filter(({ letter }) => !letter[starved.enabled]),
+      goals,
+      strong,
+    );
+    if (cycle !== undefined) return cycle;
+  }
+  return undefined;
+}
+
+const conjuncts = (formula: Formula): readonly Formula[] =>
+  formula.kind === 'and' ? formula.parts.flatMap(conjuncts) : [formula];
+
+export function* findLasso(
+  graph: LabelledGraph,
+  formula: Formula,
+): Generator<void, StateLasso | undefined> {
+  const parts = conjuncts(formula);
+  const fairness = parts.filter((part) => 'taken' in part);
+  const tableau = new Tableau({ kind: 'and', parts: parts.filter((part) => !('taken' in part)) });
+  const [nodes, transitions] = yield* product(graph, tableau);
+  const goals: Goal[] = [];
+  for (const promise of tableau.promises)
+    goals.push(({ to }) => (nodes[to]!.obligations & promise) === 0n);
+  // Strong fairness implies weak fairness.
+  for (const { enabled, taken } of fairness)
+    goals.push(({ letter }) => !letter[enabled] || letter[taken]!);
+  const cycle = fairCycle(
+    transitions,
+    goals,
+    fairness.filter(({ kind }) => kind === 'strong'),
+  );
+  if (cycle === undefined) return undefined;
+  const prefix = pathTo(cycle[0]!.from, (node) => nodes[node]!.parent).slice(0, -1);
+  return {
+    prefix: prefix.map((node) => nodes[node]!.state),
+    cycle: cycle.map(({ from }) => nodes[from]!.state),
+  };
+}
+
+function grouped<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
+  const groups = new Map<number, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+/** The edges within each strongly connected component, in their given order. */
+function innerEdges<E extends Arc>(edges: readonly E[]): E[][] {
+  spend(edges.length);
+  const dense = new Map<number, number>();
+  const numberOf = (node: number): number =>
+    dense.get(node) ?? dense.set(node, dense.size).size - 1;
+  const arcs = edges.map(({ from, to }) => ({ from: numberOf(from), to: numberOf(to) }));
+  const roots = Int32Array.from(dense.values());
+  for (const members of components(dense.size, arcs))
+    for (const member of members) roots[member] = members[0]!;
+  const rootOf = (node: number): number => roots[dense.get(node)!]!;
+  const inner = edges.filter(({ from, to }) => rootOf(from) === rootOf(to));
+  return [...grouped(inner, ({ from }) => rootOf(from)).values()];
+}
 
 export interface Successor {
   readonly to: number;

@@ -2,8 +2,7 @@
 
 import { withDefinitions } from '../../prove/suggest/withDefinitions.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { loadSyntax } from '../../spec/loadSpec.ts';
-import type { SpecSource } from '../../spec/sany.ts';
+import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { spanOf, type Definition, type SpecSyntax } from '../../spec/syntax.ts';
 

@@ -1,24 +1,342 @@
-// Turns a solver's model into a counterexample for the report.
+// Reproduces a solver's model with the engine, and turns it into a counterexample for the report. Anything that the
+// engine cannot check throws.
 
-import { EvaluationError } from '../../engine/refused.ts';
+import { builtin } from '../../engine/actionSteps.ts';
+import { isTemporal } from '../../engine/behaviour.ts';
+import { fromTla } from '../../engine/fromTla.ts';
 import { orderRules } from '../../engine/readProgram.ts';
-import { formatState } from '../../engine/tlaValues.ts';
-import { budgetOf, within } from '../../engine/value/budget.ts';
+import { EvaluationError, LimitReached } from '../../engine/refused.ts';
+import type { Parameter, Term } from '../../engine/term.ts';
+import { formatState, textOf } from '../../engine/tlaValues.ts';
+import { budgetOf, spend, within } from '../../engine/value/budget.ts';
+import { asFunction } from '../../engine/value/functions.ts';
+import { elements, isIn } from '../../engine/value/sets.ts';
 import type { OrderRules } from '../../engine/value/tlcOrder.ts';
-import { equal } from '../../engine/value/value.ts';
+import { equal, FcnLike, SetValue, type Value } from '../../engine/value/value.ts';
 import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
-import type { Model, Obligation, Query, State, TranslationInput } from '../../smt/translation.ts';
+import type {
+  Lemma,
+  Model,
+  Obligation,
+  Query,
+  State,
+  Translation,
+  TranslationInput,
+} from '../../smt/translation.ts';
 import { formatCfg, type Cfg, type CfgConstant } from '../../spec/cfg.ts';
-import type { SpecSource } from '../../spec/sany.ts';
+import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readSources, type TextAt } from '../../spec/sourceText.ts';
 import { placeOf, type Span } from '../../spec/syntax.ts';
-import type { StepText } from '../../value/stepText.ts';
+import type { NamedArgument, StepText } from '../../value/stepText.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
 import { ValueError } from '../../value/valueError.ts';
-import { attempt, Evaluator, isEngineError, type Row } from './evaluator.ts';
+import {
+  attempt,
+  conjunction,
+  Evaluator,
+  isEngineError,
+  isUndefined,
+  termOf,
+  type Row,
+} from './evaluator.ts';
+import { applied, isAnd, isOr, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
-import { Reproduction, Unconfirmed, type Failure, type Outline } from './reproduce.ts';
+
+// Explains why an action is true or a lemma is false, by descending to the deciding subformula. One witness decides
+// such a quantifier, so this also works over infinite sets.
+
+export interface Witness {
+  readonly term: Term;
+  readonly bindings: readonly NamedArgument[];
+  /** The innermost operator around the term. */
+  readonly call?: { readonly action: string; readonly args: readonly NamedArgument[] };
+}
+
+interface Site extends Witness {
+  /** Puts a term in the scope of this site. */
+  readonly close: (term: Term) => Term;
+}
+
+/** Compiling a term costs about as much as this many evaluation steps. */
+const compileCost = 10_000;
+const enumeratedMax = 1_000;
+
+function subvalues(value: Value): readonly Value[] {
+  if (value instanceof SetValue) return [value, ...value.items.flatMap(subvalues)];
+  if (!(value instanceof FcnLike)) return [value];
+  const { domain, values } = value.made();
+  return [value, ...[...domain.keys, ...values].flatMap(subvalues)];
+}
+
+class Witnesses {
+  /** `hints` are tried first for quantifiers over large sets. */
+  constructor(
+    private readonly evaluator: Evaluator,
+    private readonly now: Row,
+    private readonly next?: Row,
+    private readonly hints: Row = [],
+  ) {}
+
+  /** Undefined if the term has the other truth value. Throws if the engine cannot decide. */
+  find(term: Term, truth: boolean): Witness | undefined {
+    return this.#find({ term, bindings: [], close: (each) => each }, truth);
+  }
+
+  #value(site: Site, term: Term): Value {
+    spend(compileCost);
+    return this.evaluator.compile(site.close(term))(this.now, this.next);
+  }
+
+  #find(site: Site, truth: boolean): Site | undefined {
+    try {
+      if (this.#value(site, site.term) !== truth) return undefined;
+    } catch (error) {
+      if (!isEngineError(error) || isUndefined(error) || error instanceof RangeError) throw error;
+      const found = this.#isEstablishedByParts(site, truth) ? site : this.#descend(site, truth);
+      if (found === undefined) throw error;
+      return found;
+    }
+    return attempt(() => this.#descend(site, truth)) ?? site;
+  }
+
+  #isEstablishedByParts(site: Site, truth: boolean): boolean {
+    const { term } = site;
+    if (term.kind !== 'builtin' || !(truth ? isAnd : isOr)(term.name)) return false;
+    return term.args.every((each) => this.#find({ ...site, term: each }, truth) !== undefined);
+  }
+
+  #descend(site: Site, truth: boolean): Site | undefined {
+    for (const part of this.#decidingParts(site, truth)) {
+      try {
+        const found = this.#find(part, truth);
+        if (found !== undefined) return found;
+      } catch (error) {
+        if (!isEngineError(error) || isUndefined(error) || error instanceof LimitReached)
+          throw error;
+      }
+    }
+    return undefined;
+  }
+
+  /** If any of these has the value `truth`, so does the site. */
+  *#decidingParts(site: Site, truth: boolean): Generator<Site> {
+    const { term, close } = site;
+    if (term.kind === 'let' || term.kind === 'instance')
+      yield { ...site, term: term.body, close: (body) => close({ ...term, body }) };
+    else if (term.kind === 'call') {
+      const operator = this.evaluator.definition(term.operator);
+      if (operator === undefined) return;
+      const inside = this.#bind({ ...site, bindings: [] }, operator.params, term.args);
+      const call = { action: term.operator.name, args: inside.bindings };
+      yield { ...inside, term: operator.body, call };
+    } else if (term.kind === 'binding') {
+      if (term.name === (truth ? '$BoundedExists' : '$BoundedForall'))
+        yield* this.#instances(site, term);
+    } else if (term.kind === 'builtin')
+      yield* this.#operands(site, term, truth).map((each) => ({ ...site, term: each }));
+  }
+
+  #operands(site: Site, term: Extract<Term, { kind: 'builtin' }>, truth: boolean): readonly Term[] {
+    const { name, args } = term;
+    if ((truth ? isOr : isAnd)(name) || (isAnd(name) && args.length === 1)) return args;
+    if (name !== '=>' && name !== '$IfThenElse') return [];
+    if (this.#value(site, args[0]!) === true) return [args[1]!];
+    return [args[2] ?? builtin('TRUE', [], term.span)];
+  }
+
+  #bind(site: Site, params: readonly Parameter[], args: readonly Term[]): Site {
+    const bound = params.flatMap(({ name }, i) => {
+      const value = attempt(() => textOf(this.#value(site, args[i]!)));
+      return value === undefined ? [] : [{ name, value }];
+    });
+    return {
+      ...site,
+      bindings: [...site.bindings, ...bound],
+      close: (body) => site.close(applied({ name: 'LAMBDA', params }, args, body)),
+    };
+  }
+
+  /** Instantiates the quantifier's first variable. */
+  *#instances(site: Site, term: Extract<Term, { kind: 'binding' }>): Generator<Site> {
+    const [first, ...binders] = term.binders.flatMap((binder) =>
+      binder.isTuple ? [binder] : binder.params.map((param) => ({ ...binder, params: [param] })),
+    );
+    const rest = binders.length === 0 ? term.args[0]! : { ...term, binders };
+    for (const value of this.#candidates(this.#value(site, first!.domain!))) {
+      const values = first!.isTuple ? asFunction(value).values : [value];
+      const args = values.map((each) => this.evaluator.literal(each));
+      yield { ...this.#bind(site, first!.params, args), term: rest };
+    }
+  }
+
+  #candidates(set: Value): readonly Value[] {
+    const all = attempt(() => elements(set));
+    if (all !== undefined && all.length <= enumeratedMax) return all;
+    const seen = new Set(
+      [...this.hints, ...(this.next ?? []), ...this.now, 0, 1].flatMap(subvalues),
+    );
+    const integers = [...seen].filter((each) => typeof each === 'number');
+    for (const a of integers) for (const b of integers) seen.add((a - b) | 0).add((a + 1) | 0);
+    return [...seen].filter((each) => attempt(() => isIn(each, set)) === true);
+  }
+}
+
+class Unconfirmed extends Error {}
+
+type Outline = Pick<Translation, 'init' | 'actions' | 'lemmas'>;
+
+interface Failure {
+  /** No state for an assumption, two for a step. */
+  readonly states: readonly Row[];
+  readonly undefinedReason?: string;
+}
+
+class Reproduction {
+  readonly isInitial: boolean;
+  /** The initial predicate or action. */
+  readonly action: Term | undefined;
+  readonly goal: Term | undefined;
+  /** Whether the goal is an action rather than a state predicate. */
+  readonly isStepGoal: boolean;
+  readonly #lemma: Lemma | undefined;
+  readonly #hints: Row;
+
+  constructor(
+    readonly evaluator: Evaluator,
+    private readonly outline: Outline,
+    private readonly obligation: Obligation,
+    private readonly model: Model,
+  ) {
+    const { kind, action, goal } = obligation;
+    this.isInitial = kind === 'initiation' || action === outline.init.name;
+    const named = outline.actions.find(({ name }) => name === action);
+    this.action = this.isInitial
+      ? evaluator.init
+      : named && selectPart(evaluator, evaluator.next, named, 'action');
+    if (action !== undefined && this.action === undefined)
+      throw new Unconfirmed(`${action} is not an action`);
+    this.#lemma = outline.lemmas.find(({ name }) => name === goal);
+    this.isStepGoal = this.#lemma === undefined && named !== undefined;
+    if (goal !== undefined)
+      this.goal = this.#lemma ? this.#lemmaTerm(this.#lemma) : this.#property(goal);
+    this.#hints = (model.args ?? []).map((each) => fromTla(each));
+  }
+
+  #lemmaTerm(lemma: Lemma): Term {
+    return selectPart(this.evaluator, this.evaluator.named(lemma.invariant), lemma, 'lemma');
+  }
+
+  #property(name: string): Term {
+    const whole = this.evaluator.named(name);
+    if (!isTemporal(whole)) return whole;
+    const { beginnings, steps, invariants } = this.evaluator.behaviour([name]);
+    const ofState = this.isInitial ? beginnings : invariants;
+    return conjunction((this.isStepGoal ? steps : ofState).map(termOf));
+  }
+
+  witnesses([now = [], next]: readonly Row[]): Witnesses {
+    return new Witnesses(this.evaluator, now, next, this.#hints);
+  }
+
+  /** The last state or step of a path. */
+  goalStates(path: readonly Row[]): readonly Row[] {
+    return path.slice(this.isStepGoal ? -2 : -1);
+  }
+
+  run(expectsUndefined: boolean): Failure {
+    this.#checkAssumptions();
+    const start = this.isInitial ? [] : [this.#checkHypotheses(expectsUndefined)];
+    const { goal } = this;
+    if (goal === undefined)
+      return this.#undefinedIn(start, () => {
+        const step = this.#proposed(start);
+        try {
+          if (step !== undefined) this.witnesses(step).find(this.action!, true);
+        } catch (error) {
+          if (isUndefined(error)) throw error;
+        }
+        this.#search(start, () => false);
+      });
+    let undefinedReason: string | undefined;
+    const evaluate = attempt(() => this.evaluator.compile(goal));
+    const fails = (path: readonly Row[]): boolean => {
+      const states = this.goalStates(path);
+      const value = attempt(() => evaluate?.(states[0]!, states[1]));
+      if (value !== undefined) return value === false && !expectsUndefined;
+      try {
+        return this.witnesses(states).find(goal, false) !== undefined && !expectsUndefined;
+      } catch (error) {
+        if (!expectsUndefined || !isUndefined(error)) throw error;
+        undefinedReason = error.message;
+        return true;
+      }
+    };
+    const states = this.#failingPath(start, fails);
+    if (states !== undefined)
+      return { states, ...(undefinedReason !== undefined && { undefinedReason }) };
+    const result = expectsUndefined ? 'has a value' : 'holds';
+    const where = this.action ? `whatever ${this.obligation.action} does` : 'in this state';
+    throw new Unconfirmed(
+      `${this.obligation.goal} ${result} ${where}; the solver may have resolved a CHOOSE differently`,
+    );
+  }
+
+  #failingPath(
+    start: readonly Row[],
+    fails: (path: readonly Row[]) => boolean,
+  ): readonly Row[] | undefined {
+    const { action } = this;
+    if (action === undefined) return fails(start) ? start : undefined;
+    const step = this.#proposed(start);
+    if (step && attempt(() => this.witnesses(step).find(action, true)) && fails(step)) return step;
+    const found = this.#search(start, (state) => fails([...start, state]));
+    return found && [...start, found];
+  }
+
+  #proposed(start: readonly Row[]): readonly Row[] | undefined {
+    const { after } = this.model;
+    return after && [...start, this.evaluator.row(after)];
+  }
+
+  #search([now]: readonly Row[], isWanted: (state: Row) => boolean): Row | undefined {
+    return this.evaluator.search(this.action!, now ? 'step' : 'init')(now ?? [], isWanted);
+  }
+
+  #undefinedIn(states: readonly Row[], evaluate: () => void): Failure {
+    try {
+      evaluate();
+    } catch (error) {
+      if (isUndefined(error)) return { states, undefinedReason: error.message };
+      throw error;
+    }
+    throw new Unconfirmed('every expression that the engine evaluates has a value');
+  }
+
+  #require(term: Term, states: readonly Row[], what: string): void {
+    if (this.witnesses(states).find(term, true) === undefined)
+      throw new Unconfirmed(`${what} is false in the solver's model`);
+  }
+
+  #checkAssumptions(): void {
+    const { syntax, reader } = this.evaluator;
+    for (const { body, span } of syntax.assumptions)
+      if (body !== undefined)
+        this.#require(reader.term(body), [], `the assumption at ${span.module}.tla:${span.line}`);
+  }
+
+  #checkHypotheses(expectsUndefined: boolean): Row {
+    if (this.model.before === undefined)
+      throw new Unconfirmed("the solver's state has no finite representation");
+    const before = this.evaluator.row(this.model.before);
+    for (const lemma of this.outline.lemmas) {
+      // A lemma must be defined given only those before it.
+      if (expectsUndefined && this.action === undefined && lemma === this.#lemma) break;
+      this.#require(this.#lemmaTerm(lemma), [before], `the hypothesis ${lemma.name}`);
+    }
+    return before;
+  }
+}
 
 export interface CounterexampleInput {
   readonly source: SpecSource;

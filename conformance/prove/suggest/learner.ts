@@ -2,12 +2,196 @@
 // fitted to a few examples; an allowed state that refutes one becomes a further example.
 
 import type { Term } from '../../engine/term.ts';
+import { spend } from '../../engine/value/budget.ts';
+import type { Value } from '../../engine/value/value.ts';
 import type { Atom } from './atoms.ts';
 import type { Instance, Sample } from './instance.ts';
-import { excludes, Prefix, type Clause } from './prefix.ts';
-import { headOf } from './printTerm.ts';
-import type { Shapes, Sort } from './shapes.ts';
-import { subterms } from './terms.ts';
+import { headOf, operandsOf } from './printTerm.ts';
+import { product, type Shapes, type Sort, type Variable } from './shapes.ts';
+import { atRoot, op, quantified, reference, subterms, type Terms } from './terms.ts';
+
+type Bits = Int32Array;
+
+export const hasBit = (bits: Bits, i: number): boolean => (bits[i >> 5]! & (1 << i)) !== 0;
+
+function bitCount(word: number): number {
+  const pairs = word - ((word >>> 1) & 0x55555555);
+  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
+  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
+}
+
+function members(bits: Bits): number[] {
+  const found: number[] = [];
+  for (let i = 0; i < bits.length; i++)
+    for (let word = bits[i]!; word !== 0; word &= word - 1)
+      found.push(i * 32 + 31 - Math.clz32(word & -word));
+  return found;
+}
+
+function nearestFirst(target: Bits, rows: readonly Bits[]): readonly Bits[] {
+  const buckets: Bits[][] = [];
+  for (const row of rows) {
+    let distance = 0;
+    for (let i = 0; i < row.length; i++) distance += bitCount(row[i]! ^ target[i]!);
+    if (distance === 0) return [row];
+    (buckets[distance] ??= []).push(row);
+  }
+  return ([] as Bits[]).concat(...Object.values(buckets));
+}
+
+/**
+ * Sets of at most `size` positions such that every row differs from `target` in one of them.
+ * Includes all minimal sets, unless it stops at about `max` results.
+ */
+export function hittingSets(
+  target: Bits,
+  rows: readonly Bits[],
+  size: number,
+  max: number,
+): number[][] {
+  const found: number[][] = [];
+  const extend = (chosen: number[], left: readonly Bits[], allowed: Bits): void => {
+    spend(left.length);
+    const [nearest] = left;
+    if (nearest === undefined) return void found.push(chosen);
+    // Some position must separate the nearest row, and the last one must separate all rows.
+    const isLast = chosen.length === size - 1;
+    const options = allowed.slice();
+    for (const row of isLast ? left : [nearest]) {
+      let any = 0;
+      for (let i = 0; i < row.length; i++) any |= options[i]! &= row[i]! ^ target[i]!;
+      if (any === 0) return;
+    }
+    const untried = allowed.slice();
+    for (const i of members(options)) {
+      if (found.length >= max) return;
+      untried[i >> 5]! &= ~(1 << i);
+      const bit = hasBit(target, i);
+      extend([...chosen, i], isLast ? [] : left.filter((row) => hasBit(row, i) === bit), untried);
+    }
+  };
+  extend([], nearestFirst(target, rows), new Int32Array(target.length).fill(-1));
+  return found;
+}
+
+// The clauses under one quantifier prefix. A state becomes one row of bits for each assignment of the quantified
+// variables, with one bit for each way to apply an atom to them.
+
+interface Column {
+  readonly atom: Atom;
+  /** Positions in the prefix. */
+  readonly args: readonly number[];
+}
+
+/** Forbids every row that agrees with `row` in these columns. */
+interface Clause {
+  readonly prefix: Prefix;
+  readonly row: Bits;
+  readonly columns: readonly number[];
+}
+
+const rowsMax = 1_000;
+const clausesPerRow = 12;
+
+const tables = new WeakMap<Sample, Map<Atom, readonly (Value | undefined)[]>>();
+
+function tableOf(sample: Sample, atom: Atom): readonly (Value | undefined)[] {
+  if (!tables.has(sample)) tables.set(sample, new Map());
+  const known = tables.get(sample)!;
+  if (!known.has(atom)) known.set(atom, sample.instance.table(atom, sample.state));
+  return known.get(atom)!;
+}
+
+const isVariableEquality = (term: Term): boolean =>
+  headOf(term) === '=' && operandsOf(term).every(({ kind }) => kind === 'parameter');
+
+const excludes = ({ prefix, row, columns }: Clause, sample: Sample): boolean =>
+  prefix.rows(sample).some((other) => columns.every((i) => hasBit(row, i) === hasBit(other, i)));
+
+class Prefix {
+  readonly #columns: readonly Column[];
+  readonly #rows = new WeakMap<Sample, readonly Bits[]>();
+  readonly #allowed = new Map<string, Bits>();
+  #examplesRead = 0;
+
+  constructor(
+    readonly variables: readonly Variable[],
+    atoms: readonly Atom[],
+  ) {
+    const positions = ({ sort }: Variable): number[] =>
+      variables.flatMap((each, i) => (each.sort === sort ? [i] : []));
+    this.#columns = atoms
+      .flatMap((atom) => product(atom.params.map(positions)).map((args) => ({ atom, args })))
+      .filter(({ atom, args }) => !isVariableEquality(atom.term) || args[0]! < args[1]!);
+  }
+
+  rows(sample: Sample): readonly Bits[] {
+    const known = this.#rows.get(sample);
+    if (known !== undefined) return known;
+    const ranges = this.variables.map(({ sort }) => [...sample.instance.elements(sort).keys()]);
+    const assignments = product(ranges, rowsMax);
+    const rows = assignments.map(() => new Int32Array((this.#columns.length + 31) >> 5));
+    spend(rows.length * this.#columns.length);
+    for (const [column, { atom, args }] of this.#columns.entries()) {
+      const table = tableOf(sample, atom);
+      for (let row = 0; row < rows.length; row++) {
+        let index = 0;
+        for (const at of args) index = index * ranges[at]!.length + assignments[row]![at]!;
+        if (table[index] === true) rows[row]![column >> 5]! |= 1 << column;
+      }
+    }
+    const distinct = [...new Map(rows.map((row) => [row.join(), row])).values()];
+    this.#rows.set(sample, distinct);
+    return distinct;
+  }
+
+  /** Clauses that exclude `sample` but none of the `examples`, a list that may only grow. */
+  separating(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
+    for (; this.#examplesRead < examples.length; this.#examplesRead++)
+      for (const row of this.rows(examples[this.#examplesRead]!))
+        this.#allowed.set(row.join(), row);
+    const allowed = [...this.#allowed.values()];
+    return this.rows(sample)
+      .filter((row) => allowed.length > 0 && !this.#allowed.has(row.join()))
+      .flatMap((row) =>
+        hittingSets(row, allowed, size, clausesPerRow).map((columns) => ({
+          prefix: this,
+          row,
+          columns,
+        })),
+      );
+  }
+
+  textLength({ columns }: Clause): number {
+    return columns.reduce((sum, i) => sum + this.#columns[i]!.atom.text.length, 0);
+  }
+
+  /** Written as an implication, with as few negations as possible. */
+  formula({ row, columns }: Clause, terms: Terms): Term {
+    const premises: Term[] = [];
+    const conclusions: Term[] = [];
+    const order = (i: number): string => this.#columns[i]!.args.join();
+    for (const i of columns.toSorted((a, b) => order(a).localeCompare(order(b)) || a - b)) {
+      const { atom, args } = this.#columns[i]!;
+      const names = new Map(
+        atom.params.map(({ id }, k) => [id, reference(this.variables[args[k]!]!)]),
+      );
+      (hasBit(row, i) ? premises : conclusions).push(
+        terms.resolve({ ...atRoot(atom.term), names })!,
+      );
+    }
+    if (conclusions.length === 0) conclusions.push(terms.negated(premises.pop()!));
+    const any = op('$DisjList', ...conclusions);
+    const body = premises.length === 0 ? any : op('=>', op('$ConjList', ...premises), any);
+    const used = this.variables.filter((_, k) =>
+      columns.some((i) => this.#columns[i]!.args.includes(k)),
+    );
+    const bounds = [...new Set(used.map(({ sort }) => sort))].map(
+      (sort) => [used.filter((each) => each.sort === sort), sort.set] as const,
+    );
+    return quantified('$BoundedForall', bounds, body);
+  }
+}
 
 export interface Candidate {
   readonly term: Term;

@@ -9,7 +9,7 @@ import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
-import type { SpecSource } from '../../spec/sany.ts';
+import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 

@@ -1,7 +1,7 @@
 // Quantifiers, CHOOSE, and set and function constructors.
 
 import type { Parameter } from '../../engine/term.ts';
-import { and } from '../logic/connectives.ts';
+import { and } from '../logic/operators.ts';
 import { integer, TRUE, type Expr } from '../logic/expr.ts';
 import { firstMatch } from '../symbolic/conditional.ts';
 import { image } from '../symbolic/derivedSets.ts';

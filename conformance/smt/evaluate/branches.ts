@@ -1,15 +1,14 @@
 // Splits an action into branches, as TLC does when it generates successors. `x' = e` substitutes `e`
 // for `x'`, so nothing is assumed about the type of the next state: that is left to be proved.
 
-import { and, anyOf, not } from '../logic/connectives.ts';
+import { and, anyOf, not } from '../logic/operators.ts';
 import { FALSE, TRUE, type Expr } from '../logic/expr.ts';
 import { exists, substitute } from '../logic/rewrite.ts';
-import { arbitrary, Slot, unknownsFor } from '../symbolic/arbitrary.ts';
+import { arbitrary, FreeUnknowns, Slot, unknownsFor } from '../symbolic/arbitrary.ts';
 import { substituteValue } from '../symbolic/derivedSets.ts';
 import { elementLayouts } from '../symbolic/layout.ts';
 import { listedPart } from '../symbolic/sets.ts';
 import { powerSet } from '../symbolic/typeSets.ts';
-import { FreeUnknowns } from '../symbolic/unknowns.ts';
 import {
   constantElements,
   isListed,

@@ -2,7 +2,7 @@
 // value only if the operands to its left do not decide the result.
 
 import type { Span } from '../../spec/syntax.ts';
-import { allOf, implies } from '../logic/connectives.ts';
+import { allOf, implies } from '../logic/operators.ts';
 import { TRUE, type Expr } from '../logic/expr.ts';
 import { assuming, forall } from '../logic/rewrite.ts';
 

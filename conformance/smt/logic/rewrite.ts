@@ -1,7 +1,19 @@
 // Substitution and quantifiers.
 
-import { atMost, minus, plus, quotient, remainder, times } from './arithmetic.ts';
-import { allOf, anyOf, conjunctsOf, eq, ite, not } from './connectives.ts';
+import {
+  allOf,
+  anyOf,
+  atMost,
+  conjunctsOf,
+  eq,
+  ite,
+  minus,
+  not,
+  plus,
+  quotient,
+  remainder,
+  times,
+} from './operators.ts';
 import {
   canonicalVariable,
   countStep,

@@ -1,7 +1,7 @@
 // CHOOSE. A proof may assume that the result is in the set and is the same for the same set, but
 // not which element it is. It therefore holds for TLC's choice and for any other.
 
-import { and, anyOf, eq, implies, not } from '../logic/connectives.ts';
+import { and, anyOf, eq, implies, not } from '../logic/operators.ts';
 import {
   call,
   canonicalVariable,

@@ -1,6 +1,6 @@
 // IF-THEN-ELSE over symbolic values.
 
-import { and, anyOf, ite, not } from '../logic/connectives.ts';
+import { and, anyOf, ite, not } from '../logic/operators.ts';
 import { countStep, FALSE, TRUE, type Expr } from '../logic/expr.ts';
 import { filter, makeSet, memoized, range, union } from './sets.ts';
 import {

@@ -1,7 +1,6 @@
 // Images, cardinality and substitution.
 
-import { plus } from '../logic/arithmetic.ts';
-import { and, anyOf, ite, not } from '../logic/connectives.ts';
+import { and, anyOf, ite, not, plus } from '../logic/operators.ts';
 import { freshVariable, integer, type Expr } from '../logic/expr.ts';
 import { substitute, type Substitution } from '../logic/rewrite.ts';
 import { Untranslatable } from '../translation.ts';

@@ -1,6 +1,6 @@
 // Extensional equality, and the operations that are mutually recursive with it.
 
-import { allOf, and, anyOf, eq, not, or } from '../logic/connectives.ts';
+import { allOf, and, anyOf, eq, not, or } from '../logic/operators.ts';
 import { countStep, FALSE, integer, TRUE, type Expr } from '../logic/expr.ts';
 import { firstMatch, mapCases, testCases } from './conditional.ts';
 import {

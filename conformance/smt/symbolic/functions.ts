@@ -1,7 +1,6 @@
 // Constructs functions and sequences.
 
-import { atMost, minus, plus } from '../logic/arithmetic.ts';
-import { and, eq, ite } from '../logic/connectives.ts';
+import { and, atMost, eq, ite, minus, plus } from '../logic/operators.ts';
 import { FALSE, integer, integerOf, TRUE, truth, type Expr } from '../logic/expr.ts';
 import { Untranslatable } from '../translation.ts';
 import { conditional, mapCases, merge, testCases } from './conditional.ts';

@@ -1,6 +1,6 @@
 // Values that consist of a fixed number of scalars can be arguments of SMT functions.
 
-import { allOf, and } from '../logic/connectives.ts';
+import { allOf, and } from '../logic/operators.ts';
 import { countStep, FALSE, truth, type Expr, type Sort } from '../logic/expr.ts';
 import { testCases } from './conditional.ts';
 import { apply, domainOf, equal, listedSet } from './equality.ts';

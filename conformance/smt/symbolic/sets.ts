@@ -1,7 +1,6 @@
 // Sets and quantifiers, as far as they need no equality of elements.
 
-import { atMost, boundsOf } from '../logic/arithmetic.ts';
-import { allOf, and, anyOf, implies } from '../logic/connectives.ts';
+import { allOf, and, anyOf, atMost, boundsOf, implies } from '../logic/operators.ts';
 import {
   countStep,
   FALSE,

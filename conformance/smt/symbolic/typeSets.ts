@@ -1,13 +1,12 @@
 // The sets that serve as types: products, functions, sequences and subsets.
 
-import { allOf, and } from '../logic/connectives.ts';
+import { allOf, and } from '../logic/operators.ts';
 import { FALSE, truth, type Expr } from '../logic/expr.ts';
-import { arbitrary, Slot } from './arbitrary.ts';
+import { arbitrary, BoundUnknowns, Slot } from './arbitrary.ts';
 import { testCases } from './conditional.ts';
 import { apply, domainOf, equal, listedSet } from './equality.ts';
 import { isSequence } from './functions.ts';
 import { every, isSubset, listedPart, makeSet, nestParts } from './sets.ts';
-import { BoundUnknowns } from './unknowns.ts';
 import {
   constantElements,
   isFunction,

@@ -4,7 +4,7 @@
 // Every operation is total. Where TLA+ leaves a result undefined it is arbitrary, and the evaluator
 // emits an obligation that this case cannot occur.
 
-import { anyOf } from '../logic/connectives.ts';
+import { anyOf } from '../logic/operators.ts';
 import { integer, placeholder, tooLarge, TRUE, type Expr, type Sort } from '../logic/expr.ts';
 
 export interface Scalar {

@@ -1,7 +1,10 @@
 // Compares the liveness checker with the definition of temporal formulas, on all short lassos.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { findLasso, type LabelledGraph } from '../../../conformance/engine/temporal/findLasso.ts';
+import {
+  findLasso,
+  type LabelledGraph,
+} from '../../../conformance/engine/temporal/temporalCheck.ts';
 import type { Formula } from '../../../conformance/engine/temporal/tableau.ts';
 
 const atom = fc.nat(2);

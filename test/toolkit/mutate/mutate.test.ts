@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bindingFiles } from '../../../conformance/model/bindingFiles.ts';
-import { codeEdits, codeOperators } from '../../../conformance/mutate/codeEdits.ts';
+import { codeEdits, codeOperators } from '../../../conformance/mutate/makeMutants.ts';
 import { applyEdit, mutantsOf, sampled } from '../../../conformance/mutate/edit.ts';
 import { mutateBinding } from '../../../conformance/mutate/mutateBinding.ts';
 import { runMutate } from '../../../conformance/commands/mutate/runMutate.ts';

@@ -4,7 +4,7 @@ import { runYielding } from '../../../conformance/engine/turns.ts';
 import { prove } from '../../../conformance/prove/prove.ts';
 import type { ProofRequest } from '../../../conformance/prove/request.ts';
 import { openSolver, type Solver } from '../../../conformance/prove/solver/solver.ts';
-import { hasBit, hittingSets } from '../../../conformance/prove/suggest/hittingSets.ts';
+import { hasBit, hittingSets } from '../../../conformance/prove/suggest/learner.ts';
 import { LemmaSearch } from '../../../conformance/prove/suggest/lemmaSearch.ts';
 import { suggest } from '../../../conformance/prove/suggest/suggest.ts';
 import { atRoot } from '../../../conformance/prove/suggest/terms.ts';

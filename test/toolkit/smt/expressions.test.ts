@@ -4,7 +4,7 @@ import type { Program } from '../../../conformance/engine/program.ts';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import { textOf, toTla } from '../../../conformance/engine/tlaValues.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
-import { and, anyOf, not } from '../../../conformance/smt/logic/connectives.ts';
+import { and, anyOf, not } from '../../../conformance/smt/logic/operators.ts';
 import { FALSE, type Expr } from '../../../conformance/smt/logic/expr.ts';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
 import { modelValue, type TlaValue } from '../../../conformance/value/value.ts';

@@ -8,8 +8,7 @@ import { openSolver, type Answer } from '../../../conformance/prove/solver/solve
 import { translate } from '../../../conformance/smt/translate.ts';
 import { Untranslatable, type Translation } from '../../../conformance/smt/translation.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
-import { readExport } from '../../../conformance/spec/loadSpec.ts';
-import { exportXml } from '../../../conformance/spec/sany.ts';
+import { exportXml, readExport } from '../../../conformance/spec/loadSpec.ts';
 import type { SpecSyntax } from '../../../conformance/spec/syntax.ts';
 
 export const isLong = process.env['BISIM_LONG'] === '1';

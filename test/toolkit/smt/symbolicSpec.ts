@@ -2,13 +2,13 @@
 // that constant folding cannot bypass the encoding.
 import { readBehaviour } from '../../../conformance/engine/behaviour.ts';
 import { TermReader } from '../../../conformance/engine/term.ts';
-import { readActions, type Action } from '../../../conformance/smt/actions.ts';
+import { readActions, type Action } from '../../../conformance/smt/obligations.ts';
 import { Constants } from '../../../conformance/smt/constants.ts';
 import type { Condition } from '../../../conformance/smt/evaluate/definedness.ts';
 import { Evaluator } from '../../../conformance/smt/evaluate/evaluator.ts';
 import type { Closure } from '../../../conformance/smt/evaluate/scope.ts';
 import { definitionNamed, readInvariant } from '../../../conformance/smt/lemmas.ts';
-import { allOf } from '../../../conformance/smt/logic/connectives.ts';
+import { allOf } from '../../../conformance/smt/logic/operators.ts';
 import { resetExpressions, type Expr } from '../../../conformance/smt/logic/expr.ts';
 import { Script } from '../../../conformance/smt/logic/script.ts';
 import { equal } from '../../../conformance/smt/symbolic/equality.ts';

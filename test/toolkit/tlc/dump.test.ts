@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runWithDump } from '../../../conformance/tlc/dump.ts';
+import { runWithDump } from '../../../conformance/tlc/run.ts';
 import type { JvmRun } from '../../../conformance/tlc/jvm.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-dump-'));

@@ -1,23 +1,111 @@
+// The types of what a spec declares. Constants are typed by the cfg's values and overrides, and action arguments by
+// the quantifiers around them. Variables are typed by the type invariant, or else by what Init and the actions
+// assign.
+// Invariant: a variable of unknown type comes with the reason.
+
+import { readNext, type NextOptions } from '../spec/actions.ts';
+import type { Cfg, CfgConstant } from '../spec/cfg.ts';
+import { nextLeaves, type Leaf } from '../spec/nextLeaves.ts';
+import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
+import { isTerminating } from '../spec/terminating.ts';
+import { child, type XmlElement } from '../spec/xml.ts';
+import { ValueTable } from '../value/table.ts';
+import { isModelValue, type TlaValue } from '../value/value.ts';
+import { emptyScope, ExpressionTypes, type Scope } from './expressionType.ts';
+import {
+  areEqual,
+  booleanType,
+  generalised,
+  integerType,
+  join,
+  joinAll,
+  modelType,
+  noType,
+  stringType,
+  unknownType,
+  whyUnknown,
+  type SetType,
+  type TlaType,
+} from './tlaType.ts';
+
+/** The type of a constant, or of an operator that the cfg overrides; undefined for other names. */
+type Given = (name: string) => TlaType | undefined;
+
+export function givenTypes(syntax: SpecSyntax, cfg: Cfg): Given {
+  const table = new ValueTable();
+  const rows = new Map(cfg.constants.map((each) => [each.name, each]));
+  const known = new Map<string, TlaType>();
+  const given: Given = (name) => {
+    const row = rows.get(name);
+    if (row === undefined) return undefined;
+    const old = known.get(name);
+    if (old) return old;
+    known.set(name, unknownType(`the cfg gives ${name} a value that depends on itself`));
+    const type = row.kind === '=' ? written(table, row) : replaced(syntax, row, given);
+    known.set(name, type);
+    return type;
+  };
+  return given;
+}
+
+function written(table: ValueTable, { name, value }: CfgConstant): TlaType {
+  try {
+    return valueType(table.value(table.parse(value)));
+  } catch {
+    return unknownType(`the cfg gives ${name} a value that cannot be read: ${value}`);
+  }
+}
+
+function replaced(syntax: SpecSyntax, { name, value }: CfgConstant, given: Given): TlaType {
+  const definition = syntax.named(value);
+  if (!definition?.body) return unknownType(`the cfg substitutes ${value} for ${name}`);
+  return generalised(new ExpressionTypes(syntax, given).of(definition.body, emptyScope));
+}
+
 /**
- * The types of a spec's variables: as its type invariant says, else as Init and the actions assign
- * them. Invariants: a variable whose type is not known says why.
+ * The type of a value, for constants that a cfg gives. Strings and numbers are widened,
+ * because another cfg gives other values.
  */
-import { type Definition, type SpecSyntax, levelOf, placeOf, spanOf } from '../spec/syntax.ts';
-import { type XmlElement, child } from '../spec/xml.ts';
-import { emptyScope, type ExpressionTypes, type Scope } from './expressionType.ts';
-import { areEqual, join, noType, type TlaType, unknownType, whyUnknown } from './tlaType.ts';
+
+function valueType(value: TlaValue): TlaType {
+  if (typeof value === 'boolean') return booleanType;
+  if (typeof value === 'string') return stringType;
+  if (typeof value === 'number' || typeof value === 'bigint') return integerType;
+  if (isModelValue(value)) return modelType;
+  if (value instanceof Set) return setType([...(value as ReadonlySet<TlaValue>)]);
+  if (value instanceof Map) {
+    const entries = [...(value as ReadonlyMap<TlaValue, TlaValue>)];
+    const domain = setType(entries.map(([key]) => key));
+    return { kind: 'function', domain, range: joinAll(entries.map(([, v]) => valueType(v))) };
+  }
+  if (Array.isArray(value)) {
+    return { kind: 'tuple', parts: (value as readonly TlaValue[]).map(valueType) };
+  }
+  const fields = Object.entries(value as Readonly<Record<string, TlaValue>>);
+  const typed = fields.map(([name, each]) => [name, valueType(each)] as const);
+  return { kind: 'record', fields: Object.fromEntries(typed) };
+}
+
+function setType(elements: readonly TlaValue[]): SetType {
+  const of = joinAll(elements.map(valueType));
+  if (of.kind !== 'integer') return { kind: 'set', of };
+  const oneTo = elements.every(
+    (each) => typeof each === 'number' && each >= 1 && each <= elements.length,
+  );
+  return { kind: 'set', of, oneTo };
+}
 
 interface VariableType {
   readonly name: string;
   readonly type: TlaType;
-  /** Where it comes from: the invariant's name, or how else it was found. */
+  /** The source of the type: the invariant's name, or how else it was inferred. */
   readonly from: string;
 }
 
 const typeNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
 const conjunctions = new Set(['$ConjList', '\\land']);
 
-/** The type invariants: of the cfg, which TLC holds to be true; by their usual name; and what the cfg checks besides. */
+/** Type invariants are sought among those that TLC checks, by their usual name, and in the cfg's other invariants. */
 function typeInvariants(syntax: SpecSyntax, invariants: readonly string[]): Definition[] {
   const named = syntax.visible.filter(
     ({ kind, name, arity }) => kind === 'operator' && arity === 0 && typeNames.test(name),
@@ -106,7 +194,7 @@ export function variableTypes(
 }
 
 /**
- * Every place where Init or an action says what a variable is: `v = e`, `v \in S`, `v' = e`.
+ * Every place where Init or an action assigns a variable: `v = e`, `v \in S`, `v' = e`.
  * Operators are followed, with their parameters, as deeply as they nest.
  */
 
@@ -115,7 +203,7 @@ interface Assignment {
   readonly expression: XmlElement;
   /** `v' \in S` rather than `v' = e`. */
   readonly isMember: boolean;
-  /** Computed anew each time: it depends on the types of variables known so far. */
+  /** Recomputed each time: it depends on the types of variables known so far. */
   readonly scope: () => Scope;
 }
 
@@ -129,7 +217,7 @@ interface Walk {
   opaque?: string;
 }
 
-/** What assigns: nothing, where the behaviours could not be read. */
+/** The formulas that assign variables; empty if the behaviours could not be read. */
 export interface Assigning {
   readonly initials: readonly XmlElement[];
   readonly next: Definition | undefined;
@@ -137,7 +225,7 @@ export interface Assigning {
 
 export interface Assignments {
   readonly found: readonly Assignment[];
-  /** Why these may not be all. */
+  /** Why the list may be incomplete. */
   readonly opaque?: string;
 }
 
@@ -205,4 +293,45 @@ function assigns(
 
 function primedOf(types: ExpressionTypes, expression: XmlElement): XmlElement | undefined {
   return types.syntax.operator(expression)?.name === "'" ? types.first(expression) : undefined;
+}
+
+export interface ActionType {
+  readonly name: string;
+  readonly args: Readonly<Record<string, TlaType>>;
+  /** A binding may leave it out. */
+  readonly isOptional: boolean;
+}
+
+export function actionTypes(
+  types: ExpressionTypes,
+  next: Definition,
+  o: NextOptions,
+): ActionType[] {
+  const { syntax } = types;
+  const found = new Map<string, Record<string, TlaType>>();
+  const leaves = nextLeaves(syntax, next, o);
+  for (const [index, { action, params }] of readNext(syntax, next, o).entries()) {
+    const leaf = leaves[index]!;
+    const args = found.get(action) ?? {};
+    found.set(action, args);
+    const scope = scopeOf(types, leaf);
+    const operands = syntax.operands(leaf.expression);
+    const own = leaf.operator ? syntax.parameters(leaf.operator) : [];
+    for (const name of params) {
+      const type = types.of(operands[own.indexOf(name)]!, scope);
+      args[name] = name in args ? join(args[name]!, type) : type;
+    }
+  }
+  return [...found].map(([name, args]) => ({
+    name,
+    args,
+    isOptional: isTerminating(syntax, name),
+  }));
+}
+
+function scopeOf(types: ExpressionTypes, { path }: Leaf): Scope {
+  return path.reduce((scope, each) => {
+    if (each.kind === 'exists') return types.bind(each.expression, scope);
+    return each.kind === 'call' ? types.inside(each.expression, each.operator, scope) : scope;
+  }, emptyScope);
 }

@@ -1,0 +1,294 @@
+// Turns a satisfiable query into small TLA+ states, with few elements, short sequences and numbers near zero. The
+// solver is asked only for the values of its symbols at literal arguments, which all solvers print alike. Nothing
+// here is trusted: the engine confirms the states.
+
+import { ValueTable } from '../value/table.ts';
+import type { TlaValue } from '../value/value.ts';
+import {
+  FALSE,
+  integer,
+  integerOf,
+  isQuantifier,
+  placeholder,
+  TRUE,
+  truth,
+  type Expr,
+} from './logic/expr.ts';
+import { withArgs } from './logic/rewrite.ts';
+import { applicationText, Script } from './logic/script.ts';
+import { atomValue, type Atoms } from './symbolic/atoms.ts';
+import { apply, domainOf } from './symbolic/equality.ts';
+import { range } from './symbolic/sets.ts';
+import { isListed, maxListSize, scalar, type SetValue, type Value } from './symbolic/value.ts';
+import { Untranslatable, type Model, type SendCommands, type State } from './translation.ts';
+
+const maxValues = 20_000;
+
+const unreadable = (): Untranslatable => new Untranslatable('the model has no finite description');
+
+class ModelReader {
+  readonly #literals = new Map<Expr, Expr>();
+  #values = 0;
+
+  constructor(
+    readonly script: Script,
+    readonly send: SendCommands,
+  ) {}
+
+  /** Throws `Untranslatable` if the value is infinite, undefined or too large. */
+  async value(value: Value): Promise<TlaValue> {
+    // The table merges equal elements, and turns functions into sequences and records.
+    const table = new ValueTable();
+    return table.value(table.intern(await this.#value(value)));
+  }
+
+  async literal(expr: Expr): Promise<Expr> {
+    if (expr.literal !== undefined) return expr;
+    const result = this.#literals.get(expr) ?? (await this.#evaluate(expr));
+    if (result.literal === undefined) throw unreadable();
+    this.#literals.set(expr, result);
+    return result;
+  }
+
+  async #evaluate(expr: Expr): Promise<Expr> {
+    const { op, args } = expr;
+    if (isQuantifier(op)) throw unreadable();
+    if (op === 'ite') return this.literal(args[(await this.#holds(args[0]!)) ? 1 : 2]!);
+    const literals: Expr[] = [];
+    for (const each of args) {
+      const literal = await this.literal(each);
+      if ((op === 'and' && literal === FALSE) || (op === 'or' && literal === TRUE)) return literal;
+      literals.push(literal);
+    }
+    const result = withArgs(expr, literals);
+    if (op !== 'apply') return result;
+    return result === expr ? this.#lookUp(expr) : this.literal(result);
+  }
+
+  async #lookUp({ symbol, args, sort }: Expr): Promise<Expr> {
+    const { script } = this;
+    const name = script.symbols.get(symbol!);
+    const atoms = [...script.atoms.values()].filter(({ expr }) => expr.sort === sort);
+    // The query does not constrain a symbol that it does not mention.
+    if (name === undefined) return atoms[0]?.expr ?? placeholder(sort);
+    if (args.some(({ literal }) => typeof literal === 'string' && !script.atoms.has(literal)))
+      throw unreadable();
+    const operands = args.map((each) => script.textOf(each));
+    const term = applicationText(name, operands);
+    if (sort === 'Int') {
+      const answer = await this.send(`(get-value (${term}))`);
+      const [, sign, digits] = /\s(\(-\s+)?(\d+)[\s)]*$/.exec(answer) ?? [];
+      if (digits === undefined) throw unreadable();
+      return integer(sign === undefined ? BigInt(digits) : -BigInt(digits));
+    }
+    if (sort === 'Bool') return truth(await this.#isTrue(term));
+    for (const each of atoms) if (await this.#isTrue(`(= ${term} ${each.name})`)) return each.expr;
+    throw unreadable();
+  }
+
+  async #isTrue(term: string): Promise<boolean> {
+    return /\strue[\s)]*$/.test(await this.send(`(get-value (${term}))`));
+  }
+
+  async #holds(formula: Expr): Promise<boolean> {
+    return (await this.literal(formula)) === TRUE;
+  }
+
+  async #elements(set: SetValue): Promise<readonly Value[]> {
+    const bounds = set.range;
+    const known = bounds && range(await this.literal(bounds.low), await this.literal(bounds.high));
+    const parts = (known ?? set).parts(maxListSize);
+    if (!isListed(parts)) throw unreadable();
+    const elements: Value[] = [];
+    for (const { guard, value } of parts) if (await this.#holds(guard)) elements.push(value);
+    return elements;
+  }
+
+  async #value(value: Value): Promise<TlaValue> {
+    if (++this.#values > maxValues) throw unreadable();
+    if (value.kind === 'scalar') {
+      const { literal } = await this.literal(value.expr);
+      return typeof literal === 'string' ? atomValue(literal) : literal!;
+    }
+    if (value.kind === 'variant') {
+      for (const each of value.cases)
+        if (await this.#holds(each.guard)) return this.#value(each.value);
+      throw unreadable();
+    }
+    const table = new ValueTable();
+    const distinct = new Map<number, Value>();
+    for (const each of await this.#elements(value.kind === 'set' ? value : domainOf(value)))
+      distinct.set(table.intern(await this.#value(each)), each);
+    if (value.kind === 'set') return new Set([...distinct.keys()].map((id) => table.value(id)));
+    const entries = new Map<TlaValue, TlaValue>();
+    for (const [id, key] of distinct)
+      entries.set(table.value(id), await this.#value(apply(value, key)));
+    return entries;
+  }
+}
+
+const maxChecks = 300;
+const maxElements = 128;
+const maxComponents = 2000;
+/** The indexes to shrink where a domain is not known beforehand. */
+const firstIndexes = [0, 1, 2, 3];
+
+/** The expressions that determine the size of some values. */
+class Sizes {
+  readonly memberships = new Set<Expr>();
+  readonly numbers = new Set<Expr>();
+  #components = 0;
+
+  add(value: Value): void {
+    if (++this.#components > maxComponents) return;
+    if (value.kind === 'scalar') {
+      if (value.expr.sort === 'Int') this.#note(this.numbers, value.expr);
+    } else if (value.kind === 'variant') {
+      for (const each of value.cases) this.add(each.value);
+    } else if (value.kind === 'set') {
+      for (const each of this.#elements(value)) this.add(each);
+    } else {
+      const domain = domainOf(value);
+      if (domain.range) this.#note(this.numbers, domain.range.high);
+      const keys = this.#elements(domain);
+      if (keys.length === 0 && domain.range)
+        keys.push(...firstIndexes.map((index) => scalar(integer(index))));
+      for (const key of keys) this.add(apply(value, key));
+    }
+  }
+
+  #elements(set: SetValue): Value[] {
+    const parts = set.parts(maxElements).filter(({ variables }) => variables.length === 0);
+    // The last elements go first, which leaves those that the cfg lists first.
+    for (const { guard } of parts.toReversed()) this.#note(this.memberships, guard);
+    return parts.map(({ value }) => value);
+  }
+
+  #note(into: Set<Expr>, expr: Expr): void {
+    if (expr.literal === undefined && expr.height === 0) into.add(expr);
+  }
+}
+
+const checkSat = async (send: SendCommands): Promise<string> => (await send('(check-sat)')).trim();
+
+class Shrinker {
+  #checks = 0;
+
+  constructor(
+    readonly script: Script,
+    readonly send: SendCommands,
+  ) {}
+
+  /** Adds assertions that keep the query satisfiable. */
+  async shrink({ memberships, numbers }: Sizes): Promise<void> {
+    await this.#prefer([...memberships], (each) => `(not ${this.script.textOf(each)})`);
+    const large = await this.#prefer([...numbers], (each) => this.#within(each, 3n));
+    for (const each of large) await this.#minimize(each);
+    let small = [...numbers].filter((each) => !large.includes(each));
+    for (const limit of [2n, 1n, 0n]) {
+      const rejected = await this.#prefer(small, (each) => this.#within(each, limit));
+      small = small.filter((each) => !rejected.includes(each));
+    }
+  }
+
+  #within(number: Expr, limit: bigint): string {
+    return `(<= (- ${limit}) ${this.script.textOf(number)} ${limit})`;
+  }
+
+  async #attempt(formulas: readonly string[]): Promise<boolean> {
+    if (++this.#checks > maxChecks) return false;
+    // Assumptions instead of scopes, because Z3's `push` can fail at the resource limit.
+    const flag = `preference${this.#checks}`;
+    await this.send(
+      `(declare-const ${flag} Bool)(assert (=> ${flag} (and true ${formulas.join(' ')})))`,
+    );
+    const answer = (await this.send(`(check-sat-assuming (${flag}))`)).trim();
+    await this.send(answer === 'sat' ? `(assert ${flag})` : `(assert (not ${flag}))`);
+    // An attempt that used up the resource limit is too expensive to repeat often.
+    if (answer === 'unknown') this.#checks += maxChecks / 3;
+    return answer === 'sat';
+  }
+
+  /** Asserts `goal` for as many items as possible, and returns the others. */
+  async #prefer(items: readonly Expr[], goal: (item: Expr) => string): Promise<readonly Expr[]> {
+    if (items.length === 0 || (await this.#attempt(items.map(goal)))) return [];
+    if (items.length === 1) return items;
+    const half = items.length >> 1;
+    const first = await this.#prefer(items.slice(0, half), goal);
+    return [...first, ...(await this.#prefer(items.slice(half), goal))];
+  }
+
+  async #minimize(number: Expr): Promise<void> {
+    if (++this.#checks > maxChecks || (await checkSat(this.send)) !== 'sat') return;
+    const value = integerOf(await new ModelReader(this.script, this.send).literal(number))!;
+    let [impossible, possible] = [3n, (value < 0n ? -value : value) + 1n];
+    while (possible - impossible > 1n) {
+      const middle = (possible + impossible) / 2n;
+      if (await this.#attempt([this.#within(number, middle)])) possible = middle;
+      else impossible = middle;
+    }
+  }
+}
+
+type Values = ReadonlyMap<string, Value>;
+
+/** The symbolic counterpart of a `Model`. */
+export interface Subject {
+  readonly atoms: Atoms;
+  readonly constants: Values;
+  readonly before: Values | undefined;
+  readonly after: Values | undefined;
+  readonly args: (() => readonly Value[]) | undefined;
+}
+
+async function ifPossible<T>(run: () => T | Promise<T>): Promise<T | undefined> {
+  try {
+    return await run();
+  } catch (error) {
+    if (error instanceof Untranslatable) return undefined;
+    throw error;
+  }
+}
+
+async function readModel(reader: ModelReader, subject: Subject): Promise<Model> {
+  const list = async (values: Iterable<Value>): Promise<TlaValue[]> => {
+    const results: TlaValue[] = [];
+    for (const value of values) results.push(await reader.value(value));
+    return results;
+  };
+  const state = async (values: Values | undefined): Promise<State | undefined> => {
+    const results = values && (await ifPossible(() => list(values.values())));
+    return results && Object.fromEntries([...values.keys()].map((name, i) => [name, results[i]!]));
+  };
+  return {
+    constants: await state(subject.constants),
+    before: await state(subject.before),
+    after: await state(subject.after),
+    args: await ifPossible(() => subject.args && list(subject.args())),
+  };
+}
+
+export async function findModel(
+  assertions: readonly Expr[],
+  subject: Subject,
+  send: SendCommands,
+): Promise<Model | 'unsat' | 'unknown'> {
+  const { constants, before, after, args, atoms } = subject;
+  const groups = [new Sizes(), new Sizes()] as const;
+  await ifPossible(() => {
+    for (const value of constants.values()) groups[0].add(value);
+    for (const value of (before ?? after)?.values() ?? []) groups[1].add(value);
+    for (const value of args?.() ?? []) groups[1].add(value);
+  });
+  const measures = groups.flatMap(({ memberships, numbers }) => [...memberships, ...numbers]);
+  const script = new Script(assertions, [...measures, ...atoms.used]);
+  await send(script.text);
+  const answer = await checkSat(send);
+  if (answer !== 'sat') return answer === 'unsat' ? answer : 'unknown';
+  // The solver may fail to find a model again.
+  const first = await readModel(new ModelReader(script, send), subject);
+  const shrinker = new Shrinker(script, send);
+  for (const sizes of groups) await ifPossible(() => shrinker.shrink(sizes));
+  if ((await checkSat(send)) !== 'sat') return first;
+  return readModel(new ModelReader(script, send), subject);
+}
