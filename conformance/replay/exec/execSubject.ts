@@ -9,8 +9,7 @@ import { performance } from 'node:perf_hooks';
 import type { CodeView } from '../../binding/binding.ts';
 import { outcome } from '../../binding/outcome.ts';
 import { AdapterError } from './adapterError.ts';
-import type { AdapterPool } from './adapterPool.ts';
-import type { AdapterProcess } from './adapterProcess.ts';
+import type { AdapterPool, AdapterProcess } from './adapterProcess.ts';
 import { stepsRequest } from './protocol.ts';
 import type { Replies, Result } from './replies.ts';
 

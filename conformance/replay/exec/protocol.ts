@@ -1,8 +1,24 @@
 /** The messages of the adapter protocol, which docs/bisim/any-language.md specifies. */
+
 import { z } from 'zod';
 import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
 import { BadValueError } from '../../recording/decodeValue.ts';
-import { toJson } from './toJson.ts';
+import type { JsonValue } from '../../recording/encodeValue.ts';
+import { isModelValue, type TlaValue } from '../../value/value.ts';
+
+/** A TLA+ value as the plain JSON that adapters receive, which any language decodes natively. */
+export function toJson(value: TlaValue): JsonValue {
+  if (typeof value === 'bigint') return { '#bigint': String(value) };
+  if (typeof value !== 'object') return value;
+  if (isModelValue(value)) return value.name;
+  if (Array.isArray(value) || value instanceof Set)
+    return Array.from(value as Iterable<TlaValue>, toJson);
+  const entries =
+    value instanceof Map ? [...(value as ReadonlyMap<TlaValue, TlaValue>)] : Object.entries(value);
+  const pairs = entries.map(([key, each]) => [toJson(key), toJson(each as TlaValue)] as const);
+  const hasPlainKeys = pairs.every(([key]) => typeof key === 'string' || typeof key === 'number');
+  return hasPlainKeys ? (Object.fromEntries(pairs) as JsonValue) : { '#map': pairs };
+}
 
 export const protocolVersion = 1;
 /** Separates replies from whatever else a program prints to stdout. */

@@ -7,11 +7,10 @@ import { UsageError } from '../../sources/usageError.ts';
 import { parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { Adapter } from './adapter.ts';
+import { Adapter, explained } from './adapter.ts';
 import { AdapterError } from './adapterError.ts';
-import { AdapterPool } from './adapterPool.ts';
+import { AdapterPool } from './adapterProcess.ts';
 import { commandWords } from './commandWords.ts';
-import { explained } from './prepare.ts';
 import { type Greeting, replyPrefix } from './protocol.ts';
 
 export interface ExecOptions {

@@ -1,13 +1,168 @@
-/**
- * Count-based novelty search. A walk takes the step whose features have been seen least often, and
- * ends when a step that some walk passed by is much more novel; the next walk resumes there.
- */
+// Count-based novelty search. A walk takes the step whose features have been seen least often, and ends when a step
+// that some walk passed by is much more novel; the next walk resumes there. In a large model nearly every state is
+// new, so novelty is measured on features: small facts about a step, such as its action and the values that it
+// writes.
+
 import { mix } from '../../engine/value/hash.ts';
+import { Fcn, hashOf, SetValue, type Domain } from '../../engine/value/value.ts';
 import type { Random } from '../../runtime/random.ts';
-import { type FeatureGroup, Features } from './features.ts';
-import { Frontier } from './frontier.ts';
-import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
-import { type Strategy, uniformStrategy } from './strategy.ts';
+import type { Preview, SteppedModel, Successors, Visit } from './steppedModel.ts';
+import { uniformStrategy, type Strategy } from './strategy.ts';
+
+/** Hashes of features that share one weight. */
+interface FeatureGroup {
+  readonly weight: number;
+  readonly features: readonly number[];
+}
+
+/** Keeps the hashes of different kinds of features apart. */
+const kinds = {
+  action: 1,
+  branch: 2,
+  write: 3,
+  size: 4,
+  process: 5,
+  context: 6,
+  guard: 7,
+  enabled: 8,
+  nearMiss: 9,
+};
+
+/** Chosen with `npm run bench -- guided`. */
+const weights = { action: 4, branch: 1, writes: 1, processes: 1, context: 1, checks: 5 };
+
+/** Scaled so that a step does not win merely by touching many variables. */
+const group = (weight: number, features: readonly number[]): FeatureGroup => ({
+  weight: weight / Math.sqrt(features.length || 1),
+  features,
+});
+
+class Features {
+  /** By label: the number of its action. */
+  readonly #actions: readonly number[];
+
+  constructor({ labels }: SteppedModel) {
+    const names = [...new Set(labels.map(({ action }) => action))];
+    this.#actions = labels.map(({ action }) => names.indexOf(action));
+  }
+
+  /** What is known about a step before the model is evaluated in its target state. */
+  ofStep(step: Visit): FeatureGroup[] {
+    const action = this.#actions[step.label] ?? -1;
+    const { writes, processes } = changesOf(step);
+    const context = step.state.map((value, i) =>
+      mix(mix(mix(kinds.context, action), i), hashOf(value)),
+    );
+    return [
+      group(weights.action, [mix(kinds.action, action)]),
+      group(weights.branch, [mix(mix(kinds.branch, action), step.branch)]),
+      group(weights.writes, writes),
+      group(weights.processes, processes),
+      group(weights.context, context),
+    ];
+  }
+
+  /** What checking a state would exercise: guard outcomes, enabled branches and nearly enabled actions. */
+  ofChecks({ outcomes, steps, nearMisses }: Preview): FeatureGroup {
+    const features = new Set(outcomes.map((outcome) => mix(kinds.guard, outcome)));
+    for (const { label, branch } of steps)
+      features.add(mix(mix(kinds.enabled, this.#actions[label]!), branch));
+    for (const { label, guard } of nearMisses)
+      features.add(mix(mix(kinds.nearMiss, this.#actions[label]!), guard));
+    return { weight: weights.checks, features: [...features] };
+  }
+}
+
+/**
+ * Variables that are functions over the same set usually hold the state of processes. Features leave
+ * out which process changed, so that symmetric states do not count as new.
+ */
+function changesOf({ state, parent }: Visit): { writes: number[]; processes: number[] } {
+  const writes: number[] = [];
+  const changed = new Map<number, Domain>();
+  state.forEach((value, i) => {
+    const old = parent?.state[i];
+    if (old !== undefined && hashOf(old) === hashOf(value)) return;
+    const variable = mix(kinds.write, i);
+    if (value instanceof Fcn && old instanceof Fcn && value.domain === old.domain) {
+      value.values.forEach((part, key) => {
+        if (hashOf(part) === hashOf(old.values[key]!)) return;
+        writes.push(mix(variable, hashOf(part)));
+        changed.set(key, value.domain);
+      });
+    } else if (value instanceof SetValue && old instanceof SetValue) {
+      for (const element of value.items)
+        if (old.find(element) < 0) writes.push(mix(variable, hashOf(element)));
+      writes.push(mix(mix(kinds.size, i), value.items.length));
+    } else writes.push(mix(variable, hashOf(value)));
+  });
+  const processes = Array.from(changed, ([key, domain]) => {
+    let hash = kinds.process;
+    for (const value of state)
+      if (value instanceof Fcn && value.domain === domain)
+        hash = mix(hash, hashOf(value.values[key]!));
+    return hash;
+  });
+  return { writes, processes };
+}
+
+export interface Scored {
+  score: number;
+}
+
+const sizeMax = 20_000;
+/** A score that has fallen by less than this factor keeps its place, which saves most of the rescoring. */
+const tolerance = 0.9;
+
+/** The best steps that walks have passed by: a bounded priority queue whose scores only ever fall. */
+class Frontier<T extends Scored> {
+  /** A binary max-heap. */
+  #heap: T[] = [];
+
+  /** `rescore` returns an entry's current score, or 0 to drop it. */
+  constructor(private readonly rescore: (entry: T) => number) {}
+
+  add(entry: T): void {
+    // A sorted array is a heap too.
+    if (this.#heap.length >= sizeMax)
+      this.#heap = this.#heap.sort((a, b) => b.score - a.score).slice(0, sizeMax / 2);
+    const heap = this.#heap;
+    let at = heap.length;
+    for (; at > 0 && heap[(at - 1) >> 1]!.score < entry.score; at = (at - 1) >> 1)
+      heap[at] = heap[(at - 1) >> 1]!;
+    heap[at] = entry;
+  }
+
+  /** The best entry, if its score is above `min`. */
+  peek(min = 0): T | undefined {
+    for (let top = this.#heap[0]; top !== undefined && top.score > min; top = this.#heap[0]) {
+      const score = this.rescore(top);
+      if (score >= tolerance * top.score) return top;
+      this.#removeTop();
+      top.score = score;
+      if (score > 0) this.add(top);
+    }
+    return undefined;
+  }
+
+  take(): T | undefined {
+    const top = this.peek();
+    if (top !== undefined) this.#removeTop();
+    return top;
+  }
+
+  #removeTop(): void {
+    const heap = this.#heap;
+    const last = heap.pop()!;
+    let at = 0;
+    for (let child = 1; child < heap.length; at = child, child = 2 * at + 1) {
+      if (child + 1 < heap.length && heap[child + 1]!.score > heap[child]!.score) child += 1;
+      if (heap[child]!.score <= last.score) break;
+      heap[at] = heap[child]!;
+    }
+    if (at < heap.length) heap[at] = last;
+  }
+}
 
 export interface NoveltyOptions {
   readonly starts: readonly Visit[];

@@ -7,8 +7,7 @@ import { notReproduced, Shrinker } from '../shrink.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { RunningDriver } from '../running/runningDriver.ts';
 import { OverlapRunner } from './overlapRun.ts';
-import { noGap, type OverlapCase, Plan } from './plan.ts';
-import { Policy, SocketWatch } from './policy.ts';
+import { noGap, Plan, Policy, SocketWatch, type OverlapCase } from './plan.ts';
 
 /** Waiting for a call that blocks is slow, so each combination of actions gets only a few chances. */
 const waitsMax = 2;

@@ -1,22 +1,228 @@
-/**
- * Runs one case on a new subject: the path to its state, the overlapping calls, and the follow-up.
- * The results and the final state must match an order of the calls that the model allows.
- */
+// Runs one case on a new subject: the path to its state, the overlapping calls, and the follow-up. The results and
+// the final state must match an order of the calls that the model allows. A failure reports what each call returned,
+// and what the model allows instead.
+
+import { performance } from 'node:perf_hooks';
+import { edgeSource } from '../../graph/graph.ts';
 import { pathTree } from '../../graph/tour.ts';
-import { real } from '../../runtime/realTimers.ts';
-import type { Failure } from '../failure.ts';
 import { Random } from '../../runtime/random.ts';
-import { NoAnswer, RunEnded } from '../running/answerLimit.ts';
-import { asOrigin, describeUncaught } from '../running/origins.ts';
-import { edgesOf } from '../compare.ts';
+import { real } from '../../runtime/realTimers.ts';
+import { edgesOf, type Nodes, type Rejection } from '../compare.ts';
+import { labelText } from '../coverage.ts';
+import type { OpenCall } from '../driver.ts';
+import type { Failure, FailureReport } from '../failure.ts';
+import type { PathEdge } from '../failureLocator.ts';
+import { withText } from '../failureText.ts';
+import { isPromise, NoAnswer, RunEnded } from '../running/answerLimit.ts';
 import { choiceKey } from '../running/instance.ts';
-import { rejectionOf, type Session } from '../running/session.ts';
+import { asOrigin, describeUncaught } from '../running/origins.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
-import { type Answer, explainingOrders, isContested, modelOrders, type Order } from './orders.ts';
-import { followUpFailure, type Group, groupFailure } from './overlapFailure.ts';
-import type { OverlapCase } from './plan.ts';
-import type { Policy, SocketWatch } from './policy.ts';
-import { type BegunCall, beginTogether, isTaken, type PlannedCall } from './together.ts';
+import { rejectionOf, Session } from '../running/session.ts';
+import { explainingOrders, isContested, modelOrders, type Answer, type Order } from './orders.ts';
+import type { OverlapReport } from './overlapReport.ts';
+import type { Gap, OverlapCase, Policy, SocketWatch } from './plan.ts';
+
+interface PlannedCall {
+  readonly label: number;
+  /** Finds the call's choice among those currently offered; -1 if it has gone. */
+  readonly find: (choices: readonly unknown[]) => number;
+  /** Another call of the group can disable it, so it may block. */
+  readonly contested: boolean;
+}
+
+interface BegunCall extends OpenCall {
+  readonly label: number;
+  readonly choice: unknown;
+  readonly contested: boolean;
+  /** The calls that had returned an awaited result before this one began. */
+  readonly after: readonly number[];
+}
+
+/** How long a contested call may outlast the others before it counts as blocked. */
+const blockedAfterMs = 250;
+const blockedAfterFactor = 4;
+
+const isTaken = ({ result }: BegunCall): boolean =>
+  result !== undefined && 'answer' in result && result.answer !== false;
+
+/**
+ * Resolves when every call has ended, or when only blocked calls remain. `virtualMs` is how long the
+ * calls take one after another.
+ */
+async function beginTogether<S>(
+  session: Session<S>,
+  planned: readonly PlannedCall[],
+  { gap, virtualMs }: { readonly gap: Gap; readonly virtualMs: number },
+): Promise<BegunCall[]> {
+  const startedAt = performance.now();
+  const { runtime } = session.instance;
+  const horizon = (runtime?.now ?? 0) + virtualMs;
+  const begun: BegunCall[] = [];
+  for (const { label, find, contested } of planned) {
+    for (let i = 0; begun.length > 0 && i < gap.count; i += 1)
+      await (gap.unit === 'microtask' ? undefined : new Promise((done) => real.setImmediate(done)));
+    const call = session.driver.call(label);
+    // An earlier call may have consumed the choice or changed its position.
+    const offered = session.instance.choices(call);
+    const choices = isPromise(offered) ? await offered : offered;
+    const position = find(choices);
+    if (position < 0) continue;
+    const after = begun.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
+    const choice = choices[position];
+    begun.push(Object.assign(session.begin(label, choice), { label, choice, contested, after }));
+  }
+  const ends = begun.map(({ ended }) => ended);
+  // Until some call has taken a step, none can have been disabled.
+  while (!begun.some(isTaken) && begun.some(({ result }) => result === undefined))
+    await Promise.race(ends.filter((_, i) => begun[i]!.result === undefined));
+  await Promise.all(ends.filter((_, i) => !begun[i]!.contested));
+  if (begun.every(({ result }) => result !== undefined)) return begun;
+  const graceMs = blockedAfterMs + blockedAfterFactor * (performance.now() - startedAt);
+  const waits: Promise<unknown>[] = [Promise.all(ends)];
+  let timer: NodeJS.Timeout | undefined;
+  waits.push(new Promise((resolve) => (timer = real.setTimeout(resolve, graceMs))));
+  if (runtime !== undefined) {
+    // A blocked call that polls must not move time until, for example, the winner's lease expires.
+    runtime.horizon = horizon;
+    // An exception from a timer also rejects the calls, which report it.
+    if (runtime.autoAdvance) waits.push(runtime.settle().catch(() => undefined));
+  }
+  await Promise.race(waits);
+  real.clearTimeout(timer);
+  if (runtime !== undefined) runtime.horizon = Infinity;
+  return begun;
+}
+
+/** Calls that were begun together at `node`, which `path` leads to. */
+interface Group<S> {
+  readonly session: Session<S>;
+  readonly node: number;
+  readonly path: readonly PathEdge[];
+  /** Where the model could be then, given hidden variables. */
+  readonly nodes: Nodes;
+  readonly calls: readonly BegunCall[];
+  readonly gap: Gap;
+}
+
+type Problem =
+  | { readonly rejection: Rejection }
+  | { readonly row: Int32Array; readonly explaining: readonly Order[] };
+
+const ordersMax = 6;
+
+/** The group itself failed. `failing` is omitted, since no sequential path reproduces it. */
+function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
+  const { session, node, nodes, path, calls } = group;
+  const { driver } = session;
+  const { failing: _, enabled: __, ...place } = driver.where.of(node, path);
+  const labels = calls.map(({ label }) => label);
+  const orders = modelOrders(driver, nodes, labels);
+  const report: FailureReport = {
+    ...('row' in problem ? mismatch(group, problem, orders) : thrown(group, problem.rejection)),
+    ...driver.where.label(labels[0]!),
+    ...place,
+    step: path.length + 1,
+    overlap: {
+      ...overlapOf(group, path.length + 1),
+      orders: [...new Set(orders.map((order) => orderText(group, order)))].slice(0, ordersMax),
+    },
+  };
+  return withText(report);
+}
+
+/** A later step failed. The path shows the group in an order that matched. */
+function followUpFailure<S>(
+  group: Group<S>,
+  orders: readonly Order[],
+  rejection: Rejection,
+): Failure {
+  const { session, calls, path: before } = group;
+  const { driver } = session;
+  const node = session.nodes[0]!;
+  const after = session.pathTo(node);
+  const resumed = after[0] === undefined ? node : edgeSource(driver.graph, after[0].edge);
+  const during = (orders.find(({ end }) => end === resumed) ?? orders[0]!).steps.flatMap(
+    ({ call, edge }) => (edge === undefined ? [] : [{ edge, choice: calls[call]!.choice }]),
+  );
+  const path = [...before, ...during, ...after];
+  const { text: _, ...plain } = Session.failure(driver, session, rejection);
+  const { failing: __, ...report }: FailureReport = {
+    ...plain,
+    ...driver.where.of(node, path),
+    summary: `after ${namesOf(group)} overlapped, ${plain.summary}`,
+    step: path.length + 1,
+    overlap: overlapOf(group, before.length + 1),
+  };
+  return withText(report);
+}
+
+type Verdict = Pick<
+  FailureReport,
+  'kind' | 'summary' | 'differences' | 'after' | 'comparedWith' | 'error'
+>;
+
+function mismatch<S>(
+  group: Group<S>,
+  { row, explaining }: Extract<Problem, { row: Int32Array }>,
+  all: readonly Order[],
+): Verdict {
+  const { where } = group.session.driver;
+  const ends = (explaining.length > 0 ? explaining : all).map(({ end }) => where.row(end));
+  const what = explaining.length > 0 ? 'reaches this state' : 'gives these results';
+  return {
+    kind: 'forbidden',
+    summary: `${namesOf(group)} overlapped, and no order of them in the model ${what}`,
+    after: where.view(row),
+    differences: where.differences(row, where.nearest(row, ends)!),
+    comparedWith: 'the closest order',
+  };
+}
+
+function thrown<S>(group: Group<S>, { kind, summary, error }: Rejection): Verdict {
+  return {
+    kind,
+    summary: `when ${namesOf(group)} overlapped, ${summary}`,
+    differences: [],
+    ...(error !== undefined && { error }),
+  };
+}
+
+function namesOf<S>({ session, calls }: Group<S>): string {
+  const names = calls.map(({ label }) => labelText(session.driver.graph, label));
+  return new Intl.ListFormat('en-GB').format(names);
+}
+
+function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapReport {
+  const { graph, where } = session.driver;
+  return {
+    step,
+    calls: calls.map(({ label, choice, result, after }) => ({
+      label: labelText(graph, label),
+      ...(choice !== undefined && { choice: where.choice(choice) }),
+      result: resultText(result),
+      ...(after.length > 0 && { after: after.map((i) => i + 1) }),
+    })),
+    ...(gap.count > 0 && { gap: `${gap.count} ${gap.unit}${gap.count > 1 ? 's' : ''}` }),
+  };
+}
+
+function resultText(result: BegunCall['result']): string {
+  if (result === undefined) return 'blocked';
+  if ('error' in result) return result.error instanceof NoAnswer ? 'blocked' : 'threw';
+  if (typeof result.answer === 'string') return `taken as ${result.answer}`;
+  return result.answer ? 'taken' : 'refused';
+}
+
+function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
+  const { graph, where } = session.driver;
+  const texts = steps.map(({ call, edge }) => {
+    const { label, choice } = calls[call]!;
+    const name =
+      labelText(graph, label) + (choice === undefined ? '' : ` with ${where.choice(choice)}`);
+    return edge === undefined ? `${name} refused` : name;
+  });
+  return texts.join(', then ');
+}
 
 /**
  * `skipped`: the code did not reach the state, or the calls could not all be begun. `blocked` and

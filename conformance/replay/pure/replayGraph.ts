@@ -1,20 +1,188 @@
-/**
- * Replay: every edge of a state graph runs on the real code and must land in the model's successor;
- * every step the code offers in a reached state must be an edge.
- *
- * Where the binding can decode, each node's code state is made from the model's; else pairs of a
- * node and a code state are explored (`PairReplay`). A graph with nothing in it is never a pass.
- */
-import type { StateGraph } from '../../graph/graph.ts';
+// Replays a whole state graph on pure code. Every edge must lead the code to the model's successor, and every step
+// that the code offers must be an edge. An empty graph never passes.
+// If the binding can decode, each node's code state is built from the model's. Otherwise `PairReplay` explores pairs
+// of a node and a code state, because one code state per node would miss bugs that depend on the path.
+// Invariants: a code state is expanded once at each node that it can be at, and equal keys mean equal states. States
+// with private fields have no such key, so several that look alike are expanded, with a warning.
+
+import { createHash } from 'node:crypto';
+import { serialize } from 'node:v8';
 import type { Binding, ModelState } from '../../binding/binding.ts';
-import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
-import { Expansion } from './expansion.ts';
-import { type Failure, type FailureCount } from '../failure.ts';
-import { Thrown } from '../actionInvoker.ts';
-import { type Explored, exploreOfPairs } from './pairs.ts';
-import { type ReplayOptions, Subject } from './subject.ts';
+import type { StateGraph } from '../../graph/graph.ts';
 import { pathTree } from '../../graph/tour.ts';
+import { Thrown } from '../actionInvoker.ts';
+import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
+import type { Failure, FailureCount } from '../failure.ts';
+import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
+import { Expansion } from './expansion.ts';
+import { Subject, type Place, type ReplayOptions } from './subject.ts';
+
+const defaultPairsMax = 5_000_000;
+const progressEvery = 4096;
+/** Limits on extra expansions of look-alike states with private fields: per key, and in total. */
+const alikeMax = 7;
+const alikeInAllMax = 10_000;
+const privateWarning =
+  'code states have #private fields, which replay cannot compare, so some states may have been skipped. Give the binding a `key` that distinguishes them.';
+
+interface Explored {
+  readonly pairs: number;
+  /** Why not all were explored. */
+  readonly reason?: string | undefined;
+  readonly warning?: string | undefined;
+}
+
+function exploreOfPairs<S>(subject: Subject<S>): Explored {
+  const explorer = new PairReplay(subject);
+  return { pairs: explorer.run(), reason: explorer.reason, warning: explorer.warning };
+}
+
+class PairReplay<S> {
+  reason: string | undefined;
+  warning: string | undefined;
+  private readonly subject: Subject<S>;
+  private readonly expansion: Expansion<S>;
+  private readonly seen = new Set<string>();
+  /** By the key of a state with private fields: how many more of that key were taken. */
+  private readonly alike = new Map<string, number>();
+  private alikeInAll = 0;
+  /** Per pair: its node, its code state until it is expanded, and how it was reached. */
+  private readonly nodes: number[] = [];
+  private readonly states: (S | undefined)[] = [];
+  private readonly parents: number[] = [];
+  private readonly steps: (PathEdge | undefined)[] = [];
+  private readonly atNode: Uint8Array;
+  private current = -1;
+
+  constructor(subject: Subject<S>) {
+    this.subject = subject;
+    this.atNode = new Uint8Array(subject.graph.nodeCount);
+    this.expansion = new Expansion(subject, (edge, result, choice) =>
+      this.reach(subject.graph.edgeTarget[edge]!, result, { edge, choice }),
+    );
+  }
+
+  /** Explores all pairs, and returns their number. */
+  run(): number {
+    const { subject } = this;
+    const { onProgress, pairsMax = defaultPairsMax } = subject.options;
+    for (const { state, node } of subject.compareInitial()) this.reach(node, state, undefined);
+    const row = new Int32Array(subject.width).fill(-1);
+    let at = 0;
+    for (; at < this.nodes.length && !subject.stopped; at += 1) {
+      if (at >= pairsMax) {
+        this.reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
+        break;
+      }
+      this.current = at;
+      const node = this.nodes[at]!;
+      const state = this.states[at] as S;
+      this.states[at] = undefined;
+      if (at % progressEvery === 0) onProgress?.(at, this.nodes.length);
+      if (subject.isLeaf(node)) continue;
+      if (subject.readRow(state, row, this.place, node))
+        this.expansion.expand(state, node, this.place);
+    }
+    onProgress?.(at, this.nodes.length);
+    return at;
+  }
+
+  private readonly place: Place = () =>
+    this.current < 0
+      ? {}
+      : this.subject.where.of(this.nodes[this.current]!, this.pathTo(this.current));
+
+  private pathTo(pair: number): PathEdge[] {
+    const path: PathEdge[] = [];
+    for (let at = pair; at >= 0; at = this.parents[at]!) {
+      const step = this.steps[at];
+      if (step !== undefined) path.push(step);
+    }
+    return path.reverse();
+  }
+
+  private reach(node: number, state: S, step: PathEdge | undefined): void {
+    let key: string;
+    try {
+      key = `${node} ${this.subject.binding.key?.(state) ?? contentKey(state)}`;
+    } catch (error) {
+      this.subject.threw(new Thrown('key', error), undefined, this.place);
+      return;
+    }
+    if (!this.isNew(key, state)) return;
+    if (this.atNode[node] === 0) {
+      this.atNode[node] = 1;
+      if (this.subject.isLeaf(node)) this.subject.leaves += 1;
+    }
+    this.nodes.push(node);
+    this.states.push(state);
+    this.parents.push(step === undefined ? -1 : this.current);
+    this.steps.push(step);
+  }
+
+  private isNew(key: string, state: S): boolean {
+    if (!this.seen.has(key)) {
+      this.seen.add(key);
+      if (this.subject.binding.key === undefined && hasPrivateFields(state)) this.alike.set(key, 0);
+      return true;
+    }
+    const taken = this.alike.get(key);
+    if (taken === undefined) return false;
+    if (taken >= alikeMax || this.alikeInAll >= alikeInAllMax) {
+      this.warning = privateWarning;
+      return false;
+    }
+    this.alike.set(key, taken + 1);
+    this.alikeInAll += 1;
+    return true;
+  }
+}
+
+/** Serializes a state. The order of keys matters, so at worst a state counts twice. */
+function contentKey(state: unknown): string {
+  let bytes: Buffer;
+  try {
+    bytes = serialize(state);
+  } catch (error) {
+    throw new TypeError('the code state cannot be serialized: give the binding a `key`', {
+      cause: error,
+    });
+  }
+  return createHash('sha256').update(bytes).digest('base64');
+}
+
+const byPrototype = new WeakMap<object, boolean>();
+
+/** Whether a state has `#private` fields, which its serialized form does not show. */
+function hasPrivateFields(state: unknown): boolean {
+  const parts = new Set<object>();
+  const add = (part: unknown): void => {
+    if (typeof part === 'object' && part !== null) parts.add(part);
+  };
+  add(state);
+  for (const part of parts) {
+    if (keepsPrivate(Object.getPrototypeOf(part) as object | null)) return true;
+    if (part instanceof Map) for (const key of part.keys()) add(key);
+    if (part instanceof Map || part instanceof Set) part.forEach(add);
+    else if (!ArrayBuffer.isView(part)) Object.values(part).forEach(add);
+  }
+  return false;
+}
+
+/** Only the source text of a class reveals them. */
+function keepsPrivate(prototype: object | null): boolean {
+  if (prototype === null || prototype === Object.prototype || prototype === Array.prototype)
+    return false;
+  let known = byPrototype.get(prototype);
+  if (known === undefined) {
+    known =
+      /\.#[\p{L}_$]/u.test(String(prototype.constructor)) ||
+      keepsPrivate(Object.getPrototypeOf(prototype) as object | null);
+    byPrototype.set(prototype, known);
+  }
+  return known;
+}
 
 export type { ReplayOptions } from './subject.ts';
 export type { Failure, FailureKind } from '../failure.ts';
@@ -52,7 +220,6 @@ export interface ReplayResult {
 export const onlyIgnored =
   'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
-const progressEvery = 4096;
 
 /**
  * Checks a pure binding against a whole state graph: in each state, the code must be able to take

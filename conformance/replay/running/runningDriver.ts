@@ -1,7 +1,8 @@
-/**
- * The driver of stateful or asynchronous code. Its state cannot be set, so each path gets a new
- * instance, which is observed after every step.
- */
+// The driver of stateful or asynchronous code. Its state cannot be set, so each path gets a new instance, which is
+// observed after every step.
+// If an action has choices, the one that follows the path is found by trial: an instance that took another legal step
+// is stopped, and a new one is brought to the same state.
+
 import { BindingError, checkBinding } from '../../binding/binding.ts';
 import { checkSubjects } from '../../binding/fields.ts';
 import type { RunningBinding } from '../../binding/runningBinding.ts';
@@ -9,18 +10,218 @@ import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import type { TlaValue } from '../../value/value.ts';
-import { edgesOf, type Nodes, type Rejection } from '../compare.ts';
-import { EdgeCoverage } from '../coverage.ts';
+import { edgesOf, missingEdge, Rejected, type Nodes, type Rejection } from '../compare.ts';
+import { callText, EdgeCoverage } from '../coverage.ts';
 import type { Driver, DriverOptions, PathResult, PlannedStep, Probe } from '../driver.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
 import { lineOf } from '../pure/behaviours.ts';
 import { RowReader } from '../rows.ts';
 import { RunEnded } from './answerLimit.ts';
-import { type Call, Instances } from './instance.ts';
+import { choiceKey, Instances, type Call } from './instance.ts';
 import { asOrigin } from './origins.ts';
-import { PathRun } from './pathRun.ts';
 import { rejectionOf, Session } from './session.ts';
+
+const restartsMax = 100;
+const rowsMax = 20;
+
+interface Attempt<S> {
+  readonly call: Call<S>;
+  readonly choice: unknown;
+  readonly key: string;
+}
+
+type Progress = 'on-path' | 'restart' | 'diverged';
+
+class PathRun<S> {
+  /** Per step: how often each attempt led elsewhere, and the states that it led to. */
+  private readonly tried = new Map<number, Map<string, number>>();
+  private readonly rows = new Map<number, Int32Array[]>();
+  /** Choices of the probe that were taken, and allowed. */
+  private readonly probed = new Set<string>();
+  /** The step before which the code is observed after every single refusal. */
+  private careful = -1;
+  /** For a remote instance: by position, as far as announced, whether disabled actions are offered. */
+  private announced: boolean[] = [];
+  private readonly announcedNodes = new Set<number>();
+
+  constructor(
+    private readonly driver: RunningDriver<S>,
+    private readonly path: Path,
+    private readonly probe?: Probe,
+  ) {}
+
+  async run(): Promise<PathResult> {
+    const { driver, path } = this;
+    for (let restarts = 0; restarts <= restartsMax && !driver.isStopped; restarts += 1) {
+      let progress = 'on-path' as Progress;
+      const result = await driver.execute(path.start, async (session) => {
+        progress = await this.once(session);
+      });
+      if (result.verdict !== 'ok' || progress === 'on-path') return result;
+      if (progress === 'diverged') return { ...result, verdict: progress };
+    }
+    return { verdict: 'unknown', steps: 0, events: [] };
+  }
+
+  private async once(session: Session<S>): Promise<Progress> {
+    const { driver, path } = this;
+    if (driver.isRemote) {
+      this.announced = [];
+      this.announcedNodes.clear();
+      const starts = Array.from(driver.graph.initial);
+      this.announce(
+        session,
+        starts.filter((node) => driver.sameView(node, path.start)),
+      );
+    }
+    await session.checkInitial();
+    if (!session.checkRequestedStart()) return 'diverged';
+    for (let at = 0; !driver.isStopped; at += 1) {
+      if (!(await this.offer(session, at))) return 'restart';
+      if (at === path.edges.length) return (await this.callProbe(session)) ? 'on-path' : 'restart';
+      const progress = await this.step(session, at);
+      if (progress !== 'on-path') return progress;
+    }
+    return 'on-path';
+  }
+
+  /** Also decides where disabled actions are offered, so that the announcement is exact. */
+  private announce(session: Session<S>, from: Nodes): void {
+    const { driver, announced, announcedNodes } = this;
+    const isNew = (node: number): boolean =>
+      driver.offered[node] !== 1 && !announcedNodes.has(node);
+    for (let nodes: Nodes | undefined = from; nodes !== undefined;) {
+      const edge = this.path.edges[announced.length] ?? -1;
+      const offers: boolean =
+        driver.offers && nodes.some(isNew) && !nodes.some((node) => driver.isLeaf(node));
+      if (offers) for (const node of nodes) announcedNodes.add(node);
+      announced.push(offers);
+      nodes = driver.announce(session, nodes, { offers, edge });
+    }
+  }
+
+  /** Calls the disabled actions, once per node. Returns false if the path must be run again. */
+  private async offer(session: Session<S>, at: number): Promise<boolean> {
+    const { driver, careful } = this;
+    const { nodes } = session;
+    if (driver.isRemote && at === this.announced.length) this.announce(session, nodes);
+    const isDue =
+      this.announced[at] ?? (careful === at || nodes.some((node) => driver.offered[node] !== 1));
+    if (!driver.offers || !isDue || nodes.some((node) => driver.isLeaf(node))) return true;
+    for (const node of nodes) driver.offered[node] = 1;
+    // Observing a remote instance costs nothing, because its state comes with each reply.
+    if (await session.checkDisabled(careful === at || driver.isRemote)) return true;
+    if (careful === at) await session.rejectRefusals();
+    this.careful = at;
+    return false;
+  }
+
+  /** Calls the probe with every choice. Returns false if the remaining ones need a new instance. */
+  private async callProbe(session: Session<S>): Promise<boolean> {
+    const { driver, probe, probed } = this;
+    if (probe === undefined) return true;
+    const { allowed } = probe;
+    const call = driver.instances.call(probe.label);
+    for (const [i, choice] of (await session.instance.choices(call)).entries()) {
+      const key = choiceKey(driver.graph.values, choice, i);
+      if (probed.has(key)) continue;
+      const taken = await session.perform(call, choice);
+      const shown = await session.look();
+      const { label } = session.done!;
+      // A refusal, or another outcome of the same call, is the right response to a disabled action.
+      const isOtherOutcome = label.action !== call.label.action;
+      if ((!taken || (isOtherOutcome && allowed.length === 0)) && session.isUnchanged()) continue;
+      if (!taken || !allowed.some((row) => driver.reader.equal(shown, row, 0)))
+        session.forbid(label, choice, taken, driver.whole || isOtherOutcome ? undefined : allowed);
+      probed.add(key);
+      return false;
+    }
+    return true;
+  }
+
+  private async step(session: Session<S>, at: number): Promise<Progress> {
+    const { driver, path } = this;
+    const edge = path.edges[at]!;
+    const calls = driver.candidates(edge);
+    const refused = new Set<string>();
+    const repeats = calls.length > 1 || session.mayDecline ? 1 : 2;
+    const tried = this.tried.get(at) ?? new Map<string, number>();
+    this.tried.set(at, tried);
+    for (const attempt of await this.attempts(session, edge, calls)) {
+      const { call, choice, key } = attempt;
+      if ((tried.get(key) ?? 0) >= repeats) continue;
+      const answer = session.perform(call, choice);
+      if (!(typeof answer === 'boolean' ? answer : await answer)) {
+        refused.add(callText(driver.graph, call.label));
+        continue;
+      }
+      if (await this.isOnPath(session, at, attempt)) return 'on-path';
+      tried.set(key, (tried.get(key) ?? 0) + 1);
+      return 'restart';
+    }
+    if (await session.stutters(edge)) return 'on-path';
+    if (!session.mayDecline && this.isRequired(session.nodes, edge)) {
+      const missing = missingEdge(driver.graph, edge, this.rows.get(at));
+      throw new Rejected({ ...missing, refused: [...refused] });
+    }
+    if (session.mayDecline && refused.size > 0) await session.checkRefusal(calls[0]!.label);
+    return 'diverged';
+  }
+
+  private async isOnPath(session: Session<S>, at: number, attempt: Attempt<S>): Promise<boolean> {
+    const { driver, path } = this;
+    const { choice, key } = attempt;
+    const call = session.done!;
+    const edge = path.edges[at]!;
+    const shown = await session.look();
+    const edges = session.reached(
+      call === attempt.call ? driver.graph.edgeLabel[edge]! : call.label,
+    );
+    if (edges.includes(edge)) {
+      driver.coverage.cover(edge);
+      if (key !== '') driver.choices.set(edge, key);
+      session.moved(edges, call, choice);
+      return true;
+    }
+    if (driver.whole && edges.length === 0) session.forbid(call.label, choice, true);
+    if (edges.length === 1) driver.coverage.cover(edges[0]!);
+    const rows = this.rows.get(at) ?? [];
+    if (rows.length < rowsMax) this.rows.set(at, [...rows, shown.slice()]);
+    return false;
+  }
+
+  /** Whether the model has this step, as far as the code can see, whatever the hidden variables are. */
+  private isRequired(nodes: Nodes, edge: number): boolean {
+    const { driver } = this;
+    const { edgeLabel, edgeTarget } = driver.graph;
+    return nodes.every((node) =>
+      edgesOf(driver, [node], edgeLabel[edge]).some((other) =>
+        driver.sameView(edgeTarget[other]!, edgeTarget[edge]!),
+      ),
+    );
+  }
+
+  /** The calls and choices that may be this step. One that took it before comes first. */
+  private async attempts(
+    session: Session<S>,
+    edge: number,
+    calls: readonly Call<S>[],
+  ): Promise<readonly Attempt<S>[]> {
+    const [only] = calls;
+    if (only !== undefined && calls.length === 1 && only.choices === undefined)
+      return [{ call: only, choice: undefined, key: '' }];
+    const { graph, choices } = this.driver;
+    const attempts: Attempt<S>[] = [];
+    for (const [number, call] of calls.entries()) {
+      for (const [i, choice] of (await session.instance.choices(call)).entries())
+        attempts.push({ call, choice, key: `${number} ${choiceKey(graph.values, choice, i)}` });
+    }
+    const first = attempts.findIndex(({ key }) => key === choices.get(edge));
+    if (first > 0) attempts.unshift(...attempts.splice(first, 1));
+    return attempts;
+  }
+}
 
 export class RunningDriver<S> implements Driver {
   readonly isRemote: boolean = false;

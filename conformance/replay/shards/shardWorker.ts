@@ -7,10 +7,9 @@ import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { answering } from '../../model/workerJob.ts';
 import { closing } from '../running/instance.ts';
 import { activitiesOf, withActivity } from './activity.ts';
-import { runShard, withFailures } from './runShard.ts';
+import { runShard, UncaughtErrors, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
 import type { ShardMessage, WorkerShard } from './shardPool.ts';
-import { UncaughtErrors } from './uncaughtErrors.ts';
 import { unpackGraph } from './packedTraces.ts';
 
 const reportEveryMs = 100;

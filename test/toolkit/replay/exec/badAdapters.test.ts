@@ -2,8 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { AdapterPool } from '../../../../conformance/replay/exec/adapterPool.ts';
-import { AdapterProcess } from '../../../../conformance/replay/exec/adapterProcess.ts';
+import { AdapterPool, AdapterProcess } from '../../../../conformance/replay/exec/adapterProcess.ts';
 import { hasJava, presentJar } from '../../tlcPresent.ts';
 import { ended, refuseOldBuild } from '../../toyProject.ts';
 import { adapter, MailProject } from './mailProject.ts';

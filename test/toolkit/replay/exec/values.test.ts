@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
 import { Replies } from '../../../../conformance/replay/exec/replies.ts';
 import { StateShape } from '../../../../conformance/replay/exec/stateShape.ts';
-import { toJson } from '../../../../conformance/replay/exec/toJson.ts';
+import { toJson } from '../../../../conformance/replay/exec/protocol.ts';
 import { shellWord } from '../../../../conformance/sources/shellWord.ts';
 import { UsageError } from '../../../../conformance/sources/usageError.ts';
 import { ValueTable } from '../../../../conformance/value/table.ts';

@@ -8,7 +8,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../conformance/replay/replayBinding.ts';
-import { replayText } from '../../../../conformance/replay/replayText.ts';
+import { replayText } from '../../../../conformance/replay/replayReport.ts';
 import {
   type ReplayReport,
   replayReportSchema,
