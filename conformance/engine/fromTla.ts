@@ -5,20 +5,20 @@ import { isModelValue, type TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import { depthMax } from '../value/valueStore.ts';
 import { fromPairs } from './value/functions.ts';
-import type { Shape as Places } from './value/shape.ts';
 import {
-  setOf,
-  string,
   emptySet,
   emptyTuple,
   Fcn,
   hashOf,
   isIdentical,
   model,
+  setOf,
   SetValue,
+  string,
   tuple,
-  type Domain,
   type Atom,
+  type Domain,
+  type Shape as Places,
   type Value,
 } from './value/value.ts';
 

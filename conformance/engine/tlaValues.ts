@@ -1,7 +1,7 @@
 // The engine's values as those that the toolkit hands out, and as text.
 
 import type { StateText } from '../value/stepText.ts';
-import { ValueTable } from '../value/table.ts';
+import { canonicalText, ValueTable } from '../value/table.ts';
 import { modelValue, type TlaValue } from '../value/value.ts';
 import { fromTla } from './fromTla.ts';
 import { asFunction } from './value/functions.ts';
@@ -21,8 +21,7 @@ export function toTla(value: Value): TlaValue {
 
 /** As the toolkit shows values everywhere. */
 export function textOf(value: Value): string {
-  const table = new ValueTable();
-  return table.format(table.intern(toTla(value)));
+  return canonicalText(toTla(value));
 }
 
 /** Of a cfg. */

@@ -144,12 +144,6 @@ function refuseNone({ instances }: ArgumentRun, { next }: SpecBehaviour): void {
 // The arguments of actions without a run of TLC, where the cfg says them: quantifiers of Next that range over constants
 // with values of their own. Invariants: it answers as TLC would, or not at all.
 
-interface PlainArguments {
-  readonly instances: readonly ActionInstance[];
-  readonly constants: Readonly<Record<string, string>>;
-  readonly modelValues: readonly string[];
-}
-
 /** By name: the value as TLA+ text. */
 type Values = ReadonlyMap<string, string>;
 
@@ -161,7 +155,7 @@ export function plainArguments(
   cfg: Cfg,
   instancesMax: number,
   known?: Values,
-): PlainArguments | undefined {
+): ArgumentRun | undefined {
   try {
     const table = new ValueTable();
     const constants = known ?? constantsOf(spec, cfg, table);

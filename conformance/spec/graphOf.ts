@@ -10,7 +10,8 @@ import { unrepeatable } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { runTlc, type SimulateMode, type TlcOptions } from '../tlc/run.ts';
+import type { SimulateMode } from '../tlc/flags.ts';
+import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import {
   argumentsByTlc,
   evaluateArguments,

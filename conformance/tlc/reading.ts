@@ -3,14 +3,15 @@
 
 import { code, meaningOf, meaningOfExit, type Meaning } from './codes.ts';
 import type { Frame, FrameEvent } from './frames.ts';
-import type {
-  TlcLocation,
-  TlcProgress,
-  TlcReading,
-  TlcTraceStep,
-  TlcViolation,
-  TlcCoverage,
-  TlcExpression,
+import {
+  zeroCounts,
+  type TlcCoverage,
+  type TlcExpression,
+  type TlcLocation,
+  type TlcProgress,
+  type TlcReading,
+  type TlcTraceStep,
+  type TlcViolation,
 } from './result.ts';
 import { SanyMessages } from './sanyMessages.ts';
 
@@ -39,25 +40,9 @@ const walked = new RegExp(`${number} states|states generated: ${number}`);
 const level = new RegExp(`^Starting level ${number}`);
 const progress = new RegExp(`^Progress\\(${number}\\)`);
 
-interface Counts {
-  distinct: number;
-  generated: number;
-  queue: number;
-  depth: number;
-  initial: number;
-  initialGenerated: number;
-}
-
 export class TlcReader {
   readonly #onProgress: ((progress: TlcProgress) => void) | undefined;
-  readonly #counts: Counts = {
-    distinct: 0,
-    generated: 0,
-    queue: 0,
-    depth: 0,
-    initial: 0,
-    initialGenerated: 0,
-  };
+  readonly #counts = zeroCounts();
   readonly #coverage = new CoverageReader();
   readonly #violations = new Violations();
   readonly #prints: string[] = [];

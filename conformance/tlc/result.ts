@@ -126,18 +126,19 @@ export interface TlcResult extends TlcReading {
   readonly traceFiles: readonly { readonly name: string; readonly bytes: Uint8Array }[];
 }
 
+type Count = 'distinct' | 'generated' | 'queue' | 'depth' | 'initial' | 'initialGenerated';
+
+export function zeroCounts(): Record<Count, number> {
+  return { distinct: 0, generated: 0, queue: 0, depth: 0, initial: 0, initialGenerated: 0 };
+}
+
 /** The result of a check for which TLC was not started. */
 export function resultWithoutTlc(
   jar: { readonly path: string; readonly version: string },
   outcome: Pick<TlcResult, 'verdict'> & Partial<TlcResult>,
 ): TlcResult {
   return {
-    distinct: 0,
-    generated: 0,
-    queue: 0,
-    depth: 0,
-    initial: 0,
-    initialGenerated: 0,
+    ...zeroCounts(),
     coverage: [],
     expressions: [],
     further: [],

@@ -117,8 +117,6 @@ export async function runWithDump(
   }
 }
 
-export type { SimulateMode } from './flags.ts';
-
 /** Options for {@link runTlc}. */
 export interface TlcOptions {
   /** Path to the root .tla; its folder is staged. */

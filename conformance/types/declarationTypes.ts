@@ -95,10 +95,10 @@ function setType(elements: readonly TlaValue[]): SetType {
   return { kind: 'set', of, oneTo };
 }
 
-interface VariableType {
+export interface TypedName {
   readonly name: string;
   readonly type: TlaType;
-  /** The source of the type: the invariant's name, or how else it was inferred. */
+  /** The source of the type: the invariant's name, how else it was inferred, or why it is unknown. */
   readonly from: string;
 }
 
@@ -173,7 +173,7 @@ export function variableTypes(
   types: ExpressionTypes,
   variables: readonly string[],
   { initials, next, invariants }: Behaviour,
-): VariableType[] {
+): TypedName[] {
   const from = new Map<string, string>();
   for (const invariant of typeInvariants(types.syntax, invariants)) {
     const found = new Map<string, TlaType>();

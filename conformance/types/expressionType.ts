@@ -193,13 +193,14 @@ const builtins: Readonly<Record<string, Rule>> = {
   DOMAIN: (types, e, scope) => domainOf(types, e, types.of(types.first(e), scope)),
 };
 
-function builtinType(
+function typeByRule(
+  rules: Readonly<Record<string, Rule>>,
   types: ExpressionTypes,
   expression: XmlElement,
   { name }: Definition,
   scope: Scope,
 ): TlaType {
-  const rule = Object.hasOwn(builtins, name) ? builtins[name] : undefined;
+  const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
   return (
     rule?.(types, expression, scope) ??
     types.unknown(expression, `cannot infer the type of ${name}`)
@@ -235,19 +236,6 @@ const standard: Readonly<Record<string, Rule>> = {
     ]),
   ),
 };
-
-function standardType(
-  types: ExpressionTypes,
-  expression: XmlElement,
-  { name }: Definition,
-  scope: Scope,
-): TlaType {
-  const rule = Object.hasOwn(standard, name) ? standard[name] : undefined;
-  return (
-    rule?.(types, expression, scope) ??
-    types.unknown(expression, `cannot infer the type of ${name}`)
-  );
-}
 
 function functionOf(domain: SetType, range: TlaType): FunctionType {
   return { kind: 'function', domain, range };
@@ -508,13 +496,13 @@ export class ExpressionTypes {
       case 'operator':
         return this.#given(name) ?? this.#defined(expression, operator, scope);
       default:
-        return builtinType(this, expression, operator, scope);
+        return typeByRule(builtins, this, expression, operator, scope);
     }
   }
 
   #defined(expression: XmlElement, operator: Definition, scope: Scope): TlaType {
     if (standardModules.has(operator.span.module)) {
-      return standardType(this, expression, operator, scope);
+      return typeByRule(standard, this, expression, operator, scope);
     }
     if (!operator.body) return this.unknown(expression, `${operator.name} has no definition`);
     const inner = this.inside(expression, operator, scope);

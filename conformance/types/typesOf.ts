@@ -17,7 +17,13 @@ import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { translateNext } from '../spec/untranslated.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { actionTypes, givenTypes, variableTypes, type ActionType } from './declarationTypes.ts';
+import {
+  actionTypes,
+  givenTypes,
+  variableTypes,
+  type ActionType,
+  type TypedName,
+} from './declarationTypes.ts';
 import { ExpressionTypes } from './expressionType.ts';
 import { headerLine } from './staleTypes.ts';
 import { laidOut, list, type Doc } from './layout.ts';
@@ -163,13 +169,6 @@ export type ${name}Binding<Code> = TypedBinding<Code, Spec>;
 export type Running${name}Binding<Subject> = TypedRunningBinding<Subject, Spec>;
 export type Bound<Code> = ActionsOf<Code, Spec>;
 `;
-}
-
-interface TypedName {
-  readonly name: string;
-  readonly type: TlaType;
-  /** Where its type comes from, or why it is not known. */
-  readonly from: string;
 }
 
 export interface SpecTypes {

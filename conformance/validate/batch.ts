@@ -179,10 +179,14 @@ export function corruptedCopies(
   });
 }
 
-interface BatchOptions {
+/** What every run of TLC needs in order to validate traces. */
+export interface TlcContext {
   readonly plan: TracePlan;
   readonly model: LoadedModel;
   readonly limits: TlcLimits;
+}
+
+interface BatchOptions extends TlcContext {
   /** How many copies were corrupted for others. */
   readonly corruptedBefore: number;
 }

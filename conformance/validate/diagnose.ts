@@ -18,8 +18,7 @@ import type { TlcLocation, TlcResult } from '../tlc/result.ts';
 import { nearest, rowDifferences } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
-import { runGenerated, type TlcLimits } from './batch.ts';
-import type { LoadedModel } from './loadModel.ts';
+import { runGenerated, type TlcContext } from './batch.ts';
 import { differenceOf, matcherOf, partText } from './matching.ts';
 import {
   bareRejection,
@@ -301,7 +300,7 @@ function answersIn({ prints }: Pick<TlcResult, 'prints'>): Answer[] {
   return answers;
 }
 
-interface DiagnoseOptions {
+interface DiagnoseOptions extends TlcContext {
   readonly trace: PlannedTrace;
   /** How many events were matched; -1: no initial state fits. */
   readonly matched: number;
@@ -309,9 +308,6 @@ interface DiagnoseOptions {
   readonly failure: string | undefined;
   /** False: only where it failed is said, TLC is not asked again. */
   readonly ask: boolean;
-  readonly plan: TracePlan;
-  readonly model: LoadedModel;
-  readonly limits: TlcLimits;
 }
 
 /** Of initial states so many are looked at for the nearest. */

@@ -8,18 +8,14 @@ import { groupLanes } from '../recording/lanes.ts';
 import { featuresOf } from '../tlc/features.ts';
 import { getJar } from '../tlc/jar.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { runGenerated, reachAll, type TlcLimits } from './batch.ts';
-import type { LoadedModel } from './loadModel.ts';
+import { runGenerated, reachAll, type TlcContext } from './batch.ts';
 import { openName, traceModule } from './traceModule.ts';
-import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
+import type { PlannedEvent, PlannedTrace } from './tracePlan.ts';
 
-export interface OrderQuestion {
+export interface OrderQuestion extends TlcContext {
   readonly trace: PlannedTrace;
   /** How many events were matched in the order of the clocks. */
   readonly matched: number;
-  readonly plan: TracePlan;
-  readonly model: LoadedModel;
-  readonly limits: TlcLimits;
   /** No more steps are looked at by one search. */
   readonly stepsMax: number;
 }
@@ -245,10 +241,7 @@ async function furthest(
   return [...again.order, ...[...(blamed ? [blamed] : []), ...later].map((each) => each.planned)];
 }
 
-interface SettleOptions {
-  readonly plan: TracePlan;
-  readonly model: LoadedModel;
-  readonly limits: TlcLimits;
+interface SettleOptions extends TlcContext {
   readonly stepsMax: number;
   readonly onProgress?: (text: string) => void;
   /** How far a trace came in the order of its clocks; undefined where no other order is needed. */

@@ -5,8 +5,7 @@ import { parseValue, textOf } from '../engine/tlaValues.ts';
 import { patternOf } from '../recording/pattern.ts';
 import type { Values } from '../recording/recording.ts';
 import type { GivenStep } from '../value/stepText.ts';
-import { ValueTable } from '../value/table.ts';
-import type { TlaValue } from '../value/value.ts';
+import { canonicalText, ValueTable } from '../value/table.ts';
 import type { MatchResult } from './matchTrace.ts';
 import { rejectionLine, type EventPlace, type Rejection } from './rejection.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
@@ -25,13 +24,8 @@ export interface RejectedRun {
 const prefixStepsMax = 1_000;
 const prefixCharsMax = 4 << 20;
 
-function tlaText(value: TlaValue): string {
-  const table = new ValueTable();
-  return table.format(table.intern(value));
-}
-
 export function rejectedRun(constants: Values, judgement?: Judgement): RejectedRun {
-  const texts = [...constants].map(([name, value]) => [name, tlaText(value)] as const);
+  const texts = [...constants].map(([name, value]) => [name, canonicalText(value)] as const);
   return {
     constants: Object.fromEntries(texts),
     prefix: judgement?.prefix ?? [],
@@ -45,7 +39,7 @@ function recordedValues({ trace, matched, rejection }: Judgement): Record<string
     const before = rejection?.state?.[name] ?? '';
     if (change.kind === 'is') {
       const pattern = patternOf(change.value);
-      if (pattern.kind === 'is') values[name] = tlaText(pattern.value);
+      if (pattern.kind === 'is') values[name] = canonicalText(pattern.value);
     } else if (isValue(before)) {
       const after = ifEvaluable(() => updaterOf(change.parts)(parseValue(before)));
       if (after !== undefined) values[name] = textOf(after);

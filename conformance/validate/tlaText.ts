@@ -3,7 +3,7 @@
 
 import type { Pattern } from '../recording/pattern.ts';
 import { formatString } from '../value/format.ts';
-import { ValueTable } from '../value/table.ts';
+import { canonicalText } from '../value/table.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
 
 const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
@@ -128,9 +128,7 @@ export function patternText(pattern: Pattern): string {
 function valueText(value: TlaValue): string {
   const text = tlaText(value);
   // Formatting is slower, and needed only where the text uses the helpers of generated modules.
-  if (!/bisim/i.test(text)) return text;
-  const table = new ValueTable();
-  return table.format(table.intern(value));
+  return /bisim/i.test(text) ? canonicalText(value) : text;
 }
 
 /** The first operand of `BisimIs`; undefined matches any value. */

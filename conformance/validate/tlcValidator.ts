@@ -9,14 +9,13 @@ import {
   type BatchRun,
   type Failure,
   type Reached,
-  type TlcLimits,
+  type TlcContext,
   type Violated,
 } from './batch.ts';
 import { diagnose, ownWords } from './diagnose.ts';
-import type { LoadedModel } from './loadModel.ts';
 import { settleOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
-import type { PlannedTrace, TracePlan } from './tracePlan.ts';
+import type { PlannedTrace } from './tracePlan.ts';
 import { specErrorText, type Judgement } from './verdict.ts';
 
 /** A batch is one JVM: traces of one set of constants, not many more events than this. */
@@ -80,10 +79,7 @@ export function knownBadOf(runs: readonly BatchRun[]): { rejected: number; total
   return { rejected, total };
 }
 
-interface TlcValidatorOptions {
-  readonly plan: TracePlan;
-  readonly model: LoadedModel;
-  readonly limits: TlcLimits;
+interface TlcValidatorOptions extends TlcContext {
   readonly stepsMax: number;
   readonly corruptedBefore: number;
   /** Why the engine left each trace undecided. */

@@ -203,6 +203,12 @@ export class Interner {
   }
 }
 
+/** The canonical text of a value that belongs to no table. */
+export function canonicalText(value: TlaValue): string {
+  const table = new ValueTable();
+  return table.format(table.intern(value));
+}
+
 function refuse(
   what: string,
   next = 'use booleans, integers, strings, arrays, plain objects, Map, Set, modelValue()',

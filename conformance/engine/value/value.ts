@@ -1,9 +1,8 @@
-// The engine's values. Invariants: numbers and booleans are JavaScript's; strings and model values stand once, so
-// that `===` decides; sets are sorted and functions stand over sorted domains, so that equal ones have equal parts in
-// equal places. Those of ValueTable stay for as long as their table does; of these most are gone as soon as the next
-// state is found.
+// The engine's values. Unlike those of ValueTable, most are garbage as soon as the next state is found.
+// Invariants: numbers and booleans are JavaScript's. Strings and model values are interned, so `===` compares them.
+// Sets and the domains of functions are sorted, so equal values have equal parts at equal indexes.
 
-import { NotComputable, EvaluationError, UnsupportedError } from '../refused.ts';
+import { EvaluationError, NotComputable, UnsupportedError } from '../refused.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 import {
@@ -19,8 +18,6 @@ import {
   show,
   type Value,
 } from './kinds.ts';
-import type { Shape } from './shape.ts';
-import { sorted } from './sorted.ts';
 
 export { Atom, model, string } from './atom.ts';
 export {
@@ -36,6 +33,26 @@ export {
   show,
   type Value,
 } from './kinds.ts';
+
+/** The fields of a plain object in their order, and the index of each in a record. */
+export interface Shape {
+  readonly names: readonly string[];
+  readonly places: readonly number[];
+}
+
+const insertionSortMax = 12;
+
+/** Sorts in place. Most arrays have two or three elements, for which `sort` takes longer to start than this to finish. */
+function sorted<T>(all: T[], by: { compare(a: T, b: T): number }): T[] {
+  if (all.length > insertionSortMax) return all.sort((a, b) => by.compare(a, b));
+  for (let i = 1; i < all.length; i++) {
+    const value = all[i]!;
+    let at = i;
+    for (; at > 0 && by.compare(all[at - 1]!, value) > 0; at--) all[at] = all[at - 1]!;
+    all[at] = value;
+  }
+  return all;
+}
 
 /** Sets known by a test alone: of infinitely many elements, or of too many to be made in vain. */
 export abstract class SetLike extends Composite {

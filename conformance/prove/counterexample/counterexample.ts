@@ -28,8 +28,7 @@ import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readSources, type TextAt } from '../../spec/sourceText.ts';
 import { placeOf, type Span } from '../../spec/syntax.ts';
 import type { NamedArgument, StepText } from '../../value/stepText.ts';
-import { ValueTable } from '../../value/table.ts';
-import type { TlaValue } from '../../value/value.ts';
+import { canonicalText, ValueTable } from '../../value/table.ts';
 import { ValueError } from '../../value/valueError.ts';
 import {
   attempt,
@@ -357,18 +356,13 @@ const culpritMax = 200;
 const limited = <T>(timeoutMs: number, work: () => T): T =>
   within(budgetOf({ timeoutMs, memoryMb: 512 }), work);
 
-function valueText(value: TlaValue): string {
-  const table = new ValueTable();
-  return table.format(table.intern(value));
-}
-
 export function constantText({ kind, value }: CfgConstant): string {
   const table = new ValueTable();
   return kind === '=' ? table.format(table.parse(value)) : value;
 }
 
 const stateText = (state: State): Record<string, string> =>
-  Object.fromEntries(Object.entries(state).map(([name, value]) => [name, valueText(value)]));
+  Object.fromEntries(Object.entries(state).map(([name, value]) => [name, canonicalText(value)]));
 
 const expectsUndefined = ({ obligation, query }: CounterexampleInput): boolean =>
   obligation.kind === 'definedness' || query.undefinedAt !== undefined;
@@ -404,7 +398,7 @@ function unconfirmed(o: CounterexampleInput, reason: string, textAt: TextAt): Fi
   if (after !== undefined)
     steps.push({
       ...(before && { action: o.obligation.action ?? 'Next' }),
-      args: args.map((value) => ({ name: '', value: valueText(value) })),
+      args: args.map((value) => ({ name: '', value: canonicalText(value) })),
       state: stateText(after),
     });
   const at = o.query.undefinedAt;

@@ -18,6 +18,9 @@ import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
 import { Subject, type Place, type ReplayOptions } from './subject.ts';
 
+export type { ReplayOptions } from './subject.ts';
+export type { Failure, FailureKind } from '../failure.ts';
+
 const defaultPairsMax = 5_000_000;
 const progressEvery = 4096;
 /** Limits on extra expansions of look-alike states with private fields: per key, and in total. */
@@ -183,9 +186,6 @@ function keepsPrivate(prototype: object | null): boolean {
   }
   return known;
 }
-
-export type { ReplayOptions } from './subject.ts';
-export type { Failure, FailureKind } from '../failure.ts';
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
 export interface ReplayResult {
