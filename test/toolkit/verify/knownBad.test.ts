@@ -1,14 +1,27 @@
 /** The checks are checked: a known-bad case that passes, or none at all, is no pass. */
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { RunContext } from '../../../conformance/model/runContext.ts';
+import { runTask } from '../../../conformance/verify/runTask.ts';
 import { emptyReport, nothing, type TaskResult } from '../../../conformance/verify/task.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
+import { hasJava, presentJar } from '../tlcPresent.ts';
 
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
 >[0];
-const project = { models: [{ name: 'M' }], mutants: [], proofs: [], combinations: [], seed: 1 };
+const project = {
+  models: [{ name: 'M' }],
+  mutants: [],
+  proofs: [],
+  combinations: [],
+  harnesses: [],
+  seed: 1,
+};
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
 function summary(knownBad: TaskResult['knownBad']) {
@@ -38,6 +51,22 @@ describe('the main job', () => {
       'history did not reject a known-bad case: a stale read',
     ]);
     expect(summary([])).toEqual([1, 'no known-bad case was run: the check itself is not checked']);
+  });
+});
+
+describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
+  it('count as neither accepted nor rejected', async () => {
+    const temporary = mkdtempSync(join(tmpdir(), 'bisim-known-bad-'));
+    onTestFinished(() => rmSync(temporary, { recursive: true, force: true }));
+    const { path: jar, sha256 } = await presentJar();
+    const limits = { timeoutMs: 300_000, memoryMb: 256 };
+    const tlc = { jar, sha256, version: '' };
+    const context = { temporary, cache: temporary, limits, tlc } as RunContext;
+    const tools = { signal: AbortSignal.abort(), detail: vi.fn(), warn: vi.fn() };
+
+    const result = await runTask({ kind: 'known-bad', name: 'known-bad cases' }, context, tools);
+
+    expect(result).toMatchObject({ knownBad: [], errors: [], line: 'interrupted' });
   });
 });
 
