@@ -9,6 +9,7 @@
 import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
 import type { Outcome } from '../report/outcome.ts';
 import { exitCodes } from '../report/exitCodes.ts';
+import type { ProgressSink } from '../report/progress.ts';
 import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
@@ -16,12 +17,16 @@ import type { FlagsOf } from './options.ts';
 import { onEndSignal } from '../sources/signals.ts';
 
 /** The process, as the body of a subcommand sees it. */
-export interface CommandContext {
+export interface CommandEnvironment {
   /** Aborted by SIGINT, SIGTERM or SIGHUP. */
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Where progress goes: see report/progress.ts. */
+  readonly progress: ProgressSink;
+}
+
+export interface CommandContext extends CommandEnvironment {
   readonly progress: NodeJS.WriteStream;
 }
 

@@ -6,9 +6,9 @@ import { columns, grouped } from '../report/columns.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
-import type { CommandEnvironment } from './runReplay.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { type Covered, coverBinding } from '../coverage/coverBinding.ts';
+import type { CommandEnvironment } from './command.ts';
 import type { CoverageFlags } from './coverage.ts';
 
 const guardsShown = 40;

@@ -4,8 +4,8 @@ import { specFiles } from '../model/specFiles.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
-import { makeProgress, type ProgressSink } from '../report/progress.ts';
-import { warningText } from '../report/warningText.ts';
+import { makeProgress } from '../report/progress.ts';
+import { warningText } from '../report/tlcOutputText.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -14,14 +14,8 @@ import { byCause } from '../replay/causes.ts';
 import { replayBinding } from '../replay/replayBinding.ts';
 import { shownFailure } from '../replay/shownFailure.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
+import type { CommandEnvironment } from './command.ts';
 import type { ReplayFlags } from './replay.ts';
-
-export interface CommandEnvironment {
-  readonly signal: AbortSignal;
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly progress: ProgressSink;
-}
 
 export async function runReplay(
   path: string,

@@ -1,4 +1,4 @@
-import type { ProofCounterexample } from '../report/schemas/proofCounterexample.ts';
+import type { ProofCounterexample } from '../report/schemas/proveReport.ts';
 import type { Model, Obligation, Query } from '../smt/translation.ts';
 import { confirmCounterexample } from './counterexample/counterexample.ts';
 import type { Run } from './run.ts';

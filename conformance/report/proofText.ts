@@ -3,16 +3,16 @@ import type { NamedArgument } from '../value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
 import { columns, grouped, seconds } from './columns.ts';
 import type { ShownBehaviour } from './reportPage.ts';
-import type { ProofCounterexample } from './schemas/proofCounterexample.ts';
 import type {
   ObligationReport,
+  ProofCounterexample,
   ProofProblem,
   ProofReport,
   ProveReport,
   SourceLocation,
 } from './schemas/proveReport.ts';
+import type { Suggestion } from './schemas/suggestion.ts';
 import { shownSteps } from './shownSteps.ts';
-import { suggestionText } from './suggestionText.ts';
 
 const maxCounterexamples = 3;
 
@@ -242,4 +242,34 @@ export function shownCounterexample(found: ProofCounterexample): ShownBehaviour 
       i === 0 && reachability !== 'reachable' ? { ...step, label } : step,
     ),
   };
+}
+
+const statuses: Readonly<Record<Suggestion['result'], string>> = {
+  proved: 'is',
+  finite: "is proved only for the cfg's constants (--finite). In general,",
+  unproved: 'is not proved:',
+  incomplete: 'excludes only some counterexamples:',
+  violated: 'is false:',
+};
+
+export const definitionsText = (definitions: Suggestion['definitions']): string =>
+  definitions.map(({ name, body }) => `${name} == ${body}`).join('\n');
+
+export function suggestionText({
+  result,
+  detail,
+  definitions,
+  states,
+  truncated,
+}: Suggestion): string {
+  const invariant = definitions.at(-1)?.name;
+  if (invariant === undefined) return `No lemmas to suggest: ${detail}.`;
+  const evidence = truncated
+    ? `${grouped(states)} sampled reachable states (the search was truncated)`
+    : `all ${grouped(states)} reachable states of the cfg's model`;
+  return [
+    `Suggested ${definitions.length > 1 ? 'lemmas' : 'invariant'}, true in ${evidence}:`,
+    definitionsText(definitions),
+    `${invariant} ${statuses[result]} ${detail}.\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
+  ].join('\n\n');
 }

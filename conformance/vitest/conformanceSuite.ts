@@ -18,7 +18,7 @@ import { ConformanceError } from './conformanceError.ts';
 import { checkFacts, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
 import { asTestError, guidedTests, replayTests, testTimeout } from './replayTests.ts';
 import { testFile } from './testFile.ts';
-import { checkTraceFile, traceFilesOf, type TraceCheck } from './traceChecks.ts';
+import { checkTraceFile, traceFilesOf, type TraceCheck } from './replayTrace.ts';
 
 /** Options for {@link conformanceSuite}. */
 export interface SuiteOptions {

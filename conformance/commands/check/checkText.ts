@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { nextStep } from '../../report/nextStep.ts';
-import { printedText } from '../../report/printedText.ts';
+import { printedText } from '../../report/tlcOutputText.ts';
 import { columns, grouped, seconds } from '../../report/columns.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../report/secondOpinionText.ts';

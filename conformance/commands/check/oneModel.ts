@@ -8,8 +8,8 @@ import type { ShownBehaviour } from '../../report/reportPage.ts';
 import { shownBehaviour } from '../../report/shownBehaviour.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
+import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
-import type { CommandEnvironment } from './runCheck.ts';
 
 const megabyte = 2 ** 20;
 

@@ -26,18 +26,12 @@ import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
 import type { CheckFlags } from '../check.ts';
+import type { CommandEnvironment } from '../command.ts';
 import { checksProgress } from './checkProgress.ts';
 import { runChecks, worst, type Checked } from './checkRun.ts';
 import { checkText } from './checkText.ts';
 import { counterexampleOf, defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
 import { requireHost } from './runWorker.ts';
-
-export interface CommandEnvironment {
-  readonly signal: AbortSignal;
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly progress: ProgressSink;
-}
 
 const memoryMbMin = 512;
 /** A day: no search runs for ever because nobody watched it. */

@@ -8,14 +8,13 @@ import { behaviourText } from '../../report/behaviourText.ts';
 import { columns, grouped, seconds } from '../../report/columns.ts';
 import { drawnGraph } from '../../report/drawnGraph.ts';
 import type { Outcome } from '../../report/outcome.ts';
-import { printedText } from '../../report/printedText.ts';
-import { warningText } from '../../report/warningText.ts';
+import { printedText, warningText } from '../../report/tlcOutputText.ts';
 import type { GraphReport } from '../../report/schemas/graphReport.ts';
 import { Cache } from '../../sources/cache.ts';
+import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
 import { checksProgress } from './checkProgress.ts';
 import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
-import type { CommandEnvironment } from './runCheck.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
 
 export async function runGraph(

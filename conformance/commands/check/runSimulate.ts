@@ -13,15 +13,14 @@ import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { Outcome } from '../../report/outcome.ts';
-import { printedText } from '../../report/printedText.ts';
-import { warningText } from '../../report/warningText.ts';
+import { printedText, warningText } from '../../report/tlcOutputText.ts';
 import type { ReportPage } from '../../report/reportPage.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import { Cache } from '../../sources/cache.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
+import type { CommandEnvironment } from '../command.ts';
 import type { SimulateFlags } from '../simulate.ts';
 import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
-import type { CommandEnvironment } from './runCheck.ts';
 
 export async function runSimulate(
   spec: string,

@@ -20,8 +20,9 @@ import { specClosure } from '../../sources/specClosure.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, readCfg } from '../../spec/cfg.ts';
 import type { CheckFlags } from '../check.ts';
+import type { CommandEnvironment } from '../command.ts';
 import { delayOptimization } from '../v8Tuning.ts';
-import { runCheck, type CommandEnvironment } from './runCheck.ts';
+import { runCheck } from './runCheck.ts';
 import { filesOf } from './oneModel.ts';
 
 delayOptimization();

@@ -6,6 +6,7 @@ import { checkCfg } from '../../engine/host/checkCfg.ts';
 import { assumedIn, orderRules } from '../../engine/readProgram.ts';
 import { UnsupportedError } from '../../engine/refused.ts';
 import { textOf } from '../../engine/tlaValues.ts';
+import { withDefinitions } from '../../prove/suggest/withDefinitions.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { readNext } from '../../spec/actions.ts';
 import { behaviourSpec, standIn } from '../../spec/behaviourSpec.ts';
@@ -15,13 +16,12 @@ import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
 import { nextLeaves } from '../../spec/nextLeaves.ts';
 import { firstOf, readSources } from '../../spec/sourceText.ts';
 import { SpecError } from '../../spec/specError.ts';
-import { placeOf, type SpecSyntax } from '../../spec/syntax.ts';
+import { placeOf, spanOf, type Definition, type SpecSyntax } from '../../spec/syntax.ts';
 import { isTerminating } from '../../spec/terminating.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import type { ModelSignature } from './codeSide.ts';
-import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
 import { limited, outcomeOf } from './limits.ts';
-import { parseExpressions } from './parseExpressions.ts';
+import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
 import { writeExpressions, writeModel, type NamedDisjunct, type Source } from './writeModel.ts';
 
 export interface ModelFiles extends SpecSource {
@@ -158,4 +158,58 @@ export async function loadExplorerModel(files: ModelFiles): Promise<LoadedModel>
     const next = 'Override that definition in the cfg, or use bisim check, which runs TLC.';
     throw new UsageError('unsupported', message, next, error);
   }
+}
+
+interface LoadedModules {
+  readonly source: SpecSource;
+  readonly root: string;
+  /** The texts that the model was compiled from. The files may have changed since. */
+  readonly sources: Readonly<Record<string, string>>;
+}
+
+const lengthMax = 10_000;
+const nameAt = (index: number): string => `BisimExpression${index}`;
+
+const invalid = (message: string, cause?: unknown): UsageError =>
+  new UsageError('expression', message, 'Enter one TLA+ state or action expression.', cause);
+
+/** SANY's positions and stack refer to a module that the user never sees. */
+function parseProblem({ message }: SpecError): string {
+  return message
+    .replace(/^\S+:\d+:\d+: /, '')
+    .replace(/Residual stack trace[^]*/, '')
+    .replace(/(at )?line \d+, col(umn)? \d+( to line \d+, col \d+ of module \w+)?/g, '')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
+/** Parses typed expressions with SANY, as further definitions of the root module. */
+async function parseExpressions(
+  { source, root, sources }: LoadedModules,
+  texts: readonly string[],
+): Promise<{ readonly syntax: SpecSyntax; readonly definitions: Map<string, Definition> }> {
+  for (const text of texts) {
+    if (text.trim() === '') throw invalid('the expression is empty');
+    if (text.length > lengthMax) throw invalid(`the expression exceeds ${lengthMax} characters`);
+  }
+  // The span of the IF shows whether the text stayed inside it.
+  const added = texts.map((text, i) => `${nameAt(i)} == IF TRUE THEN (\n${text}\n) ELSE 0`);
+  const extended = { ...sources, [root]: withDefinitions(sources[root]!, added.join('\n')) };
+  const spec = {
+    ...source,
+    modules: Object.entries(extended).map(([name, text]) => ({ name, text })),
+  };
+  const syntax = await loadSyntax(spec).catch((error: unknown) => {
+    throw error instanceof SpecError ? invalid(parseProblem(error), error) : error;
+  });
+  const definitions = texts.map((text, i): [string, Definition] => {
+    const definition = syntax.named(nameAt(i));
+    const last = definition?.body && syntax.operands(definition.body).at(-1);
+    const lines = text.split(/\r\n?|\n/).length;
+    if (!definition || !last || spanOf(last).line !== definition.span.line + lines + 1)
+      throw invalid('the text is not a single expression');
+    if (definition.level === 3) throw invalid('a temporal formula has no value in a single state');
+    return [text, definition];
+  });
+  return { syntax, definitions: new Map(definitions) };
 }

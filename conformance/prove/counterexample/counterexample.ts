@@ -13,7 +13,7 @@ import { asFunction } from '../../engine/value/functions.ts';
 import { elements, isIn } from '../../engine/value/sets.ts';
 import type { OrderRules } from '../../engine/value/tlcOrder.ts';
 import { equal, FcnLike, SetValue, type Value } from '../../engine/value/value.ts';
-import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
+import type { ProofCounterexample } from '../../report/schemas/proveReport.ts';
 import type {
   Lemma,
   Model,

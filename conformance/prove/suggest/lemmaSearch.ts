@@ -8,7 +8,7 @@ import type { Term } from '../../engine/term.ts';
 import { parseValue, textOf } from '../../engine/tlaValues.ts';
 import type { OrderRules } from '../../engine/value/tlcOrder.ts';
 import { Atom as AtomValue, model, setOf, SetValue, string } from '../../engine/value/value.ts';
-import type { ProofCounterexample } from '../../report/schemas/proofCounterexample.ts';
+import type { ProofCounterexample } from '../../report/schemas/proveReport.ts';
 import type { TranslationInput } from '../../smt/translation.ts';
 import { isOwnModelValue, type CfgConstant } from '../../spec/cfg.ts';
 import { constantText } from '../counterexample/counterexample.ts';

@@ -5,10 +5,14 @@ import { readFile } from 'node:fs/promises';
 import { orderRules } from '../../engine/readProgram.ts';
 import { LimitReached } from '../../engine/refused.ts';
 import { runYielding } from '../../engine/turns.ts';
-import { failedObligations, obligationTitle, proofSummary } from '../../report/proofText.ts';
+import {
+  definitionsText,
+  failedObligations,
+  obligationTitle,
+  proofSummary,
+} from '../../report/proofText.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Suggestion } from '../../report/schemas/suggestion.ts';
-import { definitionsText } from '../../report/suggestionText.ts';
 import { formatCfg } from '../../spec/cfg.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import { SpecError } from '../../spec/specError.ts';

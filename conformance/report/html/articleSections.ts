@@ -3,7 +3,7 @@ import { embeddedTimeline } from '../../history/timeline/timelineHtml.tsx';
 import { grouped } from '../columns.ts';
 import { combinationsSummary, modelLabel, tupleSummary } from '../combinationsText.ts';
 import { countsSummary, runsSummary } from '../harnessText.ts';
-import { constantText, obligationCounts, obligationTitle } from '../proofText.ts';
+import { constantText, obligationCounts, obligationTitle, suggestionText } from '../proofText.ts';
 import type { ShownHistory, ShownProof } from '../reportPage.ts';
 import type {
   CombinationsReport,
@@ -12,7 +12,6 @@ import type {
 } from '../schemas/combinationsReport.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { ObligationReport } from '../schemas/proveReport.ts';
-import { suggestionText } from '../suggestionText.ts';
 import { Markup, markup, none, shortened } from './markup.ts';
 import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { defineBinding, type Binding } from '../../../conformance/index.ts';
 import { boundModel } from '../../../conformance/model/bindingFiles.ts';
-import { checkTraceFile, traceFilesOf } from '../../../conformance/vitest/traceChecks.ts';
+import { checkTraceFile, traceFilesOf } from '../../../conformance/vitest/replayTrace.ts';
 import '../../../conformance/vitest.ts';
 import { twoPhase } from '../examples/twoPhase/binding.ts';
 import { decide, readVote, type Message, type System } from '../examples/twoPhase/twoPhase.ts';

@@ -1,13 +1,18 @@
-/** What a spec printed (Print, PrintT, print of PlusCal), as the text of every verb has it. */
+/** What a run of TLC printed besides its result, as every command shows it. */
 import { grouped } from './columns.ts';
 
 const linesMax = 40;
 
-/** The last lines: they stand nearest to what ended the run. Empty for a spec that prints nothing. */
+/** The output of Print, PrintT and PlusCal's print. The last lines are nearest to what ended the run. */
 export function printedText(prints: readonly string[] = []): string {
   if (prints.length === 0) return '';
   const left = prints.length - linesMax;
   const more = left > 0 ? [`… ${grouped(left)} earlier lines omitted (see --json)`] : [];
   const lines = [...more, ...prints.slice(-linesMax)];
   return ['printed by the spec:', ...lines.map((line) => `  ${line}`), ''].join('\n');
+}
+
+/** The warnings of TLC and SANY. */
+export function warningText(warnings: readonly string[] = []): string {
+  return warnings.map((text) => `warning: ${text.replaceAll('\n', '\n  ')}\n`).join('');
 }
