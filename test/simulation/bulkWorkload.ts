@@ -12,6 +12,8 @@ const TableName = 'bulk';
 const clientCount = 2;
 /** Together these exceed a page of a read, and a piece of a replica's copy. */
 const itemBytes = 150_000;
+/** Binary values are larger in a node than by DynamoDB's count, so the limits of both are reached. */
+const payload = { B: Buffer.alloc(itemBytes, 0xff).toString('base64') };
 const itemsPerClient = 16;
 const restUs = 150_000;
 const withoutEffect = ['ServiceUnavailable', 'Throttling', 'ProvisionedThroughputExceeded'];
@@ -81,7 +83,7 @@ export class BulkWorkload {
   async #write(key: string, outcomes: Outcomes, count: number): Promise<void> {
     const sortKeys = Array.from({ length: count }, () => outcomes.push('unknown') - 1);
     const writes = sortKeys.map((s) => ({
-      PutRequest: { Item: { k: { S: key }, s: { N: `${s}` }, v: { S: 'x'.repeat(itemBytes) } } },
+      PutRequest: { Item: { k: { S: key }, s: { N: `${s}` }, v: payload } },
     }));
     const { error, json } = await this.endpoints.ask('BatchWriteItem', {
       RequestItems: { [TableName]: writes },

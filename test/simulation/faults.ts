@@ -92,6 +92,19 @@ const networkDeeds = {
       region,
       clientHosts.map((client) => [node, client] as const),
     ),
+  /** Some of its responses are lost with their connection, after the request has taken effect. */
+  dropReplies: ({ network }, random, node) => {
+    if (network.interceptor !== undefined) return undefined;
+    network.interceptor = {
+      refusesConnection: () => false,
+      arrived: ({ from, to, frame, deliver }) => {
+        const isLost = from === node && clientHosts.includes(to) && random.chance(0.3);
+        if (isLost) network.reset(to);
+        else deliver(frame);
+      },
+    };
+    return () => (network.interceptor = undefined);
+  },
   /** What clients send it comes late: they may have stopped waiting, and it leads all the while. */
   unheard: (region, _, node) =>
     cutAll(
@@ -235,9 +248,9 @@ export const deeds = {
 } as const satisfies Record<string, Deed>;
 
 export type FaultKind = keyof typeof deeds;
-/** Of one that is away others take the place: there is one at a time. */
+/** The kinds that seeds draw from. One node at most is `away`, and `dropReplies` must be asked for. */
 export const faultKinds = (Object.keys(deeds) as readonly FaultKind[]).filter(
-  (kind) => kind !== 'away',
+  (kind) => kind !== 'away' && kind !== 'dropReplies',
 );
 
 /** Those that the protocols are there for: processes that come and go, and messages that do not come. */
@@ -285,6 +298,7 @@ const muchLonger = 30;
  * whose disk has failed is to have written again.
  */
 const leastUs: Partial<Record<FaultKind, number>> = {
+  dropReplies: perSecond,
   unseen: 4 * perSecond,
   unheard: 4 * perSecond,
   overtaken: 8 * perSecond,

@@ -9,11 +9,14 @@ import type { StormOptions } from './stormOptions.ts';
 type Variant = Omit<StormOptions, 'seed'>;
 
 /** Faults that make clients retry writes that were applied. */
-const lostReplies = ['silence', 'unheard', 'reset', 'setClock', 'kill'] as const;
+const lostReplies = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as const;
 /** Faults that test what the log recovers. */
 const damagedLogs = ['shortWrites', 'flipBits', 'powerOff', 'powerOffAtIo', 'failedSync'] as const;
-/** Faults after which a replica is copied. */
-const lostDisks = ['wipe', 'slowDisk', 'isolate'] as const;
+
+/** The pieces of a replica's copy then arrive faster than they are written. */
+function slowDisks({ machines }: SimulatedRegion): void {
+  for (const { state } of machines.values()) state.times = { ...state.calm, syncUs: 40_000 };
+}
 
 /**
  * Consecutive seeds take these in turn. A few kinds of fault at a high rate reach deeper than all
@@ -24,8 +27,8 @@ const variants: readonly Variant[] = [
   { briefUs: 8_000_000, clients: 5, faultKinds: lostReplies },
   { briefUs: 8_000_000, clients: 3, faultKinds: damagedLogs },
   { briefUs: 4_000_000, clients: 1, tables: true },
-  { briefUs: 6_000_000, clients: 1, tables: true, faultKinds: lostReplies },
-  { briefUs: 4_000_000, clients: 1, bulk: true, faultKinds: lostDisks },
+  { briefUs: 6_000_000, clients: 1, tables: true, faultKinds: ['dropReplies'] },
+  { briefUs: 4_000_000, clients: 1, bulk: true, faultKinds: ['wipe'], prepare: slowDisks },
   // A few such values exceed every limit on the size of a message, a batch or a piece of a copy.
   { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   { briefUs: 1_000_000, clients: 3, aimed: true },

@@ -142,11 +142,11 @@ export class DirectedClients {
     }
   }
 
-  /** Asks this node for a consistent read. A node that must not serve has to refuse it. */
-  observe(node: string): void {
-    const observer = this.#byHost.get(`observer of ${node}`);
-    observer?.admitTo(node);
-    if (observer !== undefined) void this.#read(observer.keys, this.#random.pick(this.#keys));
+  /** Asks this node for a consistent read, and returns whether it answered. */
+  observe(node: string): Promise<boolean> {
+    const observer = this.of(`observer of ${node}`);
+    observer.admitTo(node);
+    return this.#read(observer.keys, this.#random.pick(this.#keys));
   }
 
   async #read(keys: KeyClient, key: string): Promise<boolean> {

@@ -100,12 +100,22 @@ export class Director {
     }
   }
 
+  /** Query and Scan are no steps of the specs, so this is where they are checked against `Serving`. */
   async #observe(isWanted: (replica: Replica) => boolean): Promise<void> {
+    const answered = new Map<string, Replica>();
     for (const node of this.#layout.nodes.values()) {
       const replica = this.#stage.replicaOn(node);
-      if (replica !== undefined && isWanted(replica)) this.clients.observe(node);
+      if (replica === undefined || !isWanted(replica)) continue;
+      const wasServing = replica.serving;
+      void this.clients.observe(node).then((isAnswered) => {
+        if (isAnswered && !wasServing) answered.set(node, replica);
+      });
     }
     await this.#stage.settle();
+    for (const [node, { serving }] of answered) {
+      if (!serving)
+        this.#stage.region.wrong ??= `${node} answers a consistent read without serving`;
+    }
   }
 
   async #reachInitialState(): Promise<void> {
