@@ -184,9 +184,9 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
   it('shows a leader that has logs cut to what a quorum kept', { timeout: limitMs }, async () => {
     const { trace } = await droppedWithoutOne({
       file: 'services/replica/truncationFloor.js',
-      find: 'for (const member of others(state)) {',
+      find: 'for (const member of peersOf(state)) {',
       replace: `const toldBy = (member) => this.#told.get(member) ?? 0;
-        const most = others(state).sort((a, b) => toldBy(b) - toldBy(a)).slice(0, 1);
+        const most = peersOf(state).sort((a, b) => toldBy(b) - toldBy(a)).slice(0, 1);
         for (const member of most) {`,
     });
     expect(trace.verdict).toBe('violation');
