@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { ClassicLevel } from 'classic-level';
 import { describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { scrub } from '../../src/services/scrub/scrub.ts';
@@ -42,20 +43,12 @@ function flip(path: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Where in the files of a node's item store some bytes stand; writes go on until they do. */
-async function written(
-  region: ProcessRegion,
-  node: string,
-  text: string,
-): Promise<{ readonly path: string; readonly at: number }> {
+/** Keeps writing until a file of the node's item store contains the text. */
+async function written(region: ProcessRegion, node: string, text: string): Promise<void> {
   const folder = join(region.folder, node, 'items');
   const endAt = performance.now() + withinMs;
   while (performance.now() < endAt) {
-    for (const name of readdirSync(folder)) {
-      const path = join(folder, name);
-      const at = readFileSync(path).indexOf(text);
-      if (at >= 0) return { path, at };
-    }
+    if (readdirSync(folder).some((name) => readFileSync(join(folder, name)).includes(text))) return;
     await region.client.put('other', 'value');
     await setTimeout(pollMs);
   }
@@ -99,26 +92,25 @@ describe('a scrub', { timeout: limitMs }, () => {
     }
   });
 
-  /** A bit of what n2 has of one group flips at rest. */
+  /** n2 loses one item at rest, as by a flipped bit in a key, which no check at startup can notice. */
   async function damagedCopy(region: ProcessRegion): Promise<void> {
     await region.dev.halt('control');
     await put(region, 1, 40);
-    const { path, at } = await written(region, 'n2', 'value 7 value 7');
-    // The store passes over what it finds damaged, as far as to its next block. What it commits
-    // beyond that tells that it holds all before, or the log would bring it back.
-    await put(region, 41, 400);
-    await written(region, 'n2', 'value 400 ');
-    await put(region, 401, 410);
-    await written(region, 'n2', 'value 410 ');
+    await written(region, 'n2', 'value 40 value 40');
     await region.dev.halt('n2');
-    flip(path, at);
+    const store = new ClassicLevel<Buffer, Buffer>(join(region.folder, 'n2', 'items'), {
+      keyEncoding: 'buffer',
+      valueEncoding: 'buffer',
+    });
+    const [key] = (await store.iterator().all()).find(([, value]) => value.includes('value 7 '))!;
+    await store.del(key);
+    await store.close();
     region.dev.resume('n2');
     await answers(region, 'n2');
     // It may have led: a scrub waits for a leader, but not for long.
     for (const group of [1, 2]) await region.leaderOf(group);
     const report = await scrubbed(region);
     const shown = scrubText(report);
-    // The item store passes over a whole block of its log, and so over other groups' items too.
     for (const { verdict, copies } of report.groups) {
       const wrong = copies.filter(({ state }) => state !== 'equal');
       expect(
