@@ -2,6 +2,7 @@
  * What goes wrong with the disks of a simulated region. Those that lose what was synced befall one
  * machine at a time, and only where an operator might as well have wiped it: see `mayHarm`.
  */
+import { segmentHeaderBytes } from '../../src/storage/log/segment.ts';
 import type { Deed } from './faults.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { Machine } from './machine.ts';
@@ -156,6 +157,21 @@ export const diskDeeds = {
   flipBits: (region, random, node) =>
     harm(region, node, (machine) => damage(machine, random, flipped(random))),
   rotItems: (region, random, node) => harm(region, node, ({ tables }) => tables.rot(random)),
+  /** The last records of the log are overwritten, with the headers that name their groups. */
+  garbleTail: (region, random, node) =>
+    harm(region, node, ({ disk }) => {
+      const name = [...disk.files.keys()]
+        .filter((each) => each.endsWith('.wal'))
+        .sort()
+        .at(-1);
+      const content = disk.files.get(name ?? '');
+      if (content === undefined) return;
+      const end = content.cached.findLastIndex((byte) => byte !== 0) + 1;
+      const start = Math.max(segmentHeaderBytes, end - random.between(100, 600));
+      if (start < end) random.bytes(end - start).copy(content.cached, start);
+      content.durable = Buffer.from(content.cached);
+      content.pending = [];
+    }),
   /** What was written to one place is at another one, too. */
   misdirect: (region, random, node) =>
     harm(region, node, (machine) => {

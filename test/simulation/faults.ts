@@ -248,9 +248,9 @@ export const deeds = {
 } as const satisfies Record<string, Deed>;
 
 export type FaultKind = keyof typeof deeds;
-/** The kinds that seeds draw from. One node at most is `away`, and `dropReplies` must be asked for. */
+/** The kinds that seeds draw from. One node at most is `away`, and the other two must be asked for. */
 export const faultKinds = (Object.keys(deeds) as readonly FaultKind[]).filter(
-  (kind) => kind !== 'away' && kind !== 'dropReplies',
+  (kind) => !['away', 'dropReplies', 'garbleTail'].includes(kind),
 );
 
 /** Those that the protocols are there for: processes that come and go, and messages that do not come. */

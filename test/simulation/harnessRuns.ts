@@ -14,7 +14,8 @@ const lostReplies = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as
 const damagedLogs = ['shortWrites', 'flipBits', 'powerOff', 'powerOffAtIo', 'failedSync'] as const;
 
 /** The pieces of a replica's copy then arrive faster than they are written. */
-function slowDisks({ machines }: SimulatedRegion): void {
+function slowDisks({ machines, network }: SimulatedRegion): void {
+  network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
   for (const { state } of machines.values()) state.times = { ...state.calm, syncUs: 40_000 };
 }
 
@@ -23,12 +24,19 @@ function slowDisks({ machines }: SimulatedRegion): void {
  * kinds at once.
  */
 const variants: readonly Variant[] = [
-  { briefUs: 8_000_000, clients: 4 },
+  // A disk is harmed only while all nodes are ready, which other faults would prevent.
+  { briefUs: 8_000_000, clients: 3, faultKinds: ['garbleTail', 'flipBits'] },
   { briefUs: 8_000_000, clients: 5, faultKinds: lostReplies },
   { briefUs: 8_000_000, clients: 3, faultKinds: damagedLogs },
   { briefUs: 4_000_000, clients: 1, tables: true },
   { briefUs: 6_000_000, clients: 1, tables: true, faultKinds: ['dropReplies'] },
-  { briefUs: 4_000_000, clients: 1, bulk: true, faultKinds: ['wipe'], prepare: slowDisks },
+  {
+    briefUs: 4_000_000,
+    clients: 1,
+    bulk: true,
+    faultKinds: ['kill', 'isolate'],
+    prepare: slowDisks,
+  },
   // A few such values exceed every limit on the size of a message, a batch or a piece of a copy.
   { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   { briefUs: 1_000_000, clients: 3, aimed: true },

@@ -18,6 +18,24 @@ export function lostRecord({ id, harmed, scars }: Machine, { damage }: Log): str
   return lost && `the log of ${id} has lost what was durable: ${JSON.stringify(lost)}`;
 }
 
+/** Wal.tla quarantines a damaged log. A torn tail that names no owner may belong to any group. */
+export function unquarantinedGroup(
+  { id, tornTails }: Machine,
+  log: Log,
+  groups: readonly number[],
+): string | undefined {
+  const torn = log.damage.filter(
+    ({ reason, group, position }) =>
+      reason === 'torn' && group === undefined && !tornTails.has(position),
+  );
+  for (const { position } of torn) tornTails.add(position);
+  const group =
+    torn.length === 0 ? undefined : groups.find((each) => log.modeOf(each) !== 'quarantined');
+  return group === undefined
+    ? undefined
+    : `the log of ${id} ends in damage, and group ${group} is not quarantined`;
+}
+
 /** The last position that a record of a segment calls durable, if the platter lacks anything up to it. */
 function falselyDurable(name: string, cached: Buffer, durable: Buffer): number | undefined {
   const header = decodeSegmentHeader(cached, name);

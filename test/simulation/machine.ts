@@ -32,6 +32,8 @@ export class Machine {
   harmed = false;
   /** Where its log was harmed: that stays there when the replicas have long been built anew. */
   readonly scars = new Set<number>();
+  /** Where its log was found torn. Groups may have recovered from that since. */
+  readonly tornTails = new Set<number>();
   /** Other processes on its folder, and when the last of them ended: until then that was in use. */
   readonly intruders = new Set<ProcessLife>();
   takenUs = 0;

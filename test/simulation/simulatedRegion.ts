@@ -17,7 +17,7 @@ import { drawFrom } from '../../src/world/random.ts';
 import { ControlPlane } from './controlPlane.ts';
 import type { Said } from './diagram.ts';
 import { Events } from './events.ts';
-import { falseRecord, lostRecord } from './logWatch.ts';
+import { falseRecord, lostRecord, unquarantinedGroup } from './logWatch.ts';
 import { Machine } from './machine.ts';
 import { Network } from './network.ts';
 import type { NetworkTimes } from './network.ts';
@@ -220,7 +220,8 @@ export class SimulatedRegion {
     whenOpen(own, (log) => {
       machine.log = log;
       const lost = lostRecord(machine, log);
-      this.wrong ??= lost;
+      const groups = region.groups.map(({ number }) => number);
+      this.wrong ??= lost ?? unquarantinedGroup(machine, log, groups);
     });
     return StorageNode.start({
       ...{ region, node: id, fresh, wire, clock, wallMs },

@@ -246,6 +246,7 @@ class Storm {
       return wrong;
     },
     async () => (this.#isBrief ? undefined : this.#foundRotten()),
+    () => this.#rebuilt(),
     () => this.#evenTables(),
     () => this.#scrubbed(),
     () => this.#atRest(),
@@ -395,6 +396,14 @@ class Storm {
     await this.#until(2 * usualLimits.commitMs * 1_000);
     if (!this.#region.machine(node).tables.isRotten) return this.#ready();
     return `the scrub does not find what has changed: ${JSON.stringify(scrubbed)}`;
+  }
+
+  /** A node loses its disk while the table is large, so that its replicas are copied in many pieces. */
+  async #rebuilt(): Promise<string | undefined> {
+    if (!(this.#tables instanceof BulkWorkload)) return undefined;
+    const node = this.#own.pick(storageNodes);
+    if (this.#region.mayHarm(node)) this.#region.replaceDisk(node);
+    return this.#ready();
   }
 
   async #atRest(): Promise<string | undefined> {
