@@ -102,7 +102,7 @@ export interface ModelResult
   readonly trace: readonly CheckStep[];
   readonly decidedBy: 'tlc' | 'engine';
   readonly parameterNames: ModelFacts['parameterNames'];
-  /** Decodes a cached graph anew at each call. */
+  /** A cached graph is decoded again on every call. */
   readonly graph: () => StateGraph | undefined;
   readonly traces: readonly Trace[];
   /** What the verdict does not cover. */

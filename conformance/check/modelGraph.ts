@@ -89,7 +89,7 @@ export interface Exploring {
 
 export interface GraphSettings {
   readonly jar?: string | undefined;
-  /** Of one run of TLC. */
+  /** Time limit for one TLC run. */
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly seed: number;

@@ -1,5 +1,5 @@
-// What a cfg asks for, as terms: how behaviours begin and go on, and what must hold of them. Invariants: each part
-// is one that safety decides, or stands among those that only TLC can judge.
+// Translates a cfg into terms: the initial predicate, the next-state relation and the properties. Each part is
+// either decided by a safety check or listed among those that only TLC can check.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';

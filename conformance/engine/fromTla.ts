@@ -32,7 +32,7 @@ interface Branch {
   readonly next: Map<string, Branch>;
 }
 
-/** Of branches, and of the names in shapes. One program has few; where names are data they start afresh. */
+/** Limit on cached branches and field names. The cache is reset at the limit, since names can be data. */
 const keptMax = 100_000;
 const root: Branch = { shape: undefined, next: new Map() };
 let kept = 0;

@@ -172,7 +172,7 @@ function withSteps(
   const edges: number[] = [];
   for (const [i, like] of steps.entries()) {
     const options = edgesOf({ graph }, [endOf(graph, { ...failing, edges })], edgeLabel[like]);
-    // Of several edges, the one whose target is most like the original's is taken.
+    // Prefer the edge whose target state is most similar to the original target.
     const likeness = (edge: number): number =>
       variables.filter((_, column) => valueOf(edge, column) === valueOf(like, column)).length;
     if (options.length > 0)

@@ -1,6 +1,6 @@
 /**
- * The body of `bisim simulate SPEC`: random behaviours as trace files. What must hold: the same
- * seed gives the same behaviours; no behaviour at all is no pass.
+ * Implements `bisim simulate SPEC`, which writes random behaviours as trace files. The same seed
+ * gives the same behaviours. A run that produces no behaviour does not pass.
  */
 import { join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../check/checkModel.ts';

@@ -151,7 +151,7 @@ function textOf(path: string): string {
 const pathsOf = (all: readonly SpecFiles[]): readonly string[] =>
   all.flatMap(({ module, libraryPaths, cfg }) => [...specClosure(module, libraryPaths).files, cfg]);
 
-/** Undefined while a file that is asked for is missing: some editors take it away to write it anew. */
+/** Undefined while a watched file is missing: some editors save by deleting and recreating it. */
 async function contentOf(find: () => Promise<readonly SpecFiles[]>): Promise<string | undefined> {
   try {
     return hashParts(pathsOf(await find()).flatMap((path) => [path, textOf(path)]));
@@ -217,7 +217,7 @@ export async function fileChange(
     ending.addEventListener('abort', end, { once: true });
     if (ending.aborted) end();
   });
-  // Whoever reads the files after this reads them no older.
+  // Take the baseline first, so the caller never reads contents older than it.
   await before;
   return { signal, seen, folders };
 }

@@ -1,5 +1,5 @@
-// At which arguments a step gives functions other values. Invariants: what is told is certain; where a function
-// changes at several places, or is another one altogether, nothing is.
+// Finds the arguments at which a step changes a function. A reported argument is certain; nothing is reported
+// for a function that changes at several arguments or is replaced entirely.
 
 import { isMade } from './functions.ts';
 import { Composite, hashOf, isIdentical, type Value } from './value.ts';

@@ -206,7 +206,7 @@ export async function judgeGeneratedSpec(
   const found = (await baseline.engineAgrees())
     ? await engineViolation(engine, cfg, { ...tlc, isWholeLevel: true })
     : undefined;
-  // Of several violations at one depth, only TLC knows which it meets first.
+  // With several violations at the same depth, only a TLC run shows which it reports first.
   if (found !== undefined && found.isOneOfSeveral !== true) {
     const by = found.verdict === 'deadlock' ? 'deadlock' : (found.property ?? '');
     if (by === 'deadlock' || cfg.invariants.includes(by))
