@@ -1,23 +1,30 @@
 /**
- * An item store that is damaged as a whole: it does not open, has lost a batch, or takes no writes, since
- * tables that it has to rewrite cannot be read. The node begins another one, and its replicas are built anew. What must
- * hold: not a byte of the old one goes before others are known to hold all of it.
+ * Sets aside an item store that does not open, has lost a batch, or has a damaged table. The node
+ * starts an empty store and rebuilds its replicas. Invariant: nothing of the old store is deleted
+ * before other nodes are known to hold all of it.
  */
 import { basename, join } from 'node:path';
 import type { Clock } from '../../world/clock.ts';
+import { realDisk } from '../../world/disk.ts';
 import type { Disk } from '../../world/disk.ts';
 import { removeFolder } from '../../world/removeFolder.ts';
-import { replaceFile } from '../wholeFile.ts';
+import { readWhole, replaceFile } from '../wholeFile.ts';
 import { latestBatch } from './batchChain.ts';
 import { asDamage, decodeFacts, groupsFrom, groupsUntil, ItemsDamaged } from './itemCodec.ts';
 import { diskEngine, formatName, isBegun } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
 import { countStart, isUnusable } from './suddenEnds.ts';
 import type { Start } from './suddenEnds.ts';
+import { damagedTables } from './tableCheck.ts';
 
 /** Stands in a node's folder whose item store takes no writes any more: see `openItems`. */
 const markName = 'items-damaged';
 const asidePrefix = 'items.aside-';
+/**
+ * Lists the damaged tables of a store that was set aside. It is written there after the rename, so it
+ * appears in the active store only if an operator has moved the last copy back to read what is left.
+ */
+const reportName = 'damaged-tables';
 
 /** The next start sets the store aside. */
 export async function markDamaged(disk: Disk): Promise<void> {
@@ -46,16 +53,28 @@ function damagedOnly(error: unknown): void {
 
 async function opened(disk: Disk, folder: string, { isSuspect }: Start): Promise<Engine> {
   const isMarked = (await disk.list()).includes(markName);
-  if (isMarked || (isSuspect && (await isUnusable(folder)))) await setAside(disk, folder);
+  // First, because `isUnusable` rewrites the tables with new checksums.
+  const { damaged, isAccepted } = await checkTables(folder);
+  if (isMarked || !isAccepted || (isSuspect && (await isUnusable(folder))))
+    await setAside(disk, folder, damaged);
   if (isMarked) await disk.remove(markName);
   return readable(disk, folder).catch(async (error: unknown) => {
     damagedOnly(error);
-    await setAside(disk, folder);
+    await setAside(disk, folder, damaged);
     return diskEngine(disk, folder);
   });
 }
 
-/** Checks that no batch is missing and that the groups' facts are intact. Items are checked when read. */
+async function checkTables(
+  folder: string,
+): Promise<{ readonly damaged: readonly string[]; readonly isAccepted: boolean }> {
+  const store = await realDisk(folder);
+  const damaged = await damagedTables(store);
+  const reported = (await readWhole(store, reportName))?.toString().split('\n') ?? [];
+  return { damaged, isAccepted: damaged.every((name) => reported.includes(name)) };
+}
+
+/** Checks that no batch is missing and that the groups' facts are intact. */
 async function readable(disk: Disk, folder: string): Promise<Engine> {
   const engine = await diskEngine(disk, folder);
   try {
@@ -70,14 +89,18 @@ async function readable(disk: Disk, folder: string): Promise<Engine> {
   }
 }
 
-async function setAside(disk: Disk, folder: string): Promise<void> {
+async function setAside(disk: Disk, folder: string, damaged: readonly string[]): Promise<void> {
   const names = await disk.list();
   // Of several the first may have been removed already.
   const taken = Math.max(0, ...names.map((name) => Number(name.split(asidePrefix)[1] ?? 0)));
   const store = basename(folder);
-  if (names.includes(store)) await disk.rename(store, `${asidePrefix}${taken + 1}`);
+  const aside = `${asidePrefix}${taken + 1}`;
+  if (names.includes(store)) await disk.rename(store, aside);
   if (names.includes(formatName)) await disk.remove(formatName);
   await disk.syncFolder();
+  if (damaged.length === 0) return;
+  const report = Buffer.from(`${damaged.join('\n')}\n`);
+  await replaceFile(await realDisk(join(folder, '..', aside)), reportName, report);
 }
 
 /** The stores that were set aside. */

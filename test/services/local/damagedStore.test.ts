@@ -2,7 +2,7 @@
  * An item store that is damaged as a whole: its node starts all the same, is built anew, and one dead node
  * more costs no group.
  */
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
@@ -13,6 +13,8 @@ import { startNode } from '../../../src/services/node/nodeProcess.ts';
 import type { NodeProcess } from '../../../src/services/node/nodeProcess.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { connect } from '../../../src/services/requests/client.ts';
+import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
+import { realDisk } from '../../../src/world/disk.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const limitMs = 240_000;
@@ -35,7 +37,26 @@ const isReady = async ({ node }: NodeProcess): Promise<boolean> => {
   return (await fetch(`http://${host}:${port}/ready`)).status === 200;
 };
 
-it('is set aside and built anew', { timeout: limitMs }, async () => {
+const damages: Readonly<Record<string, (items: string) => Promise<void>>> = {
+  'its manifest is lost': async (items) => {
+    for (const name of await readdir(items))
+      if (/^MANIFEST/.test(name)) await rm(join(items, name));
+  },
+  'a bit of a key flips': async (items) => {
+    // Opening the store turns its journal into a table.
+    await (await diskEngine(await realDisk(join(items, '..')), items)).close();
+    const path = join(
+      items,
+      (await readdir(items)).find((name) => name.endsWith('.ldb'))!,
+    );
+    const table = await readFile(path);
+    const at = table.indexOf('k');
+    table.writeUInt8(table.readUInt8(at) ^ 1, at);
+    await writeFile(path, table);
+  },
+};
+
+it.each(Object.keys(damages))('is rebuilt if %s', { timeout: limitMs }, async (damage) => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-aside-'));
   const region = await regionIn(folder);
   const start = (node: string, fresh = false): Promise<NodeProcess> =>
@@ -45,9 +66,7 @@ it('is set aside and built anew', { timeout: limitMs }, async () => {
   const client = connect(region.nodes, 2, { timeoutMs: limitMs });
   await Promise.all(keys.map((key) => client.put(key, valueOf(key))));
   await nodes[1]!.close();
-  // A file that the store lists is gone.
-  const items = join(folder, 'n2/items');
-  for (const name of await readdir(items)) if (/^MANIFEST/.test(name)) await rm(join(items, name));
+  await damages[damage]!(join(folder, 'n2/items'));
 
   nodes[1] = await start('n2');
   expect(await readdir(join(folder, 'n2'))).toContain('items.aside-1');

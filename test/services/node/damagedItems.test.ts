@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
+import type { NodeStorageOptions } from '../../../src/services/node/disk/nodeStorage.ts';
 import { Ranges } from '../../../src/services/node/serving/ranges.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
@@ -43,17 +44,19 @@ const kept = async (): Promise<string[]> =>
   (await readdir(root)).filter((name) => /^items(\.|$)/.test(name));
 
 it('ends where a group cannot be removed, and begins another store at its next start', async () => {
-  await damageOneBlock();
   const failures: Error[] = [];
-  const open = async (): Promise<NodeStorage> =>
+  const open = async (options?: Partial<NodeStorageOptions>): Promise<NodeStorage> =>
     NodeStorage.open({
       disk: await realDisk(root),
       itemsFolder: folder,
       clock: realClock,
       full: (error) => failures.push(error),
       failed: (error) => failures.push(error),
+      ...options,
     });
-  const storage = await open();
+  await damageOneBlock();
+  // Bypasses the check at startup, as damage that appears while the node runs does.
+  const storage = await open({ engine: async () => diskEngine(await realDisk(root), folder) });
   expect(storage.itemsOf(1).applied).toBe(1);
   await expect(storage.forget(1)).rejects.toThrow(StoreDamaged);
   expect(failures).toEqual([expect.any(StoreDamaged)]);

@@ -61,6 +61,8 @@ describe('an item store', () => {
   it('that ends whoever opens it is found out after a few starts, and kept aside', async () => {
     await spoil();
     expect(await isUnusable(folder)).toBe(true);
+    // Exempt from the check of the tables, as damage is that a compaction gave new checksums.
+    await writeFile(join(folder, 'damaged-tables'), (await readdir(folder)).join('\n'));
     const suspects: boolean[] = [];
     for (let start = 0; start < 3; start += 1)
       suspects.push((await countStart(disk, clock)).isSuspect);

@@ -1,0 +1,195 @@
+/**
+ * Verifies the checksums in LevelDB's table files, which `classic-level` writes but never compares.
+ *
+ * The checksum of an item only protects a read that finds the item. Damage to a key, a deletion
+ * mark, an index or a Bloom filter makes a read miss it, or find an older version. The checksums of
+ * the blocks cover all of these.
+ *
+ * The store must be closed: opening it can start a compaction, which would copy the damage into a
+ * new table with valid checksums. The formats are those of LevelDB 1.20, in `doc/table_format.md`,
+ * `doc/log_format.md` and `db/version_edit.cc`.
+ */
+import type { Disk } from '../../world/disk.ts';
+import { readAhead } from '../readAhead.ts';
+import { readWhole } from '../wholeFile.ts';
+import { crc32c } from './crc32c.ts';
+
+const logBlockBytes = 32 << 10;
+const fragmentHeaderBytes = 7;
+const fragmentType = { full: 1, last: 4 } as const;
+const editTag = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 } as const;
+
+const footerBytes = 48;
+const tableMagic = 0xdb47_7524_8b80_fb57n;
+/** A block is followed by its compression type (1) and a checksum that covers both (4). */
+const trailerBytes = 5;
+const snappyType = 1;
+
+/** Throws a `RangeError` where the bytes end too early. */
+class Cursor {
+  readonly #bytes: Buffer;
+  #at = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  get isDone(): boolean {
+    return this.#at >= this.#bytes.length;
+  }
+
+  uint(length: number): number {
+    this.#at += length;
+    return this.#bytes.readUIntLE(this.#at - length, length);
+  }
+
+  varint(): number {
+    for (let value = 0, scale = 1; ; scale *= 128) {
+      const byte = this.uint(1);
+      value += (byte & 127) * scale;
+      if (byte < 128) return value;
+    }
+  }
+
+  take(length: number): Buffer {
+    this.#at += length;
+    if (this.#at > this.#bytes.length) throw new RangeError('the bytes end too early');
+    return this.#bytes.subarray(this.#at - length, this.#at);
+  }
+}
+
+/** LevelDB stores checksums rotated and offset. */
+function maskedCrc(bytes: Uint8Array): number {
+  const crc = crc32c(bytes);
+  return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
+}
+
+/** The records up to the first bad one. LevelDB ignores a torn tail too, and refuses other damage. */
+function* recordsOf(manifest: Buffer): Generator<Buffer> {
+  let fragments: Buffer[] = [];
+  for (let start = 0; start < manifest.length; start += logBlockBytes) {
+    let rest = manifest.subarray(start, start + logBlockBytes);
+    while (rest.length >= fragmentHeaderBytes) {
+      const end = fragmentHeaderBytes + rest.readUInt16LE(4);
+      if (maskedCrc(rest.subarray(6, end)) !== rest.readUInt32LE(0)) return;
+      fragments.push(rest.subarray(fragmentHeaderBytes, end));
+      if (rest[6] === fragmentType.full || rest[6] === fragmentType.last) {
+        yield Buffer.concat(fragments);
+        fragments = [];
+      }
+      rest = rest.subarray(end);
+    }
+  }
+}
+
+/** The names of the tables in use. A crash can leave others behind, unfinished or unsynced. */
+async function liveTables(store: Disk): Promise<ReadonlySet<string>> {
+  const current = (await readWhole(store, 'CURRENT'))?.toString() ?? '';
+  const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
+  const manifest = name === undefined ? undefined : await readWhole(store, name);
+  const live = new Set<string>();
+  const tableName = (number: number): string => `${String(number).padStart(6, '0')}.ldb`;
+  for (const record of manifest === undefined ? [] : recordsOf(manifest)) {
+    // An edit that moves a table to another level lists its deletion first.
+    for (const edit = new Cursor(record); !edit.isDone;) {
+      const tag = edit.varint();
+      // Every field starts with a number: a length, a level, or its whole value.
+      const first = edit.varint();
+      if (tag === editTag.comparator) edit.take(first);
+      else if (tag === editTag.compactPointer) edit.take(edit.varint());
+      else if (tag === editTag.deletedFile) live.delete(tableName(edit.varint()));
+      else if (tag === editTag.newFile) {
+        live.add(tableName(edit.varint()));
+        // Its size, smallest key and largest key.
+        edit.varint();
+        edit.take(edit.varint());
+        edit.take(edit.varint());
+      }
+    }
+  }
+  return live;
+}
+
+/** Decodes Snappy's raw format. The input's checksum must have been verified. */
+function uncompress(compressed: Buffer): Buffer {
+  const input = new Cursor(compressed);
+  const output = Buffer.alloc(input.varint());
+  for (let at = 0; !input.isDone;) {
+    const tag = input.uint(1);
+    const kind = tag & 3;
+    const upper = tag >>> 2;
+    if (kind === 0) {
+      at += input.take(1 + (upper < 60 ? upper : input.uint(upper - 59))).copy(output, at);
+      continue;
+    }
+    const end = at + (kind === 1 ? 4 + (upper & 7) : 1 + upper);
+    const distance = kind === 1 ? 256 * (tag >>> 5) + input.uint(1) : input.uint(2 * (kind - 1));
+    // Byte by byte, because a copy may overlap its own output.
+    for (; at < end; at += 1) output[at] = output[at - distance]!;
+  }
+  return output;
+}
+
+interface BlockHandle {
+  readonly offset: number;
+  readonly size: number;
+}
+
+const handleAt = (cursor: Cursor): BlockHandle => ({
+  offset: cursor.varint(),
+  size: cursor.varint(),
+});
+
+function isBlockIntact(table: Buffer, { offset, size }: BlockHandle): boolean {
+  const sumAt = offset + size + 1;
+  if (!(offset + size + trailerBytes <= table.length)) return false;
+  return maskedCrc(table.subarray(offset, sumAt)) === table.readUInt32LE(sumAt);
+}
+
+/** Whether an index block is intact, and so is every block that it lists. */
+function isIndexIntact(table: Buffer, index: BlockHandle): boolean {
+  if (!isBlockIntact(table, index)) return false;
+  const end = index.offset + index.size;
+  const stored = table.subarray(index.offset, end);
+  const block = table[end] === snappyType ? uncompress(stored) : stored;
+  const restartBytes = 4 * (1 + block.readUInt32LE(block.length - 4));
+  for (const entries = new Cursor(block.subarray(0, -restartBytes)); !entries.isDone;) {
+    // The lengths of the key's shared prefix, of the rest of the key, and of the value.
+    entries.varint();
+    const keyBytes = entries.varint();
+    const valueBytes = entries.varint();
+    entries.take(keyBytes);
+    if (!isBlockIntact(table, handleAt(new Cursor(entries.take(valueBytes))))) return false;
+  }
+  return true;
+}
+
+function isTableIntact(table: Buffer): boolean {
+  if (table.length < footerBytes) return false;
+  if (table.readBigUInt64LE(table.length - 8) !== tableMagic) return false;
+  const footer = new Cursor(table.subarray(-footerBytes));
+  try {
+    // The first index lists the Bloom filter, and the second the data.
+    return isIndexIntact(table, handleAt(footer)) && isIndexIntact(table, handleAt(footer));
+  } catch (error) {
+    // The footer has no checksum, so its handles may be malformed.
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
+}
+
+async function* tablesOf(store: Disk): AsyncGenerator<readonly [string, Buffer | undefined]> {
+  for (const name of await liveTables(store)) yield [name, await readWhole(store, name)];
+}
+
+/**
+ * Reads every table of a closed store and returns the names of the damaged ones. Missing files and a
+ * damaged manifest are left to LevelDB, which refuses to open such a store.
+ */
+export async function damagedTables(store: Disk): Promise<readonly string[]> {
+  const damaged: string[] = [];
+  for await (const [name, table] of readAhead(tablesOf(store))) {
+    if (table !== undefined && !isTableIntact(table)) damaged.push(name);
+  }
+  return damaged;
+}

@@ -1,0 +1,170 @@
+/** Damage to LevelDB's table files, on a real disk: a node never starts on a store that misreads. */
+import { createHash } from 'node:crypto';
+import { cp, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { crc32c } from '../../../src/storage/items/crc32c.ts';
+import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import type { Engine } from '../../../src/storage/items/itemStore.ts';
+import { asides, openItems } from '../../../src/storage/items/setAside.ts';
+import { damagedTables } from '../../../src/storage/items/tableCheck.ts';
+import { realClock } from '../../../src/world/clock.ts';
+import { realDisk } from '../../../src/world/disk.ts';
+import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { replaceFile } from '../../../src/storage/wholeFile.ts';
+
+const options = { pendingBytesMax: 32 << 20 };
+
+let root: string;
+let folder: string;
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'triad-tables-'));
+  folder = join(root, 'items');
+});
+afterEach(() => rm(root, { recursive: true }));
+
+const unchecked = async (): Promise<Engine> => diskEngine(await realDisk(root), folder);
+const damaged = async (): Promise<readonly string[]> => damagedTables(await realDisk(folder));
+const tables = async (): Promise<string[]> =>
+  (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
+
+/** Incompressible, so that it can be found in a table's bytes. */
+const noise = (seed: unknown): string => createHash('sha512').update(String(seed)).digest('base64');
+
+/** Applies one slot, and reopens the store so that its journal becomes a table. */
+async function writeTable(items: Readonly<Record<string, string | undefined>>): Promise<void> {
+  const store = await ItemStore.open(await unchecked(), options);
+  const slot = store.applied(1) + 1;
+  const writes = Object.entries(items).map(([key, value]) => ({ key, value }));
+  store.apply(1, { first: slot, last: slot, writes });
+  await store.close();
+  await (await unchecked()).close();
+}
+
+const filler = (count: number): Record<string, string> =>
+  Object.fromEntries(Array.from({ length: count }, (_, i) => [`item-${i}`, noise(i)]));
+
+/** Flips the lowest bit of one byte in the newest table. */
+async function flip(offsetIn: (table: Buffer) => number): Promise<void> {
+  const path = join(folder, (await tables()).at(-1)!);
+  const table = await readFile(path);
+  const offset = offsetIn(table);
+  table.writeUInt8(table.readUInt8(offset) ^ 1, offset);
+  await writeFile(path, table);
+}
+
+async function read(engine: Engine, key: string): Promise<string | undefined> {
+  const store = await ItemStore.open(engine, options);
+  const value = store.value(1, key)?.toString();
+  await store.close();
+  return value;
+}
+
+/** Starts as a node does. Returns the number of stores set aside, and the slot of the active one. */
+async function start(): Promise<[number, number]> {
+  const disk = await realDisk(root);
+  const store = await ItemStore.open(await openItems(disk, folder, realClock), options);
+  await store.close();
+  return [(await asides(disk)).length, store.applied(1)];
+}
+
+it('computes the check value of CRC-32C', () => {
+  expect(crc32c(Buffer.from('123456789'))).toBe(0xe306_9283);
+});
+
+describe('a store with a damaged table', () => {
+  const key = 'z-target';
+  const inKey = (table: Buffer): number => table.indexOf(key) + 3;
+  // The byte after a key says whether the entry is a value or a deletion.
+  const inType = (table: Buffer): number => table.indexOf(key) + key.length;
+
+  it.each([
+    ['a key, which hides its item', undefined, 'new', inKey, undefined],
+    ['a key, which uncovers an overwritten value', 'old', 'new', inKey, 'old'],
+    ['a deleted key, which revives its item', 'old', undefined, inKey, 'old'],
+    ['the type of an entry, which deletes its item', 'old', 'new', inType, undefined],
+  ])('is set aside after a bit flip in %s', async (_, before, after, offsetIn, misread) => {
+    await writeTable({ [key]: before });
+    await writeTable({ ...filler(20), [key]: after });
+    expect(await read(await unchecked(), key)).toBe(after);
+    await flip(offsetIn);
+    expect(await read(await unchecked(), key)).toBe(misread);
+    expect(await start()).toEqual([1, 0]);
+  });
+
+  it('is detected wherever a bit flips or the file ends, but for the padding of the footer', async () => {
+    await writeTable(filler(50));
+    const disk = memoryDisk();
+    for (const name of await readdir(folder))
+      await replaceFile(disk, name, await readFile(join(folder, name)));
+    const [name] = await tables();
+    const table = await readFile(join(folder, name!));
+    const isDetected = async (bytes: Buffer): Promise<boolean> => {
+      await replaceFile(disk, name!, bytes);
+      return (await damagedTables(disk)).length > 0;
+    };
+    const magicAt = table.length - 8;
+    const paddingAt = table.subarray(0, magicAt).findLastIndex((byte) => byte !== 0) + 1;
+    const missed: number[] = [];
+    for (let at = 0; at < table.length; at += 1) {
+      const flipped = Buffer.from(table);
+      flipped[at] = table[at]! ^ (1 << (at % 8));
+      // A continuation bit in the last handle only appends a zero digit from the padding.
+      const isUnused = at < magicAt && at >= paddingAt - Number(at % 8 === 7);
+      if (!isUnused && !(await isDetected(flipped))) missed.push(at);
+      if (at % 97 === 0 && !(await isDetected(table.subarray(0, at)))) missed.push(-at);
+    }
+    expect([missed, await isDetected(table)]).toEqual([[], false]);
+  });
+
+  it('opens if an operator moves it back, until another table is damaged', async () => {
+    await writeTable({ ...filler(20), [key]: 'new' });
+    await flip(inKey);
+    expect(await start()).toEqual([1, 0]);
+    await rm(folder, { recursive: true });
+    await rename(join(root, 'items.aside-1'), folder);
+    expect(await start()).toEqual([0, 1]);
+    await writeTable({ ...filler(20), [key]: 'newer' });
+    await flip(inKey);
+    expect(await start()).toEqual([1, 0]);
+  });
+});
+
+describe('an intact store', () => {
+  it('passes after compactions, with compressed indexes and a manifest of several blocks', async () => {
+    const engine = await unchecked();
+    // Every edit of the manifest repeats the first and last key of its table.
+    const keyOf = (i: number): Buffer => Buffer.from(`${'long '.repeat(400)}${noise(i)}`);
+    for (let round = 0; round < 12; round += 1) {
+      const batch = engine.batch();
+      for (let i = 0; i < 200; i += 1) batch.put(keyOf(round * 100 + i), Buffer.from(noise(round)));
+      await batch.write();
+      await engine.compactRange(Buffer.of(0), Buffer.of(255));
+    }
+    await engine.close();
+    const manifest = (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!;
+    expect((await stat(join(folder, manifest))).size).toBeGreaterThan(64 << 10);
+    expect(await damaged()).toEqual([]);
+    await flip((table) => table.length >> 1);
+    expect(await damaged()).toEqual((await tables()).slice(-1));
+  });
+
+  it('passes with the unfinished tables and the torn manifest that a crash leaves', async () => {
+    await writeTable(filler(200));
+    const table = await readFile(join(folder, (await tables())[0]!));
+    await writeFile(join(folder, '000098.ldb'), table.subarray(0, 5_000));
+    await writeFile(join(folder, '000099.ldb'), Buffer.from(table).fill(0, 4_096, 8_192));
+    const manifest = (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!;
+    await writeFile(join(folder, manifest), Buffer.of(1, 2, 3, 4, 50, 0, 1, 7), { flag: 'a' });
+    expect(await start()).toEqual([0, 1]);
+  });
+
+  it('passes if a released version wrote it', async () => {
+    await cp(join(import.meta.dirname, '../../released/region/n1'), root, { recursive: true });
+    const [, slot] = await start();
+    expect(await tables()).not.toEqual([]);
+    expect([slot > 0, await start()]).toEqual([true, [0, slot]]);
+  });
+});
