@@ -51,6 +51,8 @@ export interface HeartbeatMessage {
 export type Message = HeartbeatMessage | QuestionMessage | AnswerMessage;
 export type Output =
   | { readonly kind: 'send'; readonly message: Message }
+  /** The leader is to renew its lease: Replication's Renew. */
+  | { readonly kind: 'renew' }
   /** This replica is to run for leader: Replication's Prepare. */
   | { readonly kind: 'elect' };
 export interface Step<S> {
@@ -76,14 +78,10 @@ export function init(role: 'leader' | 'follower', setup: Setup): LeaderState | F
 const peersOf = ({ members, leader, self }: Setup): readonly string[] =>
   members.filter((r) => r !== leader && r !== self);
 
-/** The leader tells all followers that it is there. */
+/** A heartbeat is due. It is a lease renewal, so `renew` in replication/lease.ts addresses it. */
 export function sendHeartbeat(state: LeaderState, setup: Setup): Step<LeaderState> | undefined {
   if (state.due > 0) return undefined;
-  const followers = setup.members.filter((r) => r !== setup.leader);
-  return {
-    state: { ...state, due: setup.interval },
-    outputs: followers.map((to) => ({ kind: 'send', message: { type: 'Heartbeat', to } })),
-  };
+  return { state: { ...state, due: setup.interval }, outputs: [{ kind: 'renew' }] };
 }
 
 /** The leader is there, as it says itself or as a peer does: nothing to ask any more. */

@@ -12,12 +12,12 @@ import {
   init,
   receiveAnswer,
   receiveHeartbeat,
-  sendHeartbeat,
 } from '../../src/protocol/failureDetector.ts';
 import type { Follower, Message, Output, Setup, Step } from '../../src/protocol/failureDetector.ts';
 import { crash, cutLink, heal } from './failureDetector/environment.ts';
 import { of, without, withSent } from './failureDetector/group.ts';
 import type { Bounds, ByName, Link, World } from './failureDetector/group.ts';
+import { fireTimer, startLeader } from './failureDetector/leader.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
 type OfFollower = { readonly r: string };
@@ -57,8 +57,8 @@ const arrived = (type: Message['type']) => (world: World, args: Record<string, u
 
 function beat(world: World): World | undefined {
   if (!world.alive) return undefined;
-  const step = sendHeartbeat(world.leader, of(world.bounds.setups, world.bounds.leader));
-  return step && withSent({ ...world, leader: step.state }, sentBy(step.outputs));
+  const step = fireTimer(world.leader, of(world.bounds.setups, world.bounds.leader));
+  return step && withSent({ ...world, leader: step.leader }, step.sent);
 }
 
 function question(world: World, r: string): World | undefined {
@@ -145,7 +145,7 @@ export const failureDetector = defineBinding<World>({
     return {
       bounds,
       alive: true,
-      leader: init('leader', of(setups, bounds.leader)),
+      leader: startLeader(of(setups, bounds.leader)),
       followers: mapOf(followers, (r) => init('follower', of(setups, r))),
       messages: [],
       cut: [],

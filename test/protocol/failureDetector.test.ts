@@ -36,14 +36,9 @@ const said = (from: string, hears: boolean, number = 2) =>
   ({ type: 'Answer', from, to: 'a', number, hears }) as const;
 
 describe('SendHeartbeat', () => {
-  it('goes to every follower when it is due', () => {
+  it('renews the lease when it is due', () => {
     const step = sendHeartbeat(init('leader', setup), setup);
-    expect(step?.outputs.map((o) => o.kind === 'send' && o.message.to)).toEqual([
-      'a',
-      'b',
-      'c',
-      'd',
-    ]);
+    expect(step?.outputs).toEqual([{ kind: 'renew' }]);
     expect(step && sendHeartbeat(step.state, setup)).toBeUndefined();
   });
   it('is more frequent than the timeout, or nothing starts', () => {

@@ -44,7 +44,7 @@ export class Heartbeats {
       const step = sendHeartbeat(passed, this.#setup);
       this.#state = step?.state ?? passed;
       this.#timer = this.#wait();
-      if (step !== undefined) send();
+      if (step?.outputs[0]?.kind === 'renew') send();
     });
   }
 
