@@ -206,21 +206,21 @@ Recover ==
 
 (***************************************************************************)
 (* The peers supply what was acknowledged.  A corrupt record is replaced   *)
-(* where it stands, and what follows is kept as far as it is valid; from a *)
-(* torn one on, the peers' entries stand alone.                            *)
+(* where it stands, and everything from the first torn one on is dropped.  *)
+(* The peers may have no copy of a corrupt record that was not             *)
+(* acknowledged: then the replica is rebuilt, and keeps nothing.           *)
 (***************************************************************************)
 Repair ==
   /\ mode = "quarantined"
   /\ LET good == [body |-> "right", sum |-> "right", through |-> 0,
                   whole |-> TRUE]
-         after == {p \in Bad : p > acked}
-         end == IF reason = "torn"
-                THEN IF acked >= FirstBad THEN acked ELSE FirstBad - 1
-                ELSE IF after # {}
-                     THEN (CHOOSE p \in after : \A q \in after : p <= q) - 1
-                     ELSE IF acked >= Last THEN acked ELSE Last
+         torn == {p \in Bad : ~Certified(p)}
+         kept == IF \E p \in Bad \ torn : p > acked THEN first - 1
+                 ELSE IF torn = {} THEN Last
+                 ELSE (CHOOSE p \in torn : \A q \in torn : p <= q) - 1
+         end == IF acked > kept THEN acked ELSE kept
      IN /\ file' = [i \in 1..(end - first + 1) |->
-             IF i <= Len(file) /\ Valid(file[i]) THEN file[i] ELSE good]
+             IF first + i - 1 <= kept /\ Valid(file[i]) THEN file[i] ELSE good]
         /\ known' = end /\ durable' = end /\ synced' = end
   /\ mode' = "up" /\ reason' = "none"
   /\ UNCHANGED <<pending, first, acked, stored, crashes, flips>>

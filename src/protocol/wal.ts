@@ -8,7 +8,7 @@
  * replica neither votes nor serves before its peers have repaired it (logRepair.ts, doubt.ts) and
  * `recover` accepts the result. The spec's `file`, `archive` and `synced` are the disk's and the
  * archive's, its `acked` is what callers know to be chosen. Segments are ranges of positions here:
- * how many records one has is the storage's choice.
+ * how many records one has is the storage's choice. The item store advances `snapshot`.
  */
 
 /** An entry and the checksum that its maker gave it; both are the storage's to make. */
@@ -52,9 +52,8 @@ export type Output =
   | { readonly kind: 'stop'; readonly position: number }
   /** The file keeps its records up to `last`, and is synced. */
   | { readonly kind: 'rewrite'; readonly last: number }
-  | { readonly kind: 'upload'; readonly range: Range; readonly records: readonly LogRecord[] }
+  | { readonly kind: 'upload'; readonly range: Range }
   | { readonly kind: 'list'; readonly range: Range }
-  | { readonly kind: 'snapshot'; readonly upTo: number }
   | { readonly kind: 'drop'; readonly upTo: number };
 export interface Step {
   readonly state: State;
@@ -157,30 +156,14 @@ export function recover(
   };
 }
 
-/** Everything acknowledged is applied, and a durable snapshot holds it. */
-export function takeSnapshot(
-  state: State,
-  { acked }: { readonly acked: number },
-): Step | undefined {
-  if (state.mode !== 'up' || state.snapshot >= acked) return undefined;
-  return { state: { ...state, snapshot: acked }, outputs: [{ kind: 'snapshot', upTo: acked }] };
-}
-
-/** A segment of acknowledged entries is copied whole, each record checked. */
+/** A segment of acknowledged entries is copied whole. Its encoder refuses a damaged entry. */
 export function upload(
   state: State,
-  o: {
-    readonly range: Range;
-    readonly acked: number;
-    readonly records: readonly ReadRecord[];
-  },
+  { range, acked }: { readonly range: Range; readonly acked: number },
 ): Step | undefined {
-  const { range, acked } = o;
   if (state.mode !== 'up' || range.to <= state.manifest) return undefined;
   if (range.from < state.first || range.to > acked) return undefined;
-  const records = o.records.slice(range.from - state.first, range.to - state.first + 1);
-  if (records.some(isBad)) return undefined;
-  return { state, outputs: [{ kind: 'upload', range, records }] };
+  return { state, outputs: [{ kind: 'upload', range }] };
 }
 
 /** The next segment was read back, as it was uploaded, and only then is listed. */

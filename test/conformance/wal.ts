@@ -12,15 +12,21 @@ import {
   refuse,
   submit,
   sync,
-  takeSnapshot,
   truncate,
-  upload,
   write,
 } from '../../src/protocol/wal.ts';
 import type { State, Step } from '../../src/protocol/wal.ts';
+import { uploadSegment } from './wal/archiving.ts';
 import { lastOf, perform, rangeOf, readBack } from './wal/disk.ts';
 import type { Bounds, DiskRecord, Flag, World } from './wal/disk.ts';
-import { crash, flipArchive, flipDisk, flipMemory, repair } from './wal/environment.ts';
+import {
+  crash,
+  flipArchive,
+  flipDisk,
+  flipMemory,
+  repair,
+  takeSnapshot,
+} from './wal/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
 
@@ -136,13 +142,8 @@ export const wal = defineBinding<World>({
       const repaired = repair(world);
       return repaired && took(repaired, recover(repaired.log, { records: readBack(repaired) }));
     },
-    TakeSnapshot: (world) => took(world, takeSnapshot(world.log, { acked: world.acked })),
-    Upload: (world, { s }: { s: number }) => {
-      if (world.archive[s] === 'right') return undefined;
-      const range = rangeOf(world.bounds, s);
-      const given = { range, acked: world.acked, records: readBack(world) };
-      return took(world, upload(world.log, given));
-    },
+    TakeSnapshot: takeSnapshot,
+    Upload: (world, { s }: { s: number }) => uploadSegment(world, s),
     List: (world, { s }: { s: number }) => {
       const intact = world.archive[s] === 'right';
       return took(world, list(world.log, { range: rangeOf(world.bounds, s), intact }));

@@ -13,7 +13,6 @@ import {
   refuse,
   submit,
   sync,
-  takeSnapshot,
   truncate,
   upload,
   write,
@@ -146,28 +145,23 @@ describe('Repair', () => {
   it('ends at what was acknowledged if the tail is torn', () => {
     expect([repaired(1, 2)?.log.known, repaired(1, 0)?.log.known]).toEqual([2, 1]);
   });
+  it('keeps only what was acknowledged if the peers lack a corrupt record', () => {
+    expect([repaired(2, 1)?.log.known, repaired(2, 0)?.log.known]).toEqual([1, 0]);
+  });
   it('is only enabled in quarantine', () => {
     expect(take('Repair', wal.init(constants) as World)).toBeUndefined();
   });
 });
 
-describe('TakeSnapshot', () => {
-  it('holds what is acknowledged, and only goes forward', () => {
-    expect(takeSnapshot(logOf(3), { acked: 2 })?.state.snapshot).toBe(2);
-    expect(takeSnapshot({ ...logOf(3), snapshot: 2 }, { acked: 2 })).toBeUndefined();
-  });
-});
-
 describe('Upload', () => {
-  const records = [read(1), read(2), read(3)];
   it('copies a whole segment of acknowledged records', () => {
-    const step = upload(logOf(3), { range: segment, acked: 2, records });
-    expect(step?.outputs).toMatchObject([{ kind: 'upload', range: segment }]);
-    expect(upload(logOf(3), { range: segment, acked: 1, records })).toBeUndefined();
+    const step = upload(logOf(3), { range: segment, acked: 2 });
+    expect(step?.outputs).toEqual([{ kind: 'upload', range: segment }]);
+    expect(upload(logOf(3), { range: segment, acked: 1 })).toBeUndefined();
   });
-  it('copies no segment with a bad record', () => {
-    const bad = [read(1), read(2, { valid: false })];
-    expect(upload(logOf(2), { range: segment, acked: 2, records: bad })).toBeUndefined();
+  it('copies no segment that is listed, or that has left the log', () => {
+    for (const moved of [{ manifest: 2 }, { first: 2 }])
+      expect(upload({ ...logOf(3), ...moved }, { range: segment, acked: 2 })).toBeUndefined();
   });
 });
 

@@ -76,11 +76,6 @@ export function perform(world: World, output: Output): World {
       const file = world.file.slice(0, output.last - world.start + 1);
       return { ...world, file, synced: world.start + file.length - 1 };
     }
-    case 'upload': {
-      const intact = output.records.every(({ body }) => body === 'right');
-      const segment = segmentOf(world.bounds, output.range);
-      return { ...world, archive: { ...world.archive, [segment]: intact ? 'right' : 'wrong' } };
-    }
     case 'list':
       return { ...world, listed: [...world.listed, segmentOf(world.bounds, output.range)] };
     case 'drop':
@@ -90,7 +85,8 @@ export function perform(world: World, output: Output): World {
         file: world.file.slice(output.upTo - world.start + 1),
       };
     case 'stop':
-    case 'snapshot':
       return world;
+    case 'upload':
+      throw new Error('uploads are performed by the archiver: see archiving.ts');
   }
 }

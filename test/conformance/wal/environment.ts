@@ -1,8 +1,8 @@
-/** What befalls a log, as actions of specs/wal/Wal.tla: the loss of power, damage, and its peers. */
-import * as logRepair from '../../../src/protocol/logRepair.ts';
+/** The environment's actions in specs/wal/Wal.tla: power loss, damage, peers and the item store. */
 import { init } from '../../../src/protocol/wal.ts';
 import type { DiskRecord, World } from './disk.ts';
-import { lastOf, readBack } from './disk.ts';
+import { lastOf } from './disk.ts';
+import { salvage } from './salvage.ts';
 
 /** Every subset of a list. */
 function subsets(list: readonly number[]): number[][] {
@@ -36,37 +36,26 @@ export function crash(world: World): World[] | undefined {
   return remains(world).map((file) => ({ ...world, log, file, crashes: world.crashes + 1 }));
 }
 
-/** The last position that the peers supply or let stand. */
-function repairedEnd(world: World, bad: readonly number[]): number {
-  const { log, acked } = world;
-  if (log.reason === 'torn') return Math.max(acked, bad[0]! - 1);
-  return (bad.find((position) => position > acked) ?? lastOf(world) + 1) - 1;
-}
-
 /**
- * The peers offer copies of the damaged records, the store's repair code writes them back, and the
- * node restarts. Giving up an unacknowledged tail is specified and bound in specs/repair/Doubt.tla.
+ * The replica salvages what it can, the peers send the acknowledged entries that it lacks, and the node
+ * restarts. That voting is safe after dropping a tail is checked against specs/repair/Doubt.tla.
  */
 export function repair(world: World): World | undefined {
-  if (world.log.mode !== 'quarantined') return undefined;
-  const bad = readBack(world).flatMap(({ position, valid }) => (valid ? [] : position));
-  const end = repairedEnd(world, bad);
-  const damaged = bad.filter((position) => position <= end);
-  const copies = [
-    { body: 'wrong', sum: 0 },
-    { body: 'right', sum: 1 },
-  ];
-  let state = logRepair.init<string>(new Map(damaged.map((position) => [position, [1]])));
-  for (const position of damaged)
-    for (const copy of copies) state = logRepair.receive(state, { position, copy })?.state ?? state;
-  const file = world.file.slice(0, end - world.start + 1);
-  for (const position of damaged) {
-    const step = logRepair.patch(state, { position });
-    for (const { copy } of step?.outputs ?? [])
-      file[position - world.start] = { body: copy.body, sum: 'right', through: 0, whole: true };
-    state = step?.state ?? state;
-  }
-  return { ...world, file, log: init(world.log) };
+  const { log, start, acked } = world;
+  if (log.mode !== 'quarantined') return undefined;
+  const kept = salvage(world);
+  const fromPeer = { body: 'right', sum: 'right', through: 0, whole: true };
+  const file = [...kept.values()];
+  const last = Math.max(start - 1, ...kept.keys());
+  for (let position = last + 1; position <= acked; position += 1) file.push(fromPeer);
+  return { ...world, file, log: init(log) };
+}
+
+/** The item store commits. Its code is replayed against specs/wal/ItemCommit.tla, step by step. */
+export function takeSnapshot(world: World): World | undefined {
+  const { log, acked } = world;
+  if (log.mode !== 'up' || log.snapshot >= acked) return undefined;
+  return { ...world, log: { ...log, snapshot: acked } };
 }
 
 const mayFlip = ({ flips, bounds }: World): boolean => flips < bounds.flipMax;

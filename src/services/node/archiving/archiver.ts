@@ -9,21 +9,18 @@
  * segments rather than more. To protect request latency, work proceeds in 64 KB pieces at a pace
  * that clears the backlog in four seconds, and files are synced every megabyte.
  */
-import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
-import { init, upload } from '../../../protocol/wal.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
-import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
-import { pieceBytes } from '../../../storage/inPieces.ts';
+import { inTurns } from '../../../storage/inPieces.ts';
 import type { Timer } from '../../../world/clock.ts';
-import { entryOf } from './archivedCommand.ts';
 import type { ArchivedReplica, Progress } from './archivedReplica.ts';
-import { entryBytes, isEmpty, sizeOf, waitingBytes } from './archivedReplica.ts';
+import { isEmpty, sizeOf, waitingBytes } from './archivedReplica.ts';
 import { ArchivePace } from './archivePace.ts';
 import { childBegins } from './childArchive.ts';
 import type { ChildItems } from './childArchive.ts';
 import { ChosenMarks } from './chosenMarks.ts';
 import { Keeping } from './keeping.ts';
 import type { KeepingOptions } from './keeping.ts';
+import { nextSegment } from './nextSegment.ts';
 import { seedArchive } from './seedArchive.ts';
 import type { ArchiveClaim } from './archiveClaim.ts';
 import { usualLimits } from '../../replica/limits.ts';
@@ -64,17 +61,6 @@ const pauseMsMax = 60_000;
 /** What is archived is behind what this replica has dropped of its log. */
 class ArchiveBehind extends Error {
   override readonly name = 'ArchiveBehind';
-}
-
-/**
- * Whether a replica holds the chosen slots that follow the archive's. They come from memory, so there
- * are no records to read back; their checksums are verified as the segment is encoded.
- */
-function canUpload({ log, commit }: ArchivedReplica['state'], listed: number, to: number): boolean {
-  const state = { ...init(), first: log.base + 1, manifest: listed };
-  return (
-    upload(state, { range: { from: listed + 1, to }, acked: commit, records: [] }) !== undefined
-  );
 }
 
 export class Archiver {
@@ -345,17 +331,19 @@ export class Archiver {
       const state = replicas.get(group)?.state;
       if (state === undefined) return;
       const { log } = state;
-      if (!canUpload(state, progress.through, upTo)) {
+      const after = progress.through;
+      const segment = nextSegment(state, { after, upTo, bytesMax: segmentBytesMax });
+      if (segment === undefined) {
         // A replica that has replaced the leader's here may not know these slots to be chosen.
         if (progress.through >= log.base) return;
         // Another leader may have archived since, and dropped what it archived.
         progress.through = await this.#reaching(group, log.base, progress);
         continue;
       }
-      const after = progress.through;
-      const entries = await this.#segment(log, { after, upTo });
+      const turn = (bytes: number): Promise<void> => this.#pace.turn(bytes);
+      const entries = await inTurns(segment, turn);
       progress.through = await archive.add(group, entries, {
-        turn: (bytes) => this.#pace.turn(bytes),
+        turn,
         marks: this.#marks.upTo(group, { slot: after + entries.length, atMs: this.#o.wallMs() }),
         ...this.#keeping.from(group),
       });
@@ -391,24 +379,6 @@ export class Archiver {
         `logs begin after slot ${base}. It will be seeded again from this replica; the times in ` +
         'between cannot be restored.',
     );
-  }
-
-  async #segment(
-    log: CommandLog,
-    { after, upTo }: { readonly after: number; readonly upTo: number },
-  ): Promise<ArchivedEntry[]> {
-    const entries: ArchivedEntry[] = [];
-    let [bytes, rested] = [0, 0];
-    for (let slot = after + 1; slot <= upTo && bytes < segmentBytesMax; slot += 1) {
-      const entry = entryOf(slot, log.at(slot));
-      entries.push(entry);
-      bytes += entryBytes + entry.body.length;
-      if (bytes - rested < pieceBytes) continue;
-      await this.#pace.turn(bytes - rested);
-      rested = bytes;
-    }
-    await this.#pace.turn(bytes - rested);
-    return entries;
   }
 
   /** Resolves when nothing waits to be archived any more of what was due. */

@@ -1,0 +1,118 @@
+----------------------------- MODULE ItemCommit -----------------------------
+(***************************************************************************)
+(* How a node's item store takes the snapshots that the log's TakeSnapshot *)
+(* takes in one step.  A commit collects what all groups have applied,     *)
+(* waits until the log holds those slots durably, and writes items and     *)
+(* slots in one synced batch.  Only then does it report the slots, up to   *)
+(* which the log may be truncated.  Groups apply more slots meanwhile.     *)
+(*                                                                         *)
+(* Source: Ongaro, Consensus: Bridging Theory and Practice, section 5.2.   *)
+(*                                                                         *)
+(* Left out, and why that is safe:                                         *)
+(*  - Keys and values: each slot writes one item, named by its number.     *)
+(*  - A crash inside the write.  A batch is atomic, so the disk is as      *)
+(*    before Write or as after it.                                         *)
+(*  - Copies, removals and splits of groups, which the simulator checks.   *)
+(***************************************************************************)
+EXTENDS Naturals
+
+CONSTANTS
+  Groups,
+  SlotMax   \* how many slots a group ever applies
+
+VARIABLES
+  phase,     \* "idle", waiting for the "log" or the "disk", or "stopped"
+  applied,   \* the last slot that each group has applied
+  visible,   \* the items that reads return
+  batch,     \* the slots of the commit in progress; 0: the group has none
+  logged,    \* auxiliary: the slots that the log confirmed to be durable
+  stored,    \* the slots on the disk
+  items,     \* the items on the disk
+  snapshot   \* the slots that the store reports as durable
+
+vars == <<phase, applied, visible, batch, logged, stored, items, snapshot>>
+
+disk == <<stored, items>>
+None == [g \in Groups |-> 0]
+
+TypeOK ==
+  /\ phase \in {"idle", "log", "disk", "stopped"}
+  /\ \A f \in {applied, batch, logged, stored, snapshot} :
+       f \in [Groups -> 0..SlotMax]
+  /\ \A f \in {visible, items} : f \in [Groups -> SUBSET (1..SlotMax)]
+
+Init ==
+  /\ phase = "idle"
+  /\ applied = None /\ batch = None /\ logged = None
+  /\ stored = None /\ snapshot = None
+  /\ visible = [g \in Groups |-> {}] /\ items = [g \in Groups |-> {}]
+
+-----------------------------------------------------------------------------
+Apply(g) ==
+  /\ phase # "stopped"
+  /\ applied[g] < SlotMax
+  /\ applied' = [applied EXCEPT ![g] = @ + 1]
+  /\ visible' = [visible EXCEPT ![g] = @ \cup {applied[g] + 1}]
+  /\ UNCHANGED <<phase, batch, logged, disk, snapshot>>
+
+Begin ==
+  /\ phase = "idle"
+  /\ applied # stored
+  /\ batch' = [g \in Groups |-> IF applied[g] > stored[g] THEN applied[g] ELSE 0]
+  /\ phase' = "log"
+  /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
+
+LogSynced ==
+  /\ phase = "log"
+  /\ logged' = [g \in Groups |-> IF batch[g] > logged[g] THEN batch[g] ELSE logged[g]]
+  /\ phase' = "disk"
+  /\ UNCHANGED <<applied, visible, batch, disk, snapshot>>
+
+(* The writes stay in memory, for reads and for the next commit. *)
+LogFailed ==
+  /\ phase = "log"
+  /\ phase' = "idle" /\ batch' = None
+  /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
+
+Write ==
+  /\ phase = "disk"
+  /\ stored' = [g \in Groups |-> IF batch[g] > 0 THEN batch[g] ELSE stored[g]]
+  /\ items' = [g \in Groups |-> items[g] \cup (stored[g] + 1)..batch[g]]
+  /\ snapshot' = stored'
+  /\ phase' = "idle" /\ batch' = None
+  /\ UNCHANGED <<applied, visible, logged>>
+
+WriteFailed ==
+  /\ phase = "disk"
+  /\ phase' = "stopped" /\ batch' = None
+  /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
+
+(* The node loses its memory, and opens the store again. *)
+Restart ==
+  /\ phase' = "idle" /\ batch' = None
+  /\ applied' = stored /\ snapshot' = stored /\ visible' = items
+  /\ UNCHANGED <<logged, disk>>
+
+Next ==
+  \/ \E g \in Groups : Apply(g)
+  \/ Begin
+  \/ LogSynced
+  \/ LogFailed
+  \/ Write
+  \/ WriteFailed
+  \/ Restart
+
+Spec == Init /\ [][Next]_vars
+
+-----------------------------------------------------------------------------
+(* The disk holds every slot that may be truncated from the log. *)
+SnapshotInv == \A g \in Groups : 1..snapshot[g] \subseteq items[g]
+
+(* The items on the disk are those of one slot, which the log has not lost. *)
+StoredInv == \A g \in Groups : items[g] = 1..stored[g] /\ stored[g] <= logged[g]
+
+VisibleInv == \A g \in Groups : visible[g] = 1..applied[g]
+
+(* A snapshot never goes back, even in a crash. *)
+MonotonicProp == [][\A g \in Groups : snapshot'[g] >= snapshot[g]]_vars
+=============================================================================

@@ -1,0 +1,46 @@
+/** Selects the entries of a group's next archive segment: the Upload action of specs/wal/Wal.tla. */
+import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { init, upload } from '../../../protocol/wal.ts';
+import type { Range } from '../../../protocol/wal.ts';
+import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
+import { pieceBytes } from '../../../storage/inPieces.ts';
+import type { Pieces } from '../../../storage/inPieces.ts';
+import { entryOf } from './archivedCommand.ts';
+import { entryBytes } from './archivedReplica.ts';
+
+interface SegmentBounds {
+  /** The last slot that the archive lists. */
+  readonly after: number;
+  readonly upTo: number;
+  /** The segment ends before `upTo` once it is this large. */
+  readonly bytesMax: number;
+}
+
+/** Returns undefined unless the replica holds all these slots and knows them to be chosen. */
+export function nextSegment(
+  { log, commit }: { readonly log: CommandLog; readonly commit: number },
+  { after, upTo, bytesMax }: SegmentBounds,
+): Pieces<ArchivedEntry[]> | undefined {
+  const state = { ...init(), first: log.base + 1, manifest: after };
+  const output = upload(state, { range: { from: after + 1, to: upTo }, acked: commit })?.outputs[0];
+  return output?.kind === 'upload' ? entriesOf(log, output.range, bytesMax) : undefined;
+}
+
+function* entriesOf(
+  log: CommandLog,
+  { from, to }: Range,
+  bytesMax: number,
+): Pieces<ArchivedEntry[]> {
+  const entries: ArchivedEntry[] = [];
+  let [bytes, yielded] = [0, 0];
+  for (let slot = from; slot <= to && bytes < bytesMax; slot += 1) {
+    const entry = entryOf(slot, log.at(slot));
+    entries.push(entry);
+    bytes += entryBytes + entry.body.length;
+    if (bytes - yielded < pieceBytes) continue;
+    yield bytes - yielded;
+    yielded = bytes;
+  }
+  yield bytes - yielded;
+  return entries;
+}

@@ -1,0 +1,152 @@
+/**
+ * Binding of specs/wal/ItemCommit.tla to the real ItemStore, on an engine in memory. The log's sync
+ * and the engine's write each wait until the model completes them.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
+import { decodeFacts, groupKey, itemKey } from '../../src/storage/items/itemCodec.ts';
+import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../src/storage/items/itemStore.ts';
+import type { Engine } from '../../src/storage/items/itemStore.ts';
+import { StoreStopped } from '../../src/storage/items/storeFailure.ts';
+
+/** A call that the store is waiting for. */
+interface HeldCall {
+  readonly phase: 'log' | 'disk';
+  readonly resolve: () => void;
+  readonly reject: (error: Error) => void;
+}
+
+/** What a restart loses. */
+interface Memory {
+  held?: HeldCall | undefined;
+  batch?: ReadonlyMap<number, number>;
+  isStopped?: boolean;
+}
+
+interface World {
+  readonly groups: readonly number[];
+  readonly slots: readonly number[];
+  readonly engine: Engine;
+  readonly logged: Map<number, number>;
+  store: ItemStore;
+  memory: Memory;
+}
+
+const hold = (memory: Memory, phase: HeldCall['phase']): Promise<void> =>
+  new Promise((resolve, reject) => (memory.held = { phase, resolve, reject }));
+
+/** The engine stands for the disk after a power cut, so an unsynced batch never reaches it. */
+function withHeldWrites(engine: Engine, memory: Memory): Engine {
+  const batch = () => {
+    const chained = engine.batch();
+    const write = chained.write.bind(chained);
+    const heldWrite = async (options?: { readonly sync?: boolean }): Promise<void> => {
+      await hold(memory, 'disk');
+      if (options?.sync === true) await write();
+    };
+    return Object.assign(chained, { write: heldWrite });
+  };
+  return new Proxy(engine, {
+    get(target, name): unknown {
+      const member: unknown = name === 'batch' ? batch : Reflect.get(target, name);
+      return typeof member === 'function' ? member.bind(target) : member;
+    },
+  });
+}
+
+async function open(engine: Engine): Promise<Pick<World, 'store' | 'memory'>> {
+  const memory: Memory = {};
+  const store = await ItemStore.open(withHeldWrites(engine, memory), {
+    pendingBytesMax: Infinity,
+    failed: () => (memory.isStopped = true),
+    logged: (slots) => {
+      memory.batch = slots;
+      return hold(memory, 'log');
+    },
+  });
+  return { store, memory };
+}
+
+/** Completes the held call, if it is of this phase, and lets the store run until it waits again. */
+async function release(
+  { memory }: World,
+  phase: HeldCall['phase'],
+  error?: Error,
+): Promise<boolean> {
+  const { held } = memory;
+  if (held?.phase !== phase) return false;
+  memory.held = undefined;
+  if (error === undefined) held.resolve();
+  else held.reject(error);
+  await setImmediate();
+  return true;
+}
+
+function apply({ store, slots }: World, group: number): boolean {
+  const slot = store.applied(group) + 1;
+  if (!slots.includes(slot)) return false;
+  try {
+    store.apply(group, { first: slot, last: slot, writes: [{ key: `${slot}`, value: 'item' }] });
+    return true;
+  } catch (error) {
+    if (error instanceof StoreStopped) return false;
+    throw error;
+  }
+}
+
+function observe({ groups, slots, engine, logged, store, memory }: World) {
+  const byGroup = <T>(of: (group: number) => T): Map<number, T> =>
+    new Map(groups.map((group) => [group, of(group)]));
+  const found = (get: (group: number, key: string) => unknown) =>
+    byGroup((group) => new Set(slots.filter((slot) => get(group, `${slot}`) !== undefined)));
+  return {
+    phase: memory.held?.phase ?? (memory.isStopped ? 'stopped' : 'idle'),
+    applied: byGroup((group) => store.applied(group)),
+    visible: found((group, key) => store.value(group, key)),
+    batch: byGroup((group) => (memory.held && memory.batch?.get(group)) ?? 0),
+    logged: byGroup((group) => logged.get(group) ?? 0),
+    stored: byGroup((group) => {
+      const facts = engine.getSync(groupKey(group));
+      return facts === undefined ? 0 : decodeFacts(groupKey(group), facts).applied;
+    }),
+    items: found((group, key) => engine.getSync(itemKey(group, key))),
+    snapshot: byGroup((group) => store.durable(group)),
+  };
+}
+
+export const itemCommit = defineRunningBinding<World>({
+  name: 'itemCommit',
+  spec: 'specs/wal/ItemCommit.tla',
+  // The model's own steps interleave applying with every stage of a commit.
+  overlap: false,
+  start: async ({ Groups, SlotMax }) => {
+    const engine = await memoryEngine();
+    const groups = [...(Groups as ReadonlySet<number>)];
+    const slots = Array.from({ length: SlotMax as number }, (_, i) => i + 1);
+    return { groups, slots, engine, logged: new Map(), ...(await open(engine)) };
+  },
+  actions: {
+    Apply: (world, { g }: { readonly g: number }) => apply(world, g),
+    Begin: async ({ store, memory }) => {
+      // A second call would wait for the commit in progress, and begin by itself afterwards.
+      if (memory.held !== undefined) return false;
+      store.commit().catch(() => undefined);
+      await setImmediate();
+      return memory.held !== undefined;
+    },
+    LogSynced: async (world) => {
+      const { logged, memory } = world;
+      if (!(await release(world, 'log'))) return false;
+      for (const [group, slot] of memory.batch ?? [])
+        logged.set(group, Math.max(slot, logged.get(group) ?? 0));
+      return true;
+    },
+    LogFailed: (world) => release(world, 'log', new Error('the log is full')),
+    Write: (world) => release(world, 'disk'),
+    WriteFailed: (world) => release(world, 'disk', new Error('the disk failed')),
+    Restart: async (world) => Object.assign(world, await open(world.engine)),
+  },
+  observe,
+  stop: ({ engine }) => engine.close(),
+});

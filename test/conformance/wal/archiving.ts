@@ -1,0 +1,53 @@
+/** Wal's Upload by production code: the archiver selects the entries, and the archive encodes them. */
+import { CommandLog, sameCommand } from '../../../src/protocol/replication/commandLog.ts';
+import type { Command } from '../../../src/protocol/replication/commandLog.ts';
+import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { nextSegment } from '../../../src/services/node/archiving/nextSegment.ts';
+import { decodeSegment, encodeSegment } from '../../../src/storage/archive/archiveSegment.ts';
+import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.ts';
+import { atOnce } from '../../../src/storage/inPieces.ts';
+import { rangeOf, readBack } from './disk.ts';
+import type { World } from './disk.ts';
+
+const group = 1;
+
+const commandAt = (slot: number): Command => ({
+  kind: 'write',
+  call: '',
+  key: `${slot}`,
+  value: '',
+});
+
+/** Returns undefined if the encoder refuses an entry as damaged. */
+function encoded(entries: readonly ArchivedEntry[]): Buffer | undefined {
+  try {
+    return encodeSegment(group, entries);
+  } catch (error) {
+    if (error instanceof RangeError && error.message.endsWith('is damaged')) return undefined;
+    throw error;
+  }
+}
+
+export function uploadSegment(world: World, segment: number): World | undefined {
+  const { bounds, log, start, acked, archive } = world;
+  // Only a running replica has an archiver, and the model omits uploads that change nothing.
+  if (log.mode !== 'up' || archive[segment] === 'right') return undefined;
+  const { from, to } = rangeOf(bounds, segment);
+  const records = readBack(world);
+  const commands = records.map(({ position }) => commandAt(position));
+  const state = { log: CommandLog.of(commands, start - 1), commit: acked };
+  const pieces = nextSegment(state, { after: from - 1, upTo: to, bytesMax: Infinity });
+  if (pieces === undefined) return undefined;
+  // In the model, a bad record's body has changed since its checksum was computed.
+  const entries = atOnce(pieces).map((entry) =>
+    records[entry.slot - start]!.valid ? entry : { ...entry, body: entry.body.map((b) => b ^ 1) },
+  );
+  const bytes = encoded(entries);
+  if (bytes === undefined) return undefined;
+  const read = decodeSegment(bytes, 'segment');
+  const isRight =
+    read?.first === from &&
+    read.last === to &&
+    read.entries.every((entry) => sameCommand(commandOf(entry), commandAt(entry.slot)));
+  return { ...world, archive: { ...archive, [segment]: isRight ? 'right' : 'wrong' } };
+}
