@@ -3,7 +3,7 @@
  * Strategies (`strategies.ts`) only choose the steps. To attach code in a new way, implement
  * `Driver` and return it from `driverFor`.
  */
-import type { Constants } from '../binding/binding.ts';
+import type { Constants, ModelState } from '../binding/binding.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
 import type { ModelFacts } from '../check/modelGraph.ts';
 import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
@@ -71,6 +71,8 @@ export interface Driver {
   readonly instancesMax: number;
   /** Whether strategies should call `Execution.checkDisabled`. */
   readonly offers: boolean;
+  /** Whether a state of the code stays usable after a step from it, so that going back is free. */
+  readonly hasImmutableStates: boolean;
   readonly isStopped: boolean;
   /** The code has crashed or hung in a way that makes further paths pointless. */
   readonly isBroken: boolean;
@@ -84,8 +86,39 @@ export interface Driver {
   release(): void;
 }
 
+/** A state of the code. */
+export interface Observation {
+  readonly row: Int32Array;
+  /** The action that the code reported, if it has several outcomes. */
+  readonly outcome?: string;
+  /** Only for code with immutable states. */
+  readonly state?: unknown;
+}
+
+/**
+ * Calls that do not consult the graph, for a model that is evaluated on demand. The caller decides
+ * `missing` and `forbidden` (`compare.ts`). Any other failure throws, and `execute` reports it.
+ */
+export interface CodeCalls {
+  /** Replaces `checkInitial`. */
+  initialStates(): Awaitable<readonly Observation[]>;
+  /** A key for each way to make this call that needs an instance of its own. */
+  choiceKeys(label: EdgeLabel): Awaitable<readonly string[]>;
+  /**
+   * Empty if the code refuses. The results end with the first that shows `wanted`. Unless states are
+   * immutable, `from` must be the latest one.
+   */
+  results(
+    from: Observation,
+    call: { readonly label: EdgeLabel; readonly choiceKey: string },
+    wanted?: Int32Array,
+  ): Awaitable<readonly Observation[]>;
+  /** Builds the code's state from the model's, if the binding can. Only for immutable states. */
+  decode?(state: ModelState): Observation | undefined;
+}
+
 /** One instance of the code on its way through the graph. A mismatch throws, and ends `execute`. */
-export interface Execution {
+export interface Execution extends CodeCalls {
   /** If the code obeys the model, its node is among these. A growing graph renumbers them. */
   nodes: Nodes;
   /** Whether the code may refuse what the model allows. */

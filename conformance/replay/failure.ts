@@ -140,6 +140,9 @@ export function asking(
 export const extraInitialState =
   'the code starts in a state that is not an initial state of the model';
 
+export const missingInitialState =
+  'the model has an initial state in which the code does not start';
+
 /** In the bundle, replay is part of the chunks `tasks` and `runShard` (rolldown.config.js). */
 const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/](tasks|runShard)-)/;
 

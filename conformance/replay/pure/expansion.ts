@@ -219,7 +219,7 @@ export class Expansion<S> {
     return rows;
   }
 
-  private changed(): void {
+  changed(): void {
     this.subject.log.add('mutated', undefined, () => ({
       kind: 'mutated',
       summary: 'an action mutated its input state; each must return a new one',

@@ -1,22 +1,26 @@
 /** The driver of pure code. The code's state is carried along the path, never decoded. */
+import type { ModelState } from '../../binding/binding.ts';
 import type { AnyBinding } from '../../binding/loadBinding.ts';
-import type { StateGraph } from '../../graph/graph.ts';
+import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
+import { attempt, Thrown } from '../actionInvoker.ts';
 import type { Nodes } from '../compare.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Branch, Driver, DriverOptions, Execution } from '../driver.ts';
-import type { PathResult, Probe, Step } from '../driver.ts';
+import type { Observation, PathResult, Probe, Step } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
+import { seal } from './seal.ts';
 import { Subject } from './subject.ts';
 
 export class PureDriver implements Driver {
   readonly instancesMax = 1;
   readonly offers = true;
+  readonly hasImmutableStates = true;
   readonly isBroken = false;
   readonly coverage: EdgeCoverage;
   readonly #runner: BehaviourRunner<unknown>;
@@ -103,7 +107,8 @@ class PureExecution implements Execution {
     try {
       await steer(this);
     } catch (error) {
-      if (!(error instanceof Logged)) throw error;
+      if (error instanceof Thrown) this.subject.threw(error, undefined, () => ({}));
+      else if (!(error instanceof Logged)) throw error;
     }
     const [failure] = log.failures;
     const result = { steps: this.#path.length, events: [] };
@@ -145,5 +150,41 @@ class PureExecution implements Execution {
     this.#path.push({ edge, choice });
     this.nodes = [this.subject.graph.edgeTarget[edge]!];
     [this.#state, this.#matches] = [state, undefined];
+  }
+
+  initialStates(): Observation[] {
+    const states = this.subject.initialStates();
+    if (this.subject.log.total > 0) throw new Logged();
+    return states.map((state) => this.#observe(state));
+  }
+
+  /** One call of `results` tries every choice. */
+  choiceKeys(): string[] {
+    return [''];
+  }
+
+  results(from: Observation, { label }: { label: EdgeLabel }, wanted?: Int32Array): Observation[] {
+    const { offers, reader } = this.subject;
+    const results: Observation[] = [];
+    const isSealed = seal(from.state);
+    offers.visit(from.state, offers.numberOf(label), (state) => {
+      results.push(this.#observe(state));
+      return wanted !== undefined && reader.equal(results.at(-1)!.row, wanted, 0);
+    });
+    if (isSealed || reader.equal(this.#observe(from.state).row, from.row, 0)) return results;
+    this.#expansion.changed();
+    throw new Logged();
+  }
+
+  decode(state: ModelState): Observation | undefined {
+    const { binding, options } = this.subject;
+    if (binding.decode === undefined) return undefined;
+    return this.#observe(attempt('decode', () => binding.decode!(state, options.constants)));
+  }
+
+  #observe(state: unknown): Observation {
+    const row = new Int32Array(this.subject.width).fill(-1);
+    if (!this.subject.readRow(state, row, () => ({}))) throw new Logged();
+    return { row, state };
   }
 }

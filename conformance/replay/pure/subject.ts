@@ -14,6 +14,7 @@ import {
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
 import { extraInitialState, asking, errorOf, FailureLog, type FailureReport } from '../failure.ts';
+import { missingInitialState } from '../failure.ts';
 import { ActionInvoker, Thrown } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../spec/parameterNames.ts';
 import { RowReader, ViewError } from '../rows.ts';
@@ -156,7 +157,7 @@ export class Subject<S> {
   }
 
   /** A view that does not fit the spec is refused here, by a BindingError. */
-  private initialStates(): readonly S[] {
+  initialStates(): readonly S[] {
     const { binding, options } = this;
     let states: readonly S[];
     try {
@@ -197,7 +198,7 @@ export class Subject<S> {
       const best = this.where.nearest(row, offered);
       return {
         kind: 'init',
-        summary: 'the model has an initial state in which the code never starts',
+        summary: missingInitialState,
         node,
         state: this.where.state(node),
         differences: best === undefined ? [] : this.where.differences(best, row),

@@ -225,6 +225,7 @@ class PathRun<S> {
 
 export class RunningDriver<S> implements Driver {
   readonly isRemote: boolean = false;
+  readonly hasImmutableStates = false;
   readonly instances: Instances<S>;
   readonly coverage: EdgeCoverage;
   readonly reader: RowReader;

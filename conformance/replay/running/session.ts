@@ -9,14 +9,14 @@ import { Thrown } from '../actionInvoker.ts';
 import { edgesOf, forbiddenStep, missingEdge, Rejected, reportOf, targets } from '../compare.ts';
 import type { Nodes, Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
-import type { Execution, OpenCall, PlannedStep, Step } from '../driver.ts';
+import type { Execution, Observation, OpenCall, PlannedStep, Step } from '../driver.ts';
 import { AdapterError } from '../exec/adapterError.ts';
-import { errorOf, extraInitialState, type Failure } from '../failure.ts';
+import { errorOf, extraInitialState, type Failure, missingInitialState } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
 import { ViewError } from '../rows.ts';
 import { type Awaitable, isPromise, NoAnswer } from './answerLimit.ts';
-import type { Call, Instance } from './instance.ts';
+import { type Call, choiceKey, type Instance } from './instance.ts';
 import { currentOrigin } from './origins.ts';
 import type { RunningDriver } from './runningDriver.ts';
 
@@ -103,7 +103,7 @@ export class Session<S> implements Execution {
   checkRequestedStart(): boolean {
     const isRequested = this.nodes.includes(this.first);
     if (isRequested || this.mayDecline) return isRequested;
-    return this.rejectInitial('the model has an initial state in which the code does not start');
+    return this.rejectInitial(missingInitialState);
   }
 
   private rejectInitial(summary: string): never {
@@ -167,6 +167,35 @@ export class Session<S> implements Execution {
 
   begin(label: number, choice: unknown): OpenCall {
     return this.instance.begin(this.driver.call(label), choice);
+  }
+
+  async initialStates(): Promise<Observation[]> {
+    const view = await this.instance.observe();
+    checkView(this.driver.binding, this.driver.graph.variables, view);
+    this.row.set(this.read(view));
+    return [{ row: this.row.slice() }];
+  }
+
+  async choiceKeys(label: EdgeLabel): Promise<string[]> {
+    return [...(await this.choicesByKey(label)).keys()];
+  }
+
+  async results(
+    _from: Observation,
+    { label, choiceKey: key }: { readonly label: EdgeLabel; readonly choiceKey: string },
+  ): Promise<Observation[]> {
+    const choices = await this.choicesByKey(label);
+    if (!choices.has(key)) return [];
+    const answer = await this.instance.perform(this.driver.instances.call(label), choices.get(key));
+    if (answer === false) return this.checkRefusal(label).then(() => []);
+    this.row.set(await this.look());
+    return [{ row: this.row.slice(), ...(answer !== true && { outcome: answer }) }];
+  }
+
+  private async choicesByKey(label: EdgeLabel): Promise<Map<string, unknown>> {
+    const { graph, instances } = this.driver;
+    const choices = await this.instance.choices(instances.call(label));
+    return new Map(choices.map((each, i) => [choiceKey(graph.values, each, i), each]));
   }
 
   /** Makes one call, and returns the edges that it can have been, or undefined if it was refused. */
