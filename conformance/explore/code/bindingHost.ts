@@ -11,11 +11,12 @@ import {
 } from '../../binding/loadBinding.ts';
 import { boundModel } from '../../model/bindingFiles.ts';
 import { taskError } from '../../model/taskError.ts';
+import { driverFor } from '../../replay/driver.ts';
 import { errorOf } from '../../replay/failure.ts';
-import { closeBinding } from '../../replay/running/instance.ts';
+import { closing } from '../../replay/running/instance.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
-import type { Call, CodeStep, PathNode } from '../model/codeSide.ts';
-import { Comparison } from './comparison.ts';
+import type { Call, PathNode } from '../model/codeSide.ts';
+import { CodeRunner } from './codeRunner.ts';
 import {
   heartbeatMs,
   type Host,
@@ -23,8 +24,6 @@ import {
   type HostRequest,
   type SentPath,
 } from './hostProtocol.ts';
-import { pureCode } from './pureCode.ts';
-import { RunningCode } from './runningCode.ts';
 
 // Code that announces itself to a process manager must not write to this channel.
 const send: (message: HostMessage) => void = process.send!.bind(process);
@@ -34,14 +33,14 @@ const onOffer = (offer: Call): void => send({ offer });
 const nodes: PathNode[] = [];
 let binding: AnyBinding | AnyRunningBinding;
 let seed: number;
-let code: ReturnType<typeof pureCode>;
+let code: CodeRunner | undefined;
 /** Thrown where nothing awaits it, and not yet reported. */
 let stray: Error | undefined;
 
 async function reach({ added, node }: SentPath): Promise<PathNode> {
   for (const { parent, ...rest } of added) {
     nodes.push({ ...rest, parent: parent === undefined ? undefined : nodes[parent] });
-    await code.at(nodes.at(-1)!);
+    await code!.at(nodes.at(-1)!);
     // Lets heartbeats through while a restarted host repeats a long path.
     await setImmediate();
   }
@@ -58,23 +57,12 @@ const host: Host = {
     return { name: binding.name, exportName: exported.name, files, stepMs };
   },
   bind(signature) {
-    code = isRunning(binding)
-      ? new RunningCode(binding, new Comparison(binding, signature), { seed, onOffer })
-      : pureCode(binding, signature);
+    code = new CodeRunner(binding, signature, { driverFor, seed, onOffer, pause: setImmediate });
     return code.running;
   },
-  at: async (path) => code.at(await reach(path)),
-  async steps({ calls, ...path }) {
-    const node = await reach(path);
-    if (code instanceof RunningCode) return code.steps(node, calls);
-    const steps: (readonly CodeStep[])[] = [];
-    for (const call of calls) {
-      onOffer(call);
-      steps.push(await code.steps(node, [call]));
-    }
-    return steps.flat();
-  },
-  close: () => (code instanceof RunningCode ? code.close() : closeBinding(binding)),
+  at: async (path) => code!.at(await reach(path)),
+  steps: async ({ calls, ...path }) => code!.steps(await reach(path), calls),
+  close: () => closing(binding, async () => code?.close()),
 };
 
 async function handle({ id, method, argument }: HostRequest): Promise<void> {

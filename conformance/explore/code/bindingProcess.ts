@@ -18,7 +18,8 @@ import type {
   PathNode,
   RunningTraits,
 } from '../model/codeSide.ts';
-import { leftEarlier, stepsAfter } from './comparison.ts';
+import { stepsAfter } from '../model/codeSide.ts';
+import { leftEarlier } from './codeRunner.ts';
 import {
   heartbeatMs,
   type BindingFacts,

@@ -1,7 +1,12 @@
 // What the spec allows the code to do, by replay's rules. Running code with hidden variables may be
 // in any state that the same calls reach and that looks the same, not only in the path's own.
 
-import type { CodeResult, ModelSignature, RunningTraits } from './codeSide.ts';
+import {
+  type CodeResult,
+  type ModelSignature,
+  type RunningTraits,
+  stepsAfter,
+} from './codeSide.ts';
 import type { PartialState, State, Model, Step } from './model.ts';
 import { matchingSteps, type Pattern } from './matchPath.ts';
 import { resultHash } from './stepKey.ts';
@@ -67,10 +72,7 @@ export class AllowedSteps {
 
   #states(node: TreeNode | undefined): readonly (State | undefined)[] {
     if (node === undefined || !this.running?.hidden.length) return [node?.step.state];
-    const missing: TreeNode[] = [];
-    for (let at: TreeNode | undefined = node; at && !this.#possible.has(at); at = at.parent)
-      missing.push(at);
-    for (const each of missing.reverse()) {
+    for (const each of stepsAfter((at) => this.#possible.has(at), node)) {
       const steps = [each.step, ...this.matching(each.parent, this.#visible(each.step)).steps];
       const distinct = new Map(steps.map((step) => [resultHash(step), step.state]));
       this.#possible.set(each, [...distinct.values()].slice(0, possibleStatesMax));

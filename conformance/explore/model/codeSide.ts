@@ -20,14 +20,24 @@ export interface PathNode {
   readonly state: StateText;
 }
 
+/** The steps up to `node` that come after the last known one, in order. */
+export function stepsAfter<N extends { readonly parent: N | undefined }>(
+  isKnown: (node: N) => boolean,
+  node: N,
+): N[] {
+  const steps: N[] = [];
+  for (let at: N | undefined = node; at && !isKnown(at); at = at.parent) steps.push(at);
+  return steps.reverse();
+}
+
 export interface CodeResult {
   /** Without hidden variables. Of several outcomes, the one nearest to the model. */
   readonly state?: StateText;
-  /** The code threw, or refused the step. */
+  /** The driver's diagnosis of an exception, a timeout or an invalid state. */
   readonly error?: string;
   /** Why the code is not compared here, such as an ignored action. It is not a failure. */
   readonly note?: string;
-  /** All initial states of pure code. */
+  /** All initial states of the code. */
   readonly initial?: readonly StateText[];
   /** What the code did in place of the step: the action that it took, or false for a refusal. */
   readonly instead?: string | false;

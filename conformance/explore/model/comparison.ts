@@ -1,11 +1,15 @@
 // Compares the code with the model along the tree, calling the code once per node and never concurrently.
 
+import { ValueIds } from '../../engine/valueIds.ts';
+import { forbiddenStep, missingStep } from '../../replay/compare.ts';
+import { extraInitialState, missingInitialState } from '../../replay/failure.ts';
 import type { ShownStep } from '../../report/reportPage.ts';
-import { messageOf } from '../api.ts';
-import type { OfferedCall, CodeResult, CodeSide } from './codeSide.ts';
-import { foreignStep, patternOf, type MatchedStep } from './matchPath.ts';
+import { ValueTable } from '../../value/table.ts';
+import { messageOf, type StateText } from '../api.ts';
+import { type OfferedCall, type CodeResult, type CodeSide, stepsAfter } from './codeSide.ts';
+import { foreignStep, patternOf, type MatchedStep, type Pattern } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
-import type { State, Model } from './model.ts';
+import { isSameValue, type State, type Model } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
 
@@ -14,7 +18,8 @@ export interface Compared {
   readonly apart?: ShownStep['apart'];
   /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
   readonly modelState?: State;
-  readonly takesForbidden?: boolean;
+  /** What replay reports for this step of the code. */
+  readonly diagnosis?: string | undefined;
 }
 
 const initialStatesMax = 1_000;
@@ -33,10 +38,8 @@ export class Comparison {
 
   at(node: TreeNode): Promise<Compared> {
     return this.#inTurn(async () => {
-      const missing: TreeNode[] = [];
-      for (let at: TreeNode | undefined = node; at && !this.#results.has(at); at = at.parent)
-        missing.push(at);
-      for (const each of missing.reverse()) this.#results.set(each, await this.#compare(each));
+      for (const each of stepsAfter((at) => this.#results.has(at), node))
+        this.#results.set(each, await this.#compare(each));
       return this.#results.get(node)!;
     });
   }
@@ -56,17 +59,12 @@ export class Comparison {
   }
 
   async #findForbidden(node: TreeNode, calls: readonly OfferedCall[]): Promise<MatchedStep[]> {
-    const from = node.step.state;
     const forbidden = new Map<string, MatchedStep>();
     for (const taken of (await this.code.steps?.(node, this.#boundCalls(calls))) ?? []) {
       const pattern = patternOf(this.presenter, taken);
-      const { steps, doubt } = this.allowed.matching(node, pattern);
-      if (taken.error === undefined && (steps.length > 0 || doubt !== undefined)) continue;
-      const step = foreignStep(
-        from,
-        pattern,
-        taken.error ?? 'The code takes this step, but the spec does not allow it.',
-      );
+      if (taken.error === undefined && !this.#forbids(node, pattern)) continue;
+      const problem = taken.error ?? this.#diagnosis('forbidden', node, pattern);
+      const step = foreignStep(node.step.state, pattern, problem);
       forbidden.set(treeKey(step), step);
     }
     return [...forbidden.values()];
@@ -89,65 +87,93 @@ export class Comparison {
 
   async #compare(node: TreeNode): Promise<Compared> {
     try {
-      const { instead, initial, ...code } = await this.code.at(node);
-      const rejected = this.#compareRejected(node, code, instead);
-      if (rejected !== undefined) return rejected;
-      const note = node.parent ? undefined : this.#extraInitial(initial);
-      const { state = {} } = code;
-      if (
-        instead !== undefined &&
-        this.allowed.allowsLeaving(node, instead, this.presenter.parseState(state))
-      ) {
+      const { instead, initial = [], ...code } = await this.code.at(node);
+      const { parent, step } = node;
+      const { state } = code;
+      if (state === undefined) return { code };
+      const call = this.allowed.callOf(step);
+      const action = parent && (instead || step.action);
+      const taken = { ...call, action, state: this.presenter.parseState(state) };
+      const modelState = this.#stateInPlaceOf(node, taken, state);
+      const apart = this.presenter.apart(state, modelState ?? step.state);
+      const compared = { code, apart, ...(modelState && { modelState }) };
+      if (this.allowed.allowsLeaving(node, instead, taken.state)) {
         const what = instead === false ? 'refuses this step' : 'takes another step';
         return { code: { state, note: `the code ${what}, which the spec allows` } };
       }
-      return {
-        code: { ...code, ...(note && { note }) },
-        apart: code.state && this.presenter.apart(code.state, node.step.state),
-      };
+      if (instead === false) {
+        if (modelState && this.#forbids(parent, call))
+          return { code: { state, note: 'the code refuses this step too' }, modelState };
+        return { ...compared, code: { state, error: this.#diagnosis('refused', parent!, call) } };
+      }
+      const differs = instead !== undefined;
+      if ((differs || modelState) && this.#forbids(parent, taken))
+        return { ...compared, diagnosis: this.#diagnosis('forbidden', parent, taken) };
+      if (differs && !step.problem)
+        return { ...compared, diagnosis: this.#diagnosis('missing', parent, call) };
+      if (initial.length <= initialStatesMax)
+        return { ...compared, diagnosis: step.problem ? undefined : this.#extraInitial(initial) };
+      const note = 'the code has too many initial states to check here; bisim replay checks them';
+      return { ...compared, code: { state, note } };
     } catch (error) {
       return { code: { error: messageOf(error) } };
     }
   }
 
-  #extraInitial(states: CodeResult['initial'] = []): string | undefined {
-    if (states.length > initialStatesMax)
-      return 'the code has too many initial states to check here; bisim replay checks them';
-    const extra = states.find((state) => {
-      const { steps, doubt } = this.allowed.matching(
-        undefined,
-        patternOf(this.presenter, { state }),
-      );
-      return steps.length === 0 && doubt === undefined;
-    });
-    if (extra === undefined) return undefined;
-    const values = Object.entries(extra).map(([name, value]) => `${name} = ${value}`);
-    return `the code has an initial state that the spec forbids: ${values.join(', ')}`;
+  /** False if a limit or an error leaves it open. */
+  #forbids(from: TreeNode | undefined, pattern: Pattern): boolean {
+    const { steps, doubt } = this.allowed.matching(from, pattern);
+    return steps.length === 0 && doubt === undefined;
   }
 
-  /** The state of a rejected step is not the model's, so agreeing with it is the failure. */
-  #compareRejected(
+  /** Replay's summary of a step that only the code takes, or that the code misses or refuses. */
+  #diagnosis(
+    kind: 'forbidden' | 'missing' | 'refused',
+    from: TreeNode | undefined,
+    step: Pattern,
+  ): string {
+    if (from === undefined) return kind === 'forbidden' ? extraInitialState : missingInitialState;
+    const values = new ValueTable();
+    const ids = new ValueIds(values);
+    const args = step.args.map(({ value }) => values.value(ids.of(value)));
+    const label = { action: step.action!, args };
+    const row = Int32Array.from(step.state, (value) => (value === undefined ? -1 : ids.of(value)));
+    if (kind !== 'forbidden')
+      return missingStep({ values }, label, kind === 'missing' ? [row] : []).summary;
+    const isEnabled = !this.#forbids(from, { ...step, state: [] });
+    const isIdle =
+      this.code.running !== undefined &&
+      step.state.every(
+        (value, i) => value === undefined || isSameValue(value, from.step.state[i]!),
+      );
+    return forbiddenStep({ values }, label, { choice: undefined, row, isEnabled, isIdle }).summary;
+  }
+
+  #extraInitial(states: readonly StateText[]): string | undefined {
+    const extra = states.find((state) =>
+      this.#forbids(undefined, patternOf(this.presenter, { state })),
+    );
+    const values = Object.entries(extra ?? {}).map(([name, value]) => `${name} = ${value}`);
+    return extra && `${extraInitialState}: ${values.join(', ')}`;
+  }
+
+  /**
+   * The state of a rejected step is not the model's, so the code is compared with the model's nearest
+   * result, or with its state before the step. Undefined for any other step.
+   */
+  #stateInPlaceOf(
     { parent, step, label }: TreeNode,
-    code: CodeResult,
-    instead: CodeResult['instead'],
-  ): Compared | undefined {
-    const { state } = code;
-    if (!step.problem || state === undefined || (label && !parent)) return undefined;
-    const call = this.allowed.callOf(step);
-    const exact = this.allowed.matching(parent, {
-      ...call,
-      state: this.presenter.parseState(state),
-    });
-    const { steps } = exact.steps.length > 0 ? exact : this.allowed.matching(parent, call);
+    taken: Pattern,
+    state: StateText,
+  ): State | undefined {
+    if (!step.problem || (label && !parent)) return undefined;
+    const exact = this.allowed.matching(parent, taken);
+    if (exact.doubt !== undefined) return undefined;
+    const { steps } =
+      exact.steps.length > 0 ? exact : this.allowed.matching(parent, this.allowed.callOf(step));
     const distance = (each: MatchedStep): number =>
       this.presenter.apart(state, each.state)?.parts.length ?? 0;
-    const modelState = (steps.toSorted((a, b) => distance(a) - distance(b))[0] ?? parent?.step)
-      ?.state;
-    if (modelState === undefined || exact.doubt !== undefined) return undefined;
-    if (instead === false && steps.length === 0)
-      return { code: { state, note: 'the code refuses this step too' }, modelState };
-    const takesForbidden = instead !== false && exact.steps.length === 0;
-    return { code, modelState, takesForbidden, apart: this.presenter.apart(state, modelState) };
+    return (steps.toSorted((a, b) => distance(a) - distance(b))[0] ?? parent?.step)?.state;
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {

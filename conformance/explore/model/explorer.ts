@@ -289,8 +289,8 @@ export class Explorer implements ExplorerApi {
   async isUnreproduced(id: NodeId): Promise<boolean> {
     const node = this.#tree.node(id);
     if (node?.givenProblem === undefined || this.#comparison === undefined) return false;
-    const { code, apart, takesForbidden } = await this.#comparison.at(node);
-    return !code.error && !apart && !takesForbidden && this.verdict(id).violations.length === 0;
+    const { code, apart, diagnosis } = await this.#comparison.at(node);
+    return !code.error && !apart && !diagnosis && this.verdict(id).violations.length === 0;
   }
 
   #import({ steps }: GivenPath): TreeNode[] {
@@ -387,10 +387,12 @@ export class Explorer implements ExplorerApi {
         return isNews ? `${name} is violated.` : undefined;
       }),
       compared?.code.error,
+      compared?.diagnosis,
       compared?.apart &&
         `The code differs from the model at ${compared.apart.parts[0]!.at.replace(/ has$/, '')}.`,
     ];
-    return [...new Set(problems)].filter((each) => each !== undefined).join(' ') || undefined;
+    const [first, ...others] = [...new Set(problems)].filter((each) => each !== undefined);
+    return others.reduce((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);
   }
 
   async #describe(nodes: readonly TreeNode[]): Promise<PathStep[]> {

@@ -1,7 +1,7 @@
 // One HTML file that explores a model without a server.
 
 import { createRequire, isBuiltin } from 'node:module';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type * as Rolldown from 'rolldown';
 import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
@@ -63,6 +63,7 @@ export async function offlinePage({
 const useServer = 'Run bisim explore without --out, or give the spec instead of the binding.';
 const entryId = '\0entry';
 const libraryId = '\0bisim';
+const nodeId = '\0node';
 
 function loadBundler(binding: string): typeof Rolldown {
   let cause: unknown;
@@ -87,9 +88,16 @@ const quotedFile = (name: string): string => JSON.stringify(toolkitFile(name));
 
 const entryText = (binding: string): string => `
   import * as exported from ${JSON.stringify(binding)};
-  import { pureCode } from ${quotedFile('explore/code/pureCode')};
+  import { CodeRunner } from ${quotedFile('explore/code/codeRunner')};
+  import { PureDriver } from ${quotedFile('replay/pure/pureDriver')};
   const binding = Object.values(exported).find((each) => each?.spec && each.actions && each.view);
-  export const start = (signature) => pureCode(binding, signature);`;
+  const driverFor = (...given) => new PureDriver(...given);
+  export const start = (signature) => new CodeRunner(binding, signature, { driverFor });`;
+
+/** What the pure driver imports from Node. The explorer neither shows choices nor expands nodes. */
+const nodeText = `
+  export const inspect = String;
+  export function serialize() { throw new Error('serialize needs Node'); }`;
 
 /** The exports of `bisim` that need no Node module. */
 const libraryText = (): string => `
@@ -107,11 +115,13 @@ function browserModules(binding: string, nodeImports: Set<string>): Rolldown.Plu
       if (id === 'bisim') return libraryId;
       if (importer === libraryId) return this.resolve(id, toolkitFile('index'));
       if (!isBuiltin(id)) return null;
+      if (importer.startsWith(dirname(toolkitFile('replay/driver')))) return nodeId;
       nodeImports.add(`${relative('.', importer)} imports ${id}`);
       return { id, external: true };
     },
     load(id) {
       if (id === entryId) return entryText(binding);
+      if (id === nodeId) return nodeText;
       return id === libraryId ? libraryText() : null;
     },
   };

@@ -425,8 +425,9 @@ describe.skipIf(!hasJava)('the code side', () => {
   it('reports extra initial states and unchecked calls', async () => {
     const code: CodeSide = { at: ({ state }) => Promise.resolve({ state, initial: [{ x: '7' }] }) };
     const explorer = await open(cfg('Wide'), { code });
-    const view = await explorer.view({ node: endOf(await walk(explorer)) });
-    expect(view.code?.error).toContain('forbids: x = 7');
+    const path = await walk(explorer);
+    expect(problemsOf(path)).toEqual([`${extraInitialState}: x = 7`]);
+    const view = await explorer.view({ node: endOf(path) });
     expect(view.unchecked).toContain('1,000 calls of Wide');
   });
 
@@ -444,7 +445,7 @@ describe.skipIf(!hasJava)('the code side', () => {
     const from = endOf(await walk(explorer, 'Add'));
     const keys = (await explorer.view({ node: from })).codeOnly.map(({ key }) => key);
     expect(problemsOf(await explorer.follow({ from, keys }))[0]).toContain(
-      'The code takes this step',
+      'the code can do Add here, the model cannot',
     );
   });
 });

@@ -48,7 +48,9 @@ describe('the code beside the model', suite, () => {
     const api = await open(newProject({ stores: '1', onSend }), kind);
     const wrong = await api.view(await walk(api, 'Send 2', 'Receive 2'));
     expect(wrong.step?.apart?.parts).toEqual([{ at: 'last', code: '1', model: '2' }]);
-    expect((await walk(api, 'Send 3')).problem).toContain('Send(3) is not enabled in the code');
+    expect((await walk(api, 'Send 3')).problem).toContain(
+      'the model can do Send(3) here, but it is not enabled in the code',
+    );
     expect((await walk(api, 'Send 1', 'Send 3')).problem).toContain('code 7');
     expect((await walk(api, 'Send 1', 'Send 3', 'Send 2')).problem).toBeUndefined();
     const good = await walk(api, 'Send 1', 'Receive 1');
@@ -80,6 +82,18 @@ describe('the code beside the model', suite, () => {
     const api = await open(project, { file: 'ignoring.mjs' });
     const { code } = await api.view(await walk(api, 'Send 1', 'Receive 1'));
     expect(code?.error).toBe('the binding does not run Send');
+  });
+
+  it('continues after an ignored action in the state that decode returns', async () => {
+    const project = newProject({ stores: '7' });
+    project.write({
+      'ignoring.mjs': `import { mail } from './pure.mjs';
+        export default { ...mail, ignored: ['Send'], actions: { Receive: mail.actions.Receive },
+          decode: ({ sent, last }) => ({ sent, last }) };`,
+    });
+    const api = await open(project, { file: 'ignoring.mjs' });
+    const { code } = await api.view(await walk(api, 'Send 1', 'Receive 1'));
+    expect(code).toEqual({ state: { sent: '{1}', last: '7' } });
   });
 
   it('restarts running code only to go back', async () => {

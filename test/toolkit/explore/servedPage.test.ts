@@ -80,7 +80,7 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
     project.write({ 'Mail.cfg': 'INIT Init NEXT Next' });
     await open(project, 'exec');
     await take('Send', 'Receive', 'Send', 'Only in the code');
-    await shows('the spec does not allow it');
+    await shows('the model cannot');
 
     await page.keyboard.press('s');
     const save = page.getByRole('button', { name: 'Save up to' });

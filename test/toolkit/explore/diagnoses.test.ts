@@ -1,0 +1,60 @@
+/** The explorer and `bisim replay` say the same about the same bug, for every kind of code. */
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ExplorerApi } from '../../../conformance/explore/api.ts';
+import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
+import { commandHere } from '../commandHere.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { mailCode, mailKinds, mailProject, walk } from './mailProject.ts';
+import { startExplorer } from './server.ts';
+
+type Kind = keyof typeof mailKinds;
+
+const onSendOne = (statement: string): string => mailCode({ onSend: `if (n === 1) ${statement}` });
+const all: readonly Kind[] = ['pure', 'running', 'exec'];
+
+const bugs = [
+  { bug: 'a refused step', code: onSendOne('return undefined;'), kinds: all },
+  { bug: 'a missing guard', code: onSendOne('if (s.sent.has(n)) return s;'), kinds: all },
+  { bug: 'a wrong result', code: onSendOne('s = { ...s, last: 7 };'), kinds: all },
+  { bug: 'a wrong initial state', code: mailCode().replace('last: 0', 'last: 7'), kinds: all },
+  { bug: 'a mutation', code: onSendOne('if (s.sent.has(n)) s.last = 7;'), kinds: all },
+  { bug: 'a step without effect', code: onSendOne('if (!s.sent.has(n)) return s;'), kinds: all },
+  { bug: 'an exception', code: onSendOne('throw new Error("jam");'), kinds: ['pure', 'running'] },
+  {
+    bug: 'an invalid view',
+    code: onSendOne('return { ...s, last: NaN };'),
+    kinds: ['pure', 'running'],
+  },
+] satisfies { bug: string; code: string; kinds: readonly Kind[] }[];
+
+/** The problems up to Send(1), and those of the steps that only the code takes after it. */
+async function problemsOf(api: ExplorerApi): Promise<(string | undefined)[]> {
+  const steps = [await walk(api), await walk(api, 'Send 1')];
+  const from = steps[1]!.node;
+  for (const { key } of (await api.view({ node: from })).codeOnly)
+    steps.push(...(await api.follow({ from, keys: [key] })).steps);
+  return steps.map(({ problem }) => problem);
+}
+
+describe.skipIf(!hasJava)(
+  'the explorer repeats the diagnosis of replay',
+  { timeout: 60_000 },
+  () => {
+    const cases = bugs.flatMap(({ kinds, ...rest }) => kinds.map((kind) => ({ kind, ...rest })));
+
+    it.each(cases)('$kind: $bug', async ({ kind, code }) => {
+      const project = mailProject();
+      onTestFinished(() => project.remove());
+      project.write({ 'mail.mjs': code, 'Mail.cfg': 'INIT Init NEXT Next CHECK_DEADLOCK FALSE' });
+      const { file, exec } = mailKinds[kind];
+      const args = ['replay', file, '--json', ...(exec ? ['--exec', exec] : [])];
+      const { exitCode, stdout, stderr } = await commandHere(project, args);
+      expect(exitCode, stderr).toBe(1);
+      const { api, close } = await startExplorer(join(project.root, file), { exec });
+      onTestFinished(close);
+      const { failures } = JSON.parse(stdout) as ReplayReport;
+      expect((await problemsOf(api)).find(Boolean)).toContain(failures[0]!.summary);
+    });
+  },
+);
