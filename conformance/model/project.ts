@@ -197,7 +197,7 @@ async function addNearBinding(
 ): Promise<void> {
   const module = rootModule(folder, row);
   if (!isReplayed(row) || !existsSync(module)) return;
-  const closure = specClosure(module, libraries);
+  const closure = specClosure(module, libraries, withoutComments);
   if (bindings.some(({ spec }) => includesModule(closure, spec))) return;
   const named = bindings.map(({ path }) => path);
   for (const file of closure.files) {

@@ -2,7 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { loadConfig } from '../../../conformance/config.ts';
 import { nearBindings } from '../../../conformance/model/nearBindings.ts';
+import { loadProject } from '../../../conformance/model/project.ts';
+import { toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 it('discovers a running binding, unless a pure one binds the same spec', () => {
   const folder = mkdtempSync(join(tmpdir(), 'bisim-near-'));
@@ -16,4 +19,18 @@ it('discovers a running binding, unless a pure one binds the same spec', () => {
   expect(nearBindings(named, 'Second.tla')).toEqual([running]);
   const pure = write('pure.ts', "defineBinding({ spec: 'Second.tla' })");
   expect(nearBindings(named, 'Second.tla')).toEqual([pure]);
+});
+
+it('discovers the binding of a spec whose comment mentions a spec that is already bound', async () => {
+  const toy = new ToyProject({
+    'specs/Second.tla':
+      '---- MODULE Second ----\n\\* Unlike Register, this has one client.\n====\n',
+    'specs/Second.cfg': toyFiles['specs/MCRegister.cfg'],
+    'specs/models.json': { models: [{ ...toyModel, model: 'Second', cfg: 'Second.cfg' }] },
+    'test/second.ts': `// defineBinding\n${toyFiles['test/register.ts'].replace('Register.tla', 'Second.tla')}`,
+  });
+  onTestFinished(() => toy.remove());
+  const config = await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache);
+  const { models } = await loadProject(config, toy.cache);
+  expect(models[0]?.binding?.path).toBe(join(toy.root, 'test/second.ts'));
 });
