@@ -3,7 +3,7 @@
 
 import { Int32List } from '../value/int32List.ts';
 import { classesOf } from './classes.ts';
-import { withPlace, type Program } from './program.ts';
+import { expansionOf, withPlace, type Program } from './program.ts';
 import { UnsupportedError } from './refused.ts';
 import { StateTable, type Numbered } from './stateTable.ts';
 import { runYielding, type Limits } from './turns.ts';
@@ -136,7 +136,7 @@ class Search {
       o.onComplete?.(this.#states);
       return { verdict: 'ok', ...counts, trace: [] };
     } catch (error) {
-      if (!(error instanceof Found)) throw withPlace(error, this.#program, this.#now);
+      if (!(error instanceof Found)) throw withPlace(error, this.#program, expansionOf(this.#now));
       const { verdict, property, from, last } = this.#wrong ?? error;
       const trace = [...this.#trace(from), ...(last === undefined ? [] : [last])];
       const isOther = error.verdict !== verdict || error.property !== property;

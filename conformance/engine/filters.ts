@@ -2,7 +2,7 @@
 // evaluation error.
 
 import type { ArgumentFilter } from './actionSteps.ts';
-import { isStackOverflow, EvaluationError, UnsupportedError } from './refused.ts';
+import { isEvaluationFailure, EvaluationError, UnsupportedError } from './refused.ts';
 import { asSet, elements, isIn } from './value/sets.ts';
 import { Composite, emptySet, equal, setOf, type Value } from './value/value.ts';
 
@@ -32,12 +32,7 @@ export function ifEvaluable<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
   } catch (error) {
-    if (
-      error instanceof EvaluationError ||
-      error instanceof UnsupportedError ||
-      isStackOverflow(error)
-    )
-      return undefined;
+    if (isEvaluationFailure(error) || error instanceof UnsupportedError) return undefined;
     throw error;
   }
 }

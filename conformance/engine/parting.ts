@@ -4,7 +4,7 @@
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
 import { calledText, falseIn, isOf, nearestReason, type Called } from './oracle.ts';
-import { withPlace, type Program, type State } from './program.ts';
+import { expansionOf, withPlace, type Program, type State } from './program.ts';
 import { StateTable } from './stateTable.ts';
 import { parseState } from './tlaValues.ts';
 import { ValueIds } from './valueIds.ts';
@@ -68,7 +68,7 @@ class Comparison {
       if (now === undefined) program.init(found);
       else program.step(now, found);
     } catch (error) {
-      throw withPlace(error, program, now ?? []);
+      throw withPlace(error, program, expansionOf(now ?? []));
     }
     return all;
   }

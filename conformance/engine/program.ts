@@ -6,7 +6,7 @@ import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
 import type { ProbeListener } from './compile/probes.ts';
 import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
-import { isStackOverflow, LimitReached, EvaluationError } from './refused.ts';
+import { isEvaluationFailure, LimitReached, EvaluationError, reasonOf } from './refused.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import { within } from './value/budget.ts';
@@ -191,12 +191,8 @@ function placed(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
   const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
   if (error instanceof LimitReached) return new LimitReached(`${place}: ${error.message}`);
-  if (!(isStackOverflow(error) || error instanceof EvaluationError)) return error;
-  const what =
-    error instanceof EvaluationError
-      ? error.message
-      : 'an operator that calls itself without an end';
-  return new EvaluationError(`${place} has no value: ${what}`);
+  if (!isEvaluationFailure(error)) return error;
+  return new EvaluationError(`${place} has no value: ${reasonOf(error)}`);
 }
 
 function judges(
@@ -311,47 +307,58 @@ export function* falseAssumption({ assumptions }: Program): Generator<void, Span
 
 /** An evaluation that never ends is located where it is after this time. */
 const againMs = 300;
+const briefly = (work: () => void): void =>
+  within({ until: performance.now() + againMs, heapMax: Infinity }, work);
 
-/** Adds a position to an error that the spec caused while `now` was expanded. */
-export function withPlace(error: unknown, program: Program, now: readonly Value[]): unknown {
-  // More than an array or a map can hold.
-  if (error instanceof RangeError && !isStackOverflow(error))
-    return new LimitReached(`the search has no more room: ${error.message}`, { cause: error });
-  const isOfSpec = error instanceof EvaluationError || error instanceof LimitReached;
-  if (!isOfSpec && !isStackOverflow(error)) return error;
-  const span = locateError(program, (noting) => expandAgain(noting, now));
-  const what = isOfSpec ? error.message : 'an operator that calls itself without an end';
-  const place = span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
-  return error instanceof LimitReached
-    ? new LimitReached(`${what}${place}`, { cause: error })
-    : new EvaluationError(what, place, { cause: error });
-}
+/** Must be repeatable, because `locateError` runs it again on another program. */
+export type Evaluation<T = unknown> = (program: Program) => T;
 
 /** Repeats a failed evaluation with the tracking program, so that a search pays nothing until it fails. */
 export function locateError(
+  error: Error,
   program: Program,
-  evaluate: (noting: Program) => void,
-): Span | undefined {
-  const noting = program.noting();
+  evaluate: Evaluation,
+): { readonly span: Span | undefined; readonly message: string } {
+  const tracking = program.noting();
   try {
-    evaluate(noting);
-    return undefined;
+    if (error instanceof LimitReached) briefly(() => evaluate(tracking));
+    else evaluate(tracking);
   } catch {
-    return noting.place();
+    const span = tracking.place();
+    if (span?.line)
+      return {
+        span,
+        message: `${span.module}.tla:${span.line}:${span.column}: ${reasonOf(error)}`,
+      };
   }
+  return { span: undefined, message: reasonOf(error) };
 }
 
-function expandAgain(noting: Program, now: State): void {
-  const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = noting;
+/** Adds a position to an evaluation error or an exceeded limit. */
+export function withPlace(error: unknown, program: Program, evaluate: Evaluation): unknown {
+  const o = { cause: error };
+  if (error instanceof LimitReached)
+    return new LimitReached(locateError(error, program, evaluate).message, o);
+  if (isEvaluationFailure(error))
+    return new EvaluationError(locateError(error, program, evaluate).message, o);
+  if (!(error instanceof RangeError)) return error;
+  // More than an array or a map can hold.
+  return new LimitReached(`the search has no more room: ${error.message}`, o);
+}
+
+/** All that a search may evaluate when it expands `now`, or finds the initial states if that is empty. */
+export function expansionOf(now: State): Evaluation {
   const isFirst = now.length === 0;
-  const claims = isFirst
-    ? [...constraints, ...invariants, ...beginnings]
-    : [...constraints, ...stepConstraints, ...invariants, ...steps];
-  const ask = (): void => claims.forEach(({ holds }) => holds());
-  const again = (): void => {
-    if (isFirst) assumptions.forEach(({ holds }) => holds());
-    if (isFirst) noting.init(ask);
-    else noting.step(now, ask);
+  return (program) => {
+    const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = program;
+    const claims = isFirst
+      ? [...constraints, ...invariants, ...beginnings]
+      : [...constraints, ...stepConstraints, ...invariants, ...steps];
+    const ask = (): void => claims.forEach(({ holds }) => holds());
+    briefly(() => {
+      if (!isFirst) return program.step(now, ask);
+      assumptions.forEach(({ holds }) => holds());
+      program.init(ask);
+    });
   };
-  within({ until: performance.now() + againMs, heapMax: Infinity }, again);
 }

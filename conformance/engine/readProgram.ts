@@ -5,6 +5,7 @@ import { parseCfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { getJar } from '../tlc/jar.ts';
 import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/specOrder.ts';
+import type { Action } from './actionSteps.ts';
 import { Lasso } from './lasso.ts';
 import type { ModelSource } from './loadProgram.ts';
 import { started, startProgram, type Program, type CompiledSpec } from './program.ts';
@@ -63,6 +64,8 @@ export function assumedIn(
 /** A program with the data that it was started from. */
 export interface ReadProgram {
   readonly program: Program;
+  /** The actions that `program` has. */
+  readonly actions: readonly Action[];
   readonly written: CompiledSpec;
   /** The variant that tracks its position. */
   readonly noting: () => CompiledSpec;
@@ -100,6 +103,7 @@ export async function readProgram(
   const written = write(false, {});
   return {
     program: start(written, {}),
+    actions: o.actions ?? [],
     written,
     noting: () => write(true, {}),
     rules,

@@ -22,8 +22,8 @@ const textMax = 400;
 export class EvaluationError extends Error {
   override readonly name = 'NoValue';
 
-  constructor(what: string, place = '', o?: ErrorOptions) {
-    super((what.length > textMax ? `${what.slice(0, textMax)}…` : what) + place, o);
+  constructor(what: string, o?: ErrorOptions) {
+    super(what.length > textMax ? `${what.slice(0, textMax)}…` : what, o);
   }
 }
 
@@ -44,6 +44,13 @@ export const isForTlc = (error: unknown): boolean =>
   error instanceof EvaluationError ||
   error instanceof LimitReached;
 
-/** Caused by an operator that recurses without end. */
+/** Caused by an operator that recurses too deeply, perhaps without end. */
 export const isStackOverflow = (error: unknown): boolean =>
   error instanceof RangeError && /call stack/i.test(error.message);
+
+/** Whether the engine found no value for an expression of the spec. */
+export const isEvaluationFailure = (error: unknown): error is Error =>
+  error instanceof EvaluationError || isStackOverflow(error);
+
+export const reasonOf = (error: Error): string =>
+  isStackOverflow(error) ? 'the recursion is too deep' : error.message;

@@ -2,13 +2,13 @@
 // growing log may name another one at any time. The caller sets the limits of time and memory.
 
 import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
-import { anyValue, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
+import { anyValue, exactly, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
 import type { ModelSource } from '../engine/loadProgram.ts';
-import { locateError, type Program } from '../engine/program.ts';
+import { locateError, withPlace, type Evaluation, type Program } from '../engine/program.ts';
 import { orderRules, readProgram, type ReadProgram } from '../engine/readProgram.ts';
 import {
   AssertFailed,
-  isStackOverflow,
+  isEvaluationFailure,
   LimitReached,
   NotComputable,
   EvaluationError,
@@ -42,6 +42,18 @@ export interface ActionTable {
   readonly expected: Iterable<Action>;
 }
 
+/** A fixed set of actions with distinct names. */
+export function fixedTable(expected: readonly Action[], listed = expected): ActionTable {
+  const byName = new Map(expected.map((action) => [action.name, action]));
+  return { expected, listed: () => listed, resolve: ({ action }) => byName.get(action) };
+}
+
+/** A call with a value for each parameter. */
+export const exactCall = ({ name, params }: Action, args: readonly Value[]): Call => ({
+  action: name,
+  args: new Map(params.map((param, i) => [param, exactly(args[i]!)])),
+});
+
 /** The actions that events may name: groups, nested actions, and the names that they bind. */
 export function recordableTable(
   actions: RecordableActions,
@@ -64,11 +76,15 @@ export function recordableTable(
 const transitionsMax = 10_000;
 const stepFound = new Error('a step was found');
 
-type Search = (program: Program, found: () => void) => void;
+/** Calls `found` for each step from `now`, whose state is then in `program.next`. */
+export type Search = (program: Program, now: State, found: () => void) => void;
+
+const indexesOf = (actions: readonly Action[]): ReadonlyMap<Action, number> =>
+  new Map(actions.map((action, i) => [action, i]));
 
 export class EngineSystem implements TransitionSystem {
   readonly variables: readonly string[];
-  /** Evaluates Next as a whole, the assumptions and the source's `requirements`. */
+  /** Has Next, the assumptions, the source's `requirements` and, after `load`, the expected actions. */
   readonly program: Program;
   /** `LimitReached` is thrown if one call has more results. */
   statesMax = Infinity;
@@ -82,36 +98,48 @@ export class EngineSystem implements TransitionSystem {
   ) {
     this.program = read.program;
     this.variables = read.program.variables;
-    this.#compiled = { program: read.program, indexes: new Map() };
+    this.#compiled = { program: read.program, indexes: indexesOf(read.actions) };
     this.#compile([...table.expected]);
   }
 
-  /** Throws `UnsupportedError` for what the engine does not support. */
-  static async load(source: ModelSource, table: ActionTable): Promise<EngineSystem> {
+  /**
+   * Throws `UnsupportedError` for what the engine does not support. With `withChecks`, `program` also
+   * has the cfg's properties and constraints, which the system itself never applies.
+   */
+  static async load(
+    source: ModelSource,
+    table: ActionTable,
+    { withChecks = false } = {},
+  ): Promise<EngineSystem> {
     const syntax = await loadSyntax(source);
-    const { alias: _alias, ...cfg } = withoutChecks(withoutSearch(parseCfg(source.cfgText)));
-    const cfgText = formatCfg(cfg);
+    const { alias: _alias, ...cfg } = withoutSearch(parseCfg(source.cfgText));
+    const cfgText = formatCfg(withChecks ? cfg : withoutChecks(cfg));
     const stringOrder = (await orderRules(source)).words;
-    const read = await readProgram({ ...source, cfgText, stringOrder, actions: [] }, syntax);
+    const actions = [...table.expected];
+    const read = await readProgram({ ...source, cfgText, stringOrder, actions }, syntax);
     return new EngineSystem(read, table, await readSources({ ...source, names: syntax.modules }));
   }
 
   initial(known: PartialState = []): readonly State[] {
-    return this.#collect(this.program, 'Init', [], (program, found) => program.init(found, known));
+    return this.#collect(this.program, 'Init', [], (program, _, found) =>
+      program.init(found, known),
+    );
   }
 
   successors(state: State, call?: Call): readonly State[] {
     if (call === undefined)
-      return this.#collect(this.program, 'Next', state, (each, found) => each.step(state, found));
-    const search = this.#search(state, call);
+      return this.#collect(this.program, 'Next', state, (each, now, found) =>
+        each.step(now, found),
+      );
+    const search = this.search(call);
     return search ? this.#collect(this.#compiled.program, call.action, state, search) : [];
   }
 
   /** Stops at the first step, so an open argument may range over a large set. */
   isEnabled(state: State, call: Call): boolean {
-    const search = this.#search(state, call);
+    const search = this.search(call);
     try {
-      search?.(this.#compiled.program, () => {
+      search?.(this.#compiled.program, state, () => {
         throw stepFound;
       });
       return false;
@@ -169,12 +197,22 @@ export class EngineSystem implements TransitionSystem {
     return this.#probe(call)?.assignments(now, call, isNext) ?? [];
   }
 
-  #search(state: State, call: Call): Search | undefined {
+  /** Resolves a call once, for use in many states. Errors are located only within `evaluate`. */
+  search(call: Call): Search | undefined {
     const action = this.table.resolve(call);
     if (action === undefined) return undefined;
     const index = this.#indexOf(action);
     const filters = action.params.map((param) => call.args.get(param) ?? anyValue);
-    return (program, found) => program.act(index, state, filters, found);
+    return (program, now, found) => program.act(index, now, filters, found);
+  }
+
+  /** Evaluates with `program`, and adds a position to an evaluation error or an exceeded limit. */
+  evaluate<T>(work: Evaluation<T>): T {
+    try {
+      return work(this.program);
+    } catch (error) {
+      throw withPlace(error, this.program, work);
+    }
   }
 
   #probe(call: Call): ActionProbe | undefined {
@@ -193,31 +231,26 @@ export class EngineSystem implements TransitionSystem {
     const { indexes } = this.#compiled;
     if (needed.every((action) => indexes.has(action))) return;
     const actions = [...new Set([...indexes.keys(), ...this.table.expected, ...needed])];
-    this.#compiled = {
-      program: this.read.withActions({ actions }),
-      indexes: new Map(actions.map((action, i) => [action, i])),
-    };
+    this.#compiled = { program: this.read.withActions({ actions }), indexes: indexesOf(actions) };
   }
 
   #collect(program: Program, action: string, now: State, search: Search): State[] {
     const states: State[] = [];
     try {
-      search(program, () => {
+      search(program, now, () => {
         if (states.push([...program.next]) > this.statesMax)
           throw new LimitReached(`${action} leads to more than ${this.statesMax} states`);
       });
       return states;
     } catch (error) {
-      if (!(error instanceof EvaluationError) && !isStackOverflow(error)) throw error;
-      const span = locateError(program, (tracking) => search(tracking, () => undefined));
-      const place = span?.line ? `${span.module}.tla:${span.line}:${span.column}: ` : '';
+      if (!isEvaluationFailure(error)) throw error;
+      const again: Evaluation = (tracking) => search(tracking, now, () => undefined);
+      const { span, message } = locateError(error, program, again);
       // TLC has a deeper stack, so an overflow does not prove that the spec is wrong.
-      if (!(error instanceof EvaluationError))
-        throw new NotComputable(`${place}unbounded recursion`);
-      const message = place + error.message;
+      if (!(error instanceof EvaluationError)) throw new NotComputable(message);
       if (action === 'Init') throw new EvaluationError(message);
-      if (!(error instanceof AssertFailed) || place === '') throw new ActionError(message);
-      throw new FailedAssertion(message, { action, ...conjunctAt(this.text, span!) }, now);
+      if (!(error instanceof AssertFailed) || span === undefined) throw new ActionError(message);
+      throw new FailedAssertion(message, { action, ...conjunctAt(this.text, span) }, now);
     }
   }
 }

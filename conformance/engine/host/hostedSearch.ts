@@ -5,7 +5,7 @@ import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
 import { classesOf } from '../classes.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
-import { isStackOverflow, EvaluationError, UnsupportedError } from '../refused.ts';
+import { isEvaluationFailure, reasonOf, UnsupportedError } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo, TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
 import { order, type Value } from '../value/value.ts';
@@ -142,12 +142,11 @@ export class HostedSearch {
       this.#focus(outer);
       return value;
     } catch (error) {
-      if (!(error instanceof EvaluationError) && !isStackOverflow(error)) throw error;
-      const message =
-        error instanceof EvaluationError ? error.message : 'the recursion is too deep';
+      if (!isEvaluationFailure(error)) throw error;
+      const message = reasonOf(error);
       const hasSuccessor = subject === 'successor' || subject === 'step';
       this.#host.isMuted = true;
-      const span = locateError(this.#program, (noting) => {
+      const { span } = locateError(error, this.#program, (noting) => {
         if (hasSuccessor) noting.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
         evaluate(noting);
       });

@@ -2,7 +2,7 @@
 
 import {
   AssertFailed,
-  isStackOverflow,
+  isEvaluationFailure,
   NotComputable,
   EvaluationError,
   UnsupportedError,
@@ -38,7 +38,7 @@ export function attempted(find: () => boolean): boolean {
   try {
     return find();
   } catch (error) {
-    if (error instanceof EvaluationError || isStackOverflow(error)) return false;
+    if (isEvaluationFailure(error)) return false;
     throw error;
   }
 }

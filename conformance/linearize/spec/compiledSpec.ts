@@ -9,7 +9,7 @@ import { nameOf, type Leaf } from '../../spec/nextLeaves.ts';
 import { furtherRestriction } from '../../spec/requirements.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
-import { EngineSystem } from '../../system/engineSystem.ts';
+import { EngineSystem, fixedTable } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
 
@@ -71,14 +71,10 @@ export async function compileSpec(
     const routes = own.map((leaf) => leafRoute(syntax, leaf, params));
     expected.push({ name, params, routes }, ...ranges.get(name)!.flatMap((each) => each ?? []));
   }
-  const byName = new Map(expected.map((action) => [action.name, action]));
+  const listed = expected.filter(({ name }) => actions.has(name));
   const system = await EngineSystem.load(
     { ...source, cfgText: text },
-    {
-      expected,
-      resolve: ({ action }) => byName.get(action),
-      listed: () => expected.filter(({ name }) => actions.has(name)),
-    },
+    fixedTable(expected, listed),
   );
   return { system, ranges, actions, variables: system.variables, cfg };
 }

@@ -1,11 +1,6 @@
 /** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
 import { basename } from 'node:path';
-import {
-  isStackOverflow,
-  LimitReached,
-  EvaluationError,
-  UnsupportedError,
-} from '../../engine/refused.ts';
+import { isEvaluationFailure, LimitReached, UnsupportedError } from '../../engine/refused.ts';
 import { budgetOf, within, withinLate } from '../../engine/value/budget.ts';
 import { operationsOf, type Columns } from '../../history/columns.ts';
 import type { DerivedModel } from '../../history/linearizeFiles.ts';
@@ -121,9 +116,6 @@ async function compile(
 const actionsIn = (rules: readonly Rule[]): string[] =>
   rules.flatMap(({ calls }) => calls.map(({ action }) => action));
 
-const isEvaluationError = (error: unknown): error is Error =>
-  error instanceof EvaluationError || error instanceof UnsupportedError || isStackOverflow(error);
-
 /** Runs the spec within limits, and turns its failures into errors that cannot become a violation. */
 function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {
   const allowance = { timeoutMs, memoryMb: Infinity };
@@ -142,7 +134,7 @@ function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, wor
         );
       if (cause instanceof HistoryError)
         throw new HistoryError(`${subject}: ${cause.message}`, { cause });
-      if (!isEvaluationError(cause)) throw cause;
+      if (!isEvaluationFailure(cause) && !(cause instanceof UnsupportedError)) throw cause;
       const hint =
         operation?.status === 'info'
           ? '; its outcome is unknown, so all results in Next are tried'

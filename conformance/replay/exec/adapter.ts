@@ -3,7 +3,7 @@
 
 import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
 import type { RunningAction, RunningBinding } from '../../binding/runningBinding.ts';
-import type { Picks } from '../../engine/picks.ts';
+import type { Picks } from '../../system/picks.ts';
 import { isForTlc, isStackOverflow } from '../../engine/refused.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { UsageError } from '../../sources/usageError.ts';

@@ -3,7 +3,7 @@
  * them, and must find exactly the steps that TLC did.
  */
 import { setImmediate } from 'node:timers/promises';
-import type { Picks } from '../../engine/picks.ts';
+import type { Picks } from '../../system/picks.ts';
 import type { Value } from '../../engine/value/value.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';

@@ -1,6 +1,6 @@
 /** Starts an adapter, binds it to a model, and ends it afterwards whatever happens. */
 import { basename } from 'node:path';
-import { loadPicks } from '../../engine/picks.ts';
+import { loadPicks } from '../../system/picks.ts';
 import type { BoundModel } from '../../model/bindingFiles.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { UsageError } from '../../sources/usageError.ts';

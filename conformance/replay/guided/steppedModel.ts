@@ -1,11 +1,9 @@
 /**
- * A model that the built-in engine evaluates one state at a time, without a state graph. The steps
- * of a state are exactly the edges that TLC's graph would have there.
+ * What guided walks add to `EngineSystem`: the cfg's bounds and properties, and the guards behind each
+ * step. The steps of a state are exactly the edges that TLC's graph would have there.
  */
-import { type ArgumentFilter, leafRoute } from '../../engine/actionSteps.ts';
-import { exactly } from '../../engine/filters.ts';
-import { loadProgram } from '../../engine/loadProgram.ts';
-import { withPlace, type Program, type State } from '../../engine/program.ts';
+import { leafRoute, type Action } from '../../engine/actionSteps.ts';
+import type { Evaluation, Program, State } from '../../engine/program.ts';
 import { isForTlc, LimitReached, UnsupportedError } from '../../engine/refused.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
 import { type Allowance, withinLate } from '../../engine/value/budget.ts';
@@ -16,6 +14,7 @@ import { leavesOf } from '../../spec/declarations.ts';
 import type { ActionInstance } from '../../spec/instances.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { Span } from '../../spec/syntax.ts';
+import { EngineSystem, exactCall, fixedTable, type Search } from '../../system/engineSystem.ts';
 import type { GuidedModel } from './guidedModel.ts';
 
 /** A state, and the path by which a walk can reach it. */
@@ -54,13 +53,6 @@ export interface Preview {
     readonly branch: number;
     readonly guard: number;
   }[];
-}
-
-/** One action with its arguments. */
-interface Label {
-  /** The disjuncts of Next that it appears in. */
-  readonly disjuncts: readonly number[];
-  readonly given: readonly ArgumentFilter[];
 }
 
 const initialStatesMax = 1_000_000;
@@ -102,16 +94,20 @@ export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel
   const { source, bound, prepared } = model;
   const syntax = await loadSyntax(source);
   const actions = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
-    const { action: name, params } = prepared.spec.disjuncts[i]!;
-    return { name, params, routes: [leafRoute(syntax, leaf, params)] };
+    const { action, params } = prepared.spec.disjuncts[i]!;
+    return { name: `${action} ${i}`, params, routes: [leafRoute(syntax, leaf, params)] };
   });
   const { cfg } = prepared;
   const isSearch = (cfg.symmetry ?? cfg.view ?? cfg.postcondition) !== undefined;
   const cfgText = isSearch ? formatCfg(withoutSearch(cfg)) : model.cfgText;
-  const program = await loadProgram({ ...source, cfgText, actions, reportsGuards: true });
-  const [beyond] = program.behaviour.beyond;
+  const system = await EngineSystem.load(
+    { ...source, cfgText, reportsGuards: true },
+    fixedTable(actions),
+    { withChecks: true },
+  );
+  const [beyond] = system.program.behaviour.beyond;
   if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
-  return new SteppedModel(program, model);
+  return new SteppedModel(system, actions, model);
 }
 
 /** Follows the guards that the engine evaluates for one action, in order to describe the steps that it finds. */
@@ -169,26 +165,34 @@ export class SteppedModel {
   /** Every action that a binding implements, with every combination of constant arguments. */
   readonly labels: readonly ActionInstance[];
   readonly guards: readonly Span[];
-  readonly #program: Program;
-  /** `labels`, followed by those that only keep a finished model from deadlocking. */
-  readonly #calls: readonly Label[];
+  readonly #system: EngineSystem;
+  /**
+   * By label: a search for each disjunct of Next that it appears in. `labels` are followed by those
+   * that only keep a finished model from deadlocking.
+   */
+  readonly #searches: readonly (readonly Search[])[];
   readonly #checksDeadlock: boolean;
   readonly #allowance: Allowance;
   #trail = new GuardTrail(false);
 
-  constructor(program: Program, { prepared, allowance }: GuidedModel) {
+  constructor(
+    system: EngineSystem,
+    disjuncts: readonly Action[],
+    { prepared, allowance }: GuidedModel,
+  ) {
+    const { program } = system;
     const { spec, cfg, arguments: run } = prepared;
     const isBound = ({ action }: ActionInstance): boolean =>
       spec.actions.some(({ name }) => name === action);
     this.variables = program.variables;
     this.labels = run.instances.filter(isBound);
     this.guards = program.guards;
-    this.#program = program;
-    this.#calls = [...this.labels, ...run.instances.filter((each) => !isBound(each))].map(
-      ({ action, args }) => ({
-        disjuncts: spec.disjuncts.flatMap((each, i) => (each.action === action ? [i] : [])),
-        given: args.map((text) => exactly(parseValue(text))),
-      }),
+    this.#system = system;
+    this.#searches = [...this.labels, ...run.instances.filter((each) => !isBound(each))].map(
+      ({ action, args }) =>
+        disjuncts
+          .filter((_, i) => spec.disjuncts[i]!.action === action)
+          .map((disjunct) => system.search(exactCall(disjunct, args.map(parseValue)))!),
     );
     this.#checksDeadlock = cfg.checkDeadlock !== false;
     this.#allowance = allowance;
@@ -197,78 +201,67 @@ export class SteppedModel {
 
   /** The names of the cfg's invariants and properties that `violation` checks. */
   get checked(): string[] {
-    const { invariants, beginnings, steps } = this.#program;
+    const { invariants, beginnings, steps } = this.#system.program;
     const names = new Set([...invariants, ...beginnings, ...steps].map(({ name }) => name));
     return [...names].filter((name) => !this.unchecked.includes(name));
   }
 
   /** Temporal properties, which no finite walk can decide. */
   get unchecked(): string[] {
-    return [...new Set(this.#program.behaviour.temporal)];
+    return [...new Set(this.#system.program.behaviour.temporal)];
   }
 
   falseAssumption(): Span | undefined {
-    return this.#evaluate([], () => this.#program.assumptions.find(({ holds }) => !holds())?.span);
+    return this.#evaluate(({ assumptions }) => assumptions.find(({ holds }) => !holds())?.span);
   }
 
   initialStates(): Visit[] {
-    const program = this.#program;
-    const found: Visit[] = [];
-    const alike = new Map<number, Visit>();
-    const add = (): void => {
-      const state = [...program.next];
-      const fingerprint = fingerprintOf(state);
-      const isInside = program.constraints.every(({ holds }) => holds());
-      const visit = {
-        state,
-        fingerprint,
-        parent: undefined,
-        label: -1,
-        branch: 0,
-        depth: 0,
-        isInside,
-      };
-      if (alike.has(fingerprint) && isSameState(alike.get(fingerprint)!, visit)) return;
-      alike.set(fingerprint, visit);
-      if (found.push(visit) > initialStatesMax)
-        throw new LimitReached(`the model has more than ${initialStatesMax} initial states`);
-    };
-    this.#evaluate([], () => program.init(add));
-    return found;
+    return this.#evaluate((program) => {
+      const found: Visit[] = [];
+      const alike = new Map<number, Visit>();
+      program.init(() => {
+        const visit = this.#visit(program, undefined, -1, true);
+        const other = alike.get(visit.fingerprint);
+        if (other !== undefined && isSameState(other, visit)) return;
+        alike.set(visit.fingerprint, visit);
+        if (found.push(visit) > initialStatesMax)
+          throw new LimitReached(`the model has more than ${initialStatesMax} initial states`);
+      });
+      return found;
+    });
   }
 
   /** All steps from a state, or those of the label `only`. */
   successors(from: Visit, only?: number): Successors {
-    const { constraints, stepConstraints } = this.#program;
-    const steps: Visit[] = [];
-    let [label, first, found, allowed] = [0, 0, 0, 0];
-    const add = (): void => {
-      found += 1;
-      const isAllowed = stepConstraints.every(({ holds }) => holds());
-      if (isAllowed) allowed += 1;
-      if (label >= this.labels.length) return;
-      const step = this.#step(from, label, isAllowed && constraints.every(({ holds }) => holds()));
-      for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
-      steps.push(step);
-    };
-    this.#trail = new GuardTrail(false);
-    this.#evaluate(from.state, () => {
-      const end = only === undefined ? this.#calls.length : only + 1;
+    return this.#evaluate((program) => {
+      const { stepConstraints } = program;
+      const trail = (this.#trail = new GuardTrail(false));
+      const steps: Visit[] = [];
+      let [label, first, found, allowed] = [0, 0, 0, 0];
+      const add = (): void => {
+        found += 1;
+        const isAllowed = stepConstraints.every(({ holds }) => holds());
+        if (isAllowed) allowed += 1;
+        if (label >= this.labels.length) return;
+        const step = this.#visit(program, from, label, isAllowed);
+        for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
+        steps.push(step);
+      };
+      const end = only === undefined ? this.#searches.length : only + 1;
       for (label = only ?? 0; label < end; label++) {
-        const { disjuncts, given } = this.#calls[label]!;
         first = steps.length;
-        for (const disjunct of disjuncts) {
-          this.#trail.beginAction();
-          this.#program.act(disjunct, from.state, given, add);
+        for (const search of this.#searches[label]!) {
+          trail.beginAction();
+          search(program, from.state, add);
         }
       }
+      return {
+        steps,
+        isBound: stepConstraints.length > 0 && allowed === 0,
+        isDeadlock: this.#checksDeadlock && found === 0,
+        outcomes: [...trail.outcomes],
+      };
     });
-    return {
-      steps,
-      isBound: stepConstraints.length > 0 && allowed === 0,
-      isDeadlock: this.#checksDeadlock && found === 0,
-      outcomes: [...this.#trail.outcomes],
-    };
   }
 
   /** Undefined if the state is too costly to preview. */
@@ -276,10 +269,10 @@ export class SteppedModel {
     const trail = (this.#trail = new GuardTrail(true));
     const steps: Preview['steps'][number][] = [];
     const nearMisses: Preview['nearMisses'][number][] = [];
-    const evaluate = (label: number, disjunct: number): void => {
+    const evaluate = (label: number, search: Search): void => {
       trail.beginAction();
       try {
-        this.#program.act(disjunct, state, this.#calls[label]!.given, () => {
+        search(this.#system.program, state, () => {
           const { branch, waivedGuard: guard } = trail;
           if (guard === undefined) steps.push({ label, branch });
           else nearMisses.push({ label, branch, guard });
@@ -295,7 +288,7 @@ export class SteppedModel {
     try {
       withinLate({ ...this.#allowance, timeoutMs: previewMsMax }, () => {
         for (let label = 0; label < this.labels.length; label++)
-          for (const disjunct of this.#calls[label]!.disjuncts) evaluate(label, disjunct);
+          for (const search of this.#searches[label]!) evaluate(label, search);
       });
     } catch (error) {
       if (error instanceof LimitReached) return undefined;
@@ -306,26 +299,23 @@ export class SteppedModel {
 
   /** The name of an invariant or action property that the state or its last step violates. */
   violation({ state, parent }: Visit): string | undefined {
-    const program = this.#program;
-    const claims = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
-    return this.#evaluate(parent?.state ?? [], () => {
+    return this.#evaluate((program) => {
+      const claims = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
       program.setStep(parent?.state ?? state, state);
       return claims.find(({ holds }) => !holds())?.name;
     });
   }
 
-  #step(parent: Visit, label: number, isInside: boolean): Visit {
-    const state = [...this.#program.next];
-    const { branch } = this.#trail;
-    const depth = parent.depth + 1;
+  /** The state that a search has just found. */
+  #visit(program: Program, parent: Visit | undefined, label: number, isAllowed: boolean): Visit {
+    const isInside = isAllowed && program.constraints.every(({ holds }) => holds());
+    const state = [...program.next];
+    const branch = parent ? this.#trail.branch : 0;
+    const depth = parent ? parent.depth + 1 : 0;
     return { state, fingerprint: fingerprintOf(state), parent, label, branch, depth, isInside };
   }
 
-  #evaluate<T>(now: State, work: () => T): T {
-    try {
-      return withinLate(this.#allowance, work);
-    } catch (error) {
-      throw withPlace(error, this.#program, now);
-    }
+  #evaluate<T>(work: Evaluation<T>): T {
+    return this.#system.evaluate((program) => withinLate(this.#allowance, () => work(program)));
   }
 }

@@ -35,7 +35,7 @@ const searching = `
 `;
 
 const cases: readonly (readonly [what: string, expression: string, said: RegExp])[] = [
-  ['an operator without an end', 'Down(1)', /calls itself without an end/],
+  ['an operator without an end', 'Down(1)', /the recursion is too deep/],
   ['a choice of nothing', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE of which no element/],
   ['a large choice of nothing', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE of which/],
   ['a set of a billion', 'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2', /1000000000 elem/],
@@ -70,7 +70,7 @@ describe.skipIf(!hasJava)('the engine', () => {
     const error: unknown = await found.catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(Error);
     expect((error as Error).message).toMatch(said);
-    expect((error as Error).message).toMatch(new RegExp(`\\(${name}\\.tla:[567]\\)$`));
+    expect((error as Error).message).toMatch(new RegExp(`^${name}\\.tla:[567]:\\d+: `));
     expect((error as Error).message.length).toBeLessThan(500);
     expect(performance.now() - begun).toBeLessThan(30_000);
   });
@@ -93,7 +93,7 @@ Spec == x = {} /\ [][x' = x \cup {Cardinality(x)}]_x`,
     const module = await specIn('Full', spec('1').trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     const full = new RangeError('Map maximum size exceeded');
-    expect(withPlace(full, program, [])).toBeInstanceOf(LimitReached);
+    expect(withPlace(full, program, () => undefined)).toBeInstanceOf(LimitReached);
   });
 
   it('tells the place of an operator that nobody defined', async () => {

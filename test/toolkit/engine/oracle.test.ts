@@ -183,7 +183,7 @@ Next == Go`;
   });
 
   it.each([
-    ['Deep(1) = 0', /Bad \(Without\.tla:\d+\) has no value: an operator that calls itself/],
+    ['Deep(1) = 0', /Bad \(Without\.tla:\d+\) has no value: the recursion is too deep/],
     ['x \\in SUBSET (1..40)', /has no value: the integer 0 where a set should be/],
     ['Cardinality(SUBSET (1..40)) = x', /has no value: SUBSET of 1099511627776 elements/],
     ['(CHOOSE y \\in {1} : y = 2) = x', /has no value: a CHOOSE of which no element/],

@@ -4,10 +4,14 @@ import { dirname } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { modelGraph } from '../../../conformance/check/modelGraph.ts';
 import { exactly } from '../../../conformance/engine/filters.ts';
+import { explore } from '../../../conformance/engine/explore.ts';
 import { textOf } from '../../../conformance/engine/tlaValues.ts';
+import { tuple } from '../../../conformance/engine/value/value.ts';
 import { cacheFolder } from '../../../conformance/sources/cacheFolder.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { EngineSystem, recordableTable } from '../../../conformance/system/engineSystem.ts';
 import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
+import { loadPicks } from '../../../conformance/system/picks.ts';
 import type {
   Call,
   State,
@@ -93,6 +97,29 @@ describe.skipIf(!hasJava)('a transition system', () => {
     const actions = ['Take', 'Drop', 'Look'];
     expect(actions.filter((action) => engine.isReadOnly(call(action)))).toEqual(['Look']);
   });
+
+  it('reports an evaluation error with the same message, whatever evaluates the step', async () => {
+    const failing = String.raw`EXTENDS Sequences
+VARIABLE queue
+Init == queue = <<>>
+Pop == \E n \in {1} : queue' = <<n, Head(queue)>>
+Next == Pop`;
+    const module = await specIn('Failing', failing);
+    const cfg = module.replace(/tla$/, 'cfg');
+    await writeFile(cfg, cfgText);
+    const { actions } = await loadModel({ module, cfg, libraryPaths: [] });
+    const system = await EngineSystem.load({ module, cfgText }, recordableTable(actions));
+    const picks = await loadPicks({ module, cfg: parseCfg(cfgText) }, []);
+    const empty = [tuple([])];
+    for (const step of [
+      () => system.successors(empty),
+      () => system.successors(empty, call('Pop')),
+      () => system.evaluate((program) => program.step(empty, () => undefined)),
+      () => picks!.successors('Pop', [1], empty),
+      () => explore(system.program, { checkDeadlock: false }),
+    ])
+      expect(step).toThrow(/^Failing\.tla:5:37: Head of the empty sequence$/);
+  }, 60_000);
 
   it('gives a trace the same verdict either way, and none if the search is cut short', () => {
     for (const system of [graph, engine]) {

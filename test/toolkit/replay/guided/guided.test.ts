@@ -160,7 +160,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
 
   it('refuse a model that cannot be evaluated, and say where', async () => {
     await expect(walk(pureMail(), { cfg: 'Undefined' })).rejects.toThrow(
-      /cannot be evaluated.*Mail\.tla:28/,
+      /cannot be evaluated: Mail\.tla:28:\d+: .* applied to "z"/,
     );
     await expect(walk(pureMail(), { cfg: 'Nobody' })).rejects.toThrow('ASSUME at Mail.tla:4');
   });

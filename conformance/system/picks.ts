@@ -1,26 +1,27 @@
 // Evaluates which values an action can pick with `\E`, such as `m` in `\E m \in msgs : Receive(m)`, and
 // where each choice leads. TLC's edges name only constant arguments, so this supplies the others.
 
+import { accepts, builtin, parameter, leafRoute } from '../engine/actionSteps.ts';
+import type { Action, ActionRoute } from '../engine/actionSteps.ts';
+import { EvaluationError } from '../engine/refused.ts';
+import { TermReader, type Operator, type Parameter, type Term } from '../engine/term.ts';
+import { asFunction } from '../engine/value/functions.ts';
+import type { Value } from '../engine/value/value.ts';
 import { formatCfg, withoutChecks } from '../spec/cfg.ts';
 import { leavesOf, readBehaviour, type BehaviourSource } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { Leaf } from '../spec/nextLeaves.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import { levelOf } from '../spec/syntax.ts';
-import { accepts, builtin, parameter, leafRoute, type Action } from './actionSteps.ts';
-import { exactly } from './filters.ts';
-import type { Program, State } from './program.ts';
-import { EvaluationError } from './refused.ts';
-import { TermReader, type Operator, type Parameter, type Term } from './term.ts';
-import { asFunction } from './value/functions.ts';
-import type { Value } from './value/value.ts';
+import { EngineSystem, exactCall, fixedTable } from './engineSystem.ts';
+import type { State } from './transitionSystem.ts';
 
 type Bound = ReadonlyMap<string, Parameter>;
 type Quantifier = Extract<Term, { kind: 'binding' }>;
 type Call = Extract<Term, { kind: 'call' }>;
 
 /** What the candidates of one action are enumerated with. */
-export interface Enumeration {
+interface Enumeration {
   /** Whether to evaluate guards, without which a set may be undefined: `Head(queue)`. */
   readonly isGuarded: boolean;
   /** The term that reports one combination of the picked values. */
@@ -174,53 +175,42 @@ interface PickingLeaf {
   readonly term: Term;
 }
 
-/** Each leaf compiles to these searches, in this order. */
-const searches = ['candidates', 'guardedCandidates', 'steps'] as const;
-type Search = (typeof searches)[number];
+/** What a picking action compiles to. */
+type Searches<T> = Readonly<Record<'candidates' | 'guardedCandidates' | 'steps', T>>;
 
 export class Picks {
+  readonly variables: readonly string[];
+
   constructor(
     /** By action, for those that pick anything. */
     readonly names: ParameterNames,
-    private readonly actions: readonly string[],
-    private readonly program: Program,
-  ) {}
-
-  get variables(): readonly string[] {
-    return this.program.variables;
+    private readonly searches: ReadonlyMap<string, Searches<Action>>,
+    private readonly system: EngineSystem,
+  ) {
+    this.variables = system.variables;
   }
 
   /** Every combination that the action's quantifiers range over, possibly with repeats. */
   candidates(action: string, args: readonly Value[], now: State): (readonly Value[])[] {
-    const found: (readonly Value[])[] = [];
-    const take = (): void => void found.push(asFunction(this.program.next[0]!).values);
+    const { system } = this;
+    const { program } = system;
+    const { candidates, guardedCandidates } = this.searches.get(action)!;
+    let found: State[] = [];
     try {
-      this.#run('candidates', action, { args, now }, take);
+      // An error is expected here, so no time is spent on locating it.
+      system.search(exactCall(candidates, args))!(program, now, () =>
+        found.push([...program.next]),
+      );
     } catch (error) {
       if (!(error instanceof EvaluationError)) throw error;
-      this.#run('guardedCandidates', action, { args, now }, take);
+      found = found.concat(system.successors(now, exactCall(guardedCandidates, args)));
     }
-    return found;
+    return found.map(([picked]) => asFunction(picked!).values);
   }
 
   /** The states to which the action leads, given its constant and then its picked arguments. */
-  successors(action: string, args: readonly Value[], now: State): State[] {
-    const found: State[] = [];
-    this.#run('steps', action, { args, now }, () => void found.push([...this.program.next]));
-    return found;
-  }
-
-  #run(
-    search: Search,
-    action: string,
-    { args, now }: { readonly args: readonly Value[]; readonly now: State },
-    found: () => void,
-  ): void {
-    const given = args.map(exactly);
-    this.actions.forEach((name, leaf) => {
-      if (name !== action) return;
-      this.program.act(leaf * searches.length + searches.indexOf(search), now, given, found);
-    });
+  successors(action: string, args: readonly Value[], now: State): readonly State[] {
+    return this.system.successors(now, exactCall(this.searches.get(action)!.steps, args));
   }
 }
 
@@ -241,28 +231,30 @@ export async function loadPicks(
     return [{ action, leaf, params, term: boundOperands(reader, terms, leaf, given) }];
   });
   const names: Record<string, readonly string[]> = {};
+  const searches = new Map<string, Searches<Action>>();
   for (const { name, params } of actions) {
-    const [first = [], ...others] = all
-      .filter(({ action }) => action === name)
-      .map(({ term }) => terms.names(term));
+    const own = all.filter(({ action }) => action === name);
+    const [first = [], ...others] = own.map(({ term }) => terms.names(term));
     const common = first.filter((each) => others.every((other) => other.includes(each)));
     const picked = common.filter((each) => !params.includes(each));
-    if (picked.length > 0) names[name] = picked;
+    if (picked.length === 0) continue;
+    names[name] = picked;
+    const routes = own.map((leaf) => routesOf(reader, terms, leaf, picked));
+    const search = (kind: keyof Searches<Action>, given = params): Action => ({
+      name: `${name} ${kind}`,
+      params: given,
+      routes: routes.map((each) => each[kind]),
+    });
+    searches.set(name, {
+      candidates: search('candidates'),
+      guardedCandidates: search('guardedCandidates'),
+      steps: search('steps', [...params, ...picked]),
+    });
   }
-  const picking = all.filter(({ action }) => Object.hasOwn(names, action));
-  if (picking.length === 0) return undefined;
-  const compiled = picking.flatMap((each) => searchesOf(reader, terms, each, names[each.action]!));
-  const { loadProgram } = await import('./loadProgram.ts');
-  const program = await loadProgram({
-    ...o,
-    cfgText: formatCfg(withoutChecks(o.cfg)),
-    actions: compiled,
-  });
-  return new Picks(
-    names,
-    picking.map(({ action }) => action),
-    program,
-  );
+  if (searches.size === 0) return undefined;
+  const table = fixedTable([...searches.values()].flatMap((each) => Object.values(each)));
+  const cfgText = formatCfg(withoutChecks(o.cfg));
+  return new Picks(names, searches, await EngineSystem.load({ ...o, cfgText }, table));
 }
 
 /**
@@ -296,12 +288,12 @@ function boundOperands(
   return { kind: 'binding', name: '$BoundedExists', binders, args: [action], span };
 }
 
-function searchesOf(
+function routesOf(
   reader: TermReader,
   terms: PickTerms,
-  { action, leaf, params, term }: PickingLeaf,
+  { leaf, params, term }: PickingLeaf,
   names: readonly string[],
-): Action[] {
+): Searches<ActionRoute> {
   const { span } = term;
   const variables = reader.syntax.visible
     .filter(({ kind }) => kind === 'variable')
@@ -322,14 +314,12 @@ function searchesOf(
       ? { ...each, before: each.before.filter(isCondition), after: each.after.filter(isCondition) }
       : each,
   );
-  const enumerating = (isGuarded: boolean): Action => {
-    const instead = (): Term => terms.candidates(term, names, { isGuarded, report }, new Map());
-    const route = leafRoute(reader.syntax, { ...leaf, path }, params);
-    return { name: action, params, routes: [{ ...route, instead }] };
-  };
+  const enumerating = (isGuarded: boolean): ActionRoute => ({
+    ...leafRoute(reader.syntax, { ...leaf, path }, params),
+    instead: () => terms.candidates(term, names, { isGuarded, report }, new Map()),
+  });
   const instead = (filters: readonly Parameter[]): Term =>
     terms.given(term, names, new Map(filters.map((filter) => [filter.name, filter])));
-  const routes = [{ ...leafRoute(reader.syntax, leaf, params), instead }];
-  const taking = { name: action, params: [...params, ...names], routes };
-  return [enumerating(false), enumerating(true), taking];
+  const steps = { ...leafRoute(reader.syntax, leaf, params), instead };
+  return { candidates: enumerating(false), guardedCandidates: enumerating(true), steps };
 }
