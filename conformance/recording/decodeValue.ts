@@ -3,8 +3,8 @@
  * a value or a `BadValueError` that says where; nothing is rounded; what TLC cannot hold, integers
  * beyond 32 bits, is refused here.
  */
-import { modelValue, type TlaValue } from '../value/value.ts';
-import { entriesOf, hasPattern } from './pattern.ts';
+import { entriesOf, modelValue, type TlaValue } from '../value/value.ts';
+import { hasPattern } from './pattern.ts';
 
 /** A value of a recording that TLA+, or TLC, does not have. */
 export class BadValueError extends Error {

@@ -1,6 +1,6 @@
 // Partly observed values. A decoded value keeps each pattern as a record whose only field is its marker.
 
-import { isModelValue, type TlaValue } from '../value/value.ts';
+import { entriesOf, isModelValue, type TlaValue } from '../value/value.ts';
 
 export type Pattern =
   | { readonly kind: 'is'; readonly value: TlaValue }
@@ -13,16 +13,6 @@ export type Pattern =
   | { readonly kind: 'size'; readonly size: number }
   /** Each pattern matches some element of a set or sequence, or some key of any other function. */
   | { readonly kind: 'has'; readonly elements: readonly Pattern[] };
-
-type Entries = readonly (readonly [TlaValue, TlaValue])[];
-
-/** Undefined unless the value is a record, a sequence or a function. */
-export function entriesOf(value: TlaValue): Entries | undefined {
-  if (typeof value !== 'object' || isModelValue(value) || value instanceof Set) return undefined;
-  if (value instanceof Map) return [...(value as ReadonlyMap<TlaValue, TlaValue>)];
-  if (Array.isArray(value)) return (value as readonly TlaValue[]).map((each, i) => [i + 1, each]);
-  return Object.entries(value) as Entries;
-}
 
 export function hasPattern(value: TlaValue): boolean {
   if (typeof value !== 'object' || isModelValue(value) || value instanceof Set) return false;

@@ -15,11 +15,11 @@ import { placeOf, spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { child, type XmlElement } from '../spec/xml.ts';
 import { oneLine } from '../system/explain.ts';
 import type { TlcLocation, TlcResult } from '../tlc/result.ts';
-import { nearest, rowDifferences } from '../value/rowDifference.ts';
+import { nearest } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 import { runGenerated, type TlcContext } from './batch.ts';
-import { differenceOf, matcherOf, partText } from './matching.ts';
+import { differenceOf, matcherOf, variableDiffs } from './matching.ts';
 import {
   bareRejection,
   type FalseGuard,
@@ -357,7 +357,7 @@ async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
   return {
     states: rows.length,
     state: stateOf(values, variables, best),
-    differences: differing({ values, variables, columns }, recorded, best),
+    differences: variableDiffs({ values, variables, columns }, recorded, best),
   };
 }
 
@@ -573,20 +573,7 @@ function differencesOf(
     const [pattern, value] = [patternOf(change.value), fromTla(values.value(id))];
     return matcherOf(pattern)(value) ? [] : [differenceOf(name, pattern, value)];
   });
-  return [...differing(o, recorded, expected), ...partly];
-}
-
-function differing(
-  o: Parameters<typeof rowDifferences>[0],
-  recorded: Row,
-  expected: Row,
-): VariableDiff[] {
-  return rowDifferences(o, recorded, expected).map(({ variable, code, model, parts }) => ({
-    variable,
-    recorded: code,
-    expected: model,
-    parts: parts.slice(0, 8).map(partText),
-  }));
+  return [...variableDiffs(o, recorded, expected), ...partly];
 }
 
 function recordedId(

@@ -11,7 +11,12 @@ import { Composite, FcnLike, type Value } from '../engine/value/value.ts';
 import type { PartChange } from '../recording/change.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
 import type { RecordedChange } from '../recording/recording.ts';
-import { rowDifferences, type PartDifference } from '../value/rowDifference.ts';
+import {
+  rowDifferences,
+  type Columns,
+  type Ids,
+  type PartDifference,
+} from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { Comparison } from './matchTrace.ts';
@@ -113,19 +118,27 @@ function updated(
 
 const partsMax = 8;
 
-export function partText({ at, code, model }: PartDifference): string {
+function partText({ at, code, model }: PartDifference): string {
   if (code === undefined) return `${at}: missing, expected ${model}`;
   if (model === undefined) return `${at}: ${code}, not expected`;
   return `${at}: ${code}, expected ${model}`;
+}
+
+/** The variables in which two rows of value ids differ. */
+export function variableDiffs(o: Columns, recorded: Ids, expected: Ids): VariableDiff[] {
+  return rowDifferences(o, recorded, expected).map(({ variable, code, model, parts }) => ({
+    variable,
+    recorded: code,
+    expected: model,
+    parts: parts.slice(0, partsMax).map(partText),
+  }));
 }
 
 function exactDifference(variable: string, recorded: TlaValue, value: Value): VariableDiff {
   const values = new ValueTable();
   const [code, model] = [values.intern(recorded), values.intern(toTla(value))];
   const columns = { values, variables: [variable], columns: Int32Array.of(0) };
-  const parts = rowDifferences(columns, [code], [model]).flatMap((each) =>
-    each.parts.map(partText),
-  );
+  const parts = variableDiffs(columns, [code], [model])[0]?.parts ?? [];
   return { variable, recorded: values.format(code), expected: values.format(model), parts };
 }
 
@@ -172,14 +185,7 @@ function mismatches(at: string, pattern: Pattern, value: Value | undefined): rea
 }
 
 export function differenceOf(variable: string, pattern: Pattern, value: Value): VariableDiff {
-  const difference =
-    pattern.kind === 'is'
-      ? exactDifference(variable, pattern.value, value)
-      : {
-          variable,
-          recorded: patternText(pattern),
-          expected: textOf(value),
-          parts: mismatches(variable, pattern, value),
-        };
-  return { ...difference, parts: difference.parts.slice(0, partsMax) };
+  if (pattern.kind === 'is') return exactDifference(variable, pattern.value, value);
+  const parts = mismatches(variable, pattern, value).slice(0, partsMax);
+  return { variable, recorded: patternText(pattern), expected: textOf(value), parts };
 }

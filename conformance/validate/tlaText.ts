@@ -4,9 +4,7 @@
 import type { Pattern } from '../recording/pattern.ts';
 import { formatString } from '../value/format.ts';
 import { canonicalText } from '../value/table.ts';
-import { isModelValue, type TlaValue } from '../value/value.ts';
-
-const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
+import { identifier, isModelValue, type TlaValue } from '../value/value.ts';
 
 /** Words that SANY does not take for the name of a field. */
 const reserved = new Set(

@@ -4,13 +4,7 @@
  * another spec is refused at its first strange line.
  */
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
-import {
-  entriesOf,
-  entriesPattern,
-  hasPattern,
-  patternOf,
-  type Pattern,
-} from '../recording/pattern.ts';
+import { entriesPattern, hasPattern, patternOf, type Pattern } from '../recording/pattern.ts';
 import type {
   RecordedStart,
   RecordedChange,
@@ -21,7 +15,7 @@ import { UnreadFields } from '../recording/unreadFields.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
-import type { TlaValue } from '../value/value.ts';
+import { entriesOf, type TlaValue } from '../value/value.ts';
 import type { LoadedModel } from './loadModel.ts';
 import { RecordedStrings, encodedPattern, patternText, tlaText } from './tlaText.ts';
 import { noneName } from './tools.ts';

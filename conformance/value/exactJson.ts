@@ -8,7 +8,10 @@ const quote = 34;
 const backslash = 92;
 
 /** Replaces each number outside strings for which `replacement` returns a text. */
-function replaceNumbers(text: string, replacement: (token: string) => string | undefined): string {
+export function replaceNumbers(
+  text: string,
+  replacement: (token: string) => string | undefined,
+): string {
   const pieces: string[] = [];
   let copied = 0;
   for (let at = 0; at < text.length; at += 1) {

@@ -3,7 +3,7 @@
  * `log["r1"][2]` rather than two whole functions.
  */
 import type { ValueTable } from './table.ts';
-import { isModelValue, type TlaValue } from './value.ts';
+import { entriesOf, type Entries, type TlaValue } from './value.ts';
 
 /** A difference as TLA+ text. If only one side has the part, the other is absent. */
 export interface PartDifference {
@@ -20,14 +20,14 @@ export interface VariableDifference {
   readonly parts: readonly PartDifference[];
 }
 
-interface Columns {
+export interface Columns {
   readonly values: ValueTable;
   readonly variables: readonly string[];
   /** The columns that are compared. */
   readonly columns: Int32Array;
 }
 
-type Ids = ArrayLike<number>;
+export type Ids = ArrayLike<number>;
 
 /** The variables in which the rows differ. `code` and `model` are rows of value ids. */
 export function rowDifferences(o: Columns, code: Ids, model: Ids): VariableDifference[] {
@@ -88,8 +88,6 @@ interface Place {
   readonly key?: TlaValue;
 }
 
-type Entries = Map<number, { readonly key: TlaValue; readonly step: string; value: TlaValue }>;
-
 /**
  * The parts in which two values differ, in the order of the left value. `name` starts each path.
  */
@@ -121,21 +119,25 @@ function compare(c: Comparison, place: Place, left: TlaValue, right: TlaValue): 
     }
     return;
   }
-  const before = entriesOf(values, left);
-  const after = entriesOf(values, right);
+  const [before, after] = [byKeyId(values, left), byKeyId(values, right)];
   if (before === undefined || after === undefined) {
     found.push({ ...place, left, right, isElement: false });
     return;
   }
-  for (const [id, { key, step, value }] of before) {
+  for (const [id, [key, value]] of before) {
     const other = after.get(id);
-    const inner = { at: place.at + step, key };
-    if (other !== undefined) compare(c, inner, value, other.value);
+    const inner = { at: place.at + selector(values, left, key), key };
+    if (other !== undefined) compare(c, inner, value, other[1]);
     else found.push({ ...inner, left: value, isElement: false });
   }
-  for (const [id, { key, step, value }] of after) {
+  for (const [id, [key, value]] of after) {
     if (before.has(id)) continue;
-    found.push({ at: place.at + step, key, right: value, isElement: false });
+    found.push({
+      at: place.at + selector(values, right, key),
+      key,
+      right: value,
+      isElement: false,
+    });
   }
 }
 
@@ -144,24 +146,14 @@ function only(values: ValueTable, here: Set<TlaValue>, there: Set<TlaValue>): Tl
   return [...here].filter((element) => !ids.has(values.intern(element)));
 }
 
-/** A function's arguments and results, whatever its JavaScript form; undefined for other values. */
-function entriesOf(values: ValueTable, value: TlaValue): Entries | undefined {
-  if (typeof value !== 'object' || isModelValue(value) || value instanceof Set) return undefined;
-  const entries: Entries = new Map();
-  const add = (key: TlaValue, step: string, result: TlaValue) =>
-    entries.set(values.intern(key), { key, step, value: result });
-  if (Array.isArray(value)) {
-    (value as readonly TlaValue[]).forEach((each, i) => add(i + 1, `[${i + 1}]`, each));
-  } else if (value instanceof Map) {
-    for (const [key, each] of value as ReadonlyMap<TlaValue, TlaValue>)
-      add(key, `[${text(values, key)}]`, each);
-  } else {
-    for (const [key, each] of Object.entries(value as Record<string, TlaValue>))
-      add(key, /^[A-Za-z]\w*$/.test(key) ? `.${key}` : `[${text(values, key)}]`, each);
-  }
-  return entries;
+function byKeyId(values: ValueTable, value: TlaValue): Map<number, Entries[number]> | undefined {
+  const entries = entriesOf(value);
+  return entries && new Map(entries.map((entry) => [values.intern(entry[0]), entry]));
 }
 
-function text(values: ValueTable, value: TlaValue): string {
-  return values.format(values.intern(value));
+/** What selects `key` from `value` in a path: `.field` or `[argument]`. */
+function selector(values: ValueTable, value: TlaValue, key: TlaValue): string {
+  if (Array.isArray(value)) return `[${key as number}]`;
+  const isField = !(value instanceof Map) && /^[A-Za-z]\w*$/.test(key as string);
+  return isField ? `.${key as string}` : `[${values.format(values.intern(key))}]`;
 }

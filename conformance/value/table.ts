@@ -2,7 +2,7 @@
  * The table of TLA+ values: equal values have equal numbers, whatever the order of record fields, of
  * set elements, or the JavaScript form they came in. Numbers of one table mean nothing in another.
  */
-import { formatValue } from './format.ts';
+import { formatValue, pairsOf } from './format.ts';
 import { FrozenMap, FrozenSet, isMarkedFrozen } from './frozen.ts';
 import { ValueParser } from './parser.ts';
 import { isModelValue, type TlaValue } from './value.ts';
@@ -70,20 +70,15 @@ export class ValueTable {
   private build(id: number): TlaValue {
     const store = this.store;
     const kind = store.kinds[id];
-    const start = store.starts.items[id]!;
-    const parts = Array.from(store.parts.items.subarray(start, start + store.counts.items[id]!));
-    const forms = parts.map((part) => this.value(part));
+    const forms = store.partsOf(id).map((part) => this.value(part));
     if (kind === SEQUENCE) return Object.freeze(forms);
     if (kind === SET) return FrozenSet.of(forms);
-    if (kind === RECORD) return this.record(store.extras.items[id]!, forms);
+    if (kind === RECORD) return this.record(store.namesOf(id), forms);
     if (kind !== FUNCTION) throw new RangeError(`the value ${id} has no parts`);
-    const entries: [TlaValue, TlaValue][] = [];
-    for (let i = 0; i < forms.length; i += 2) entries.push([forms[i]!, forms[i + 1]!]);
-    return FrozenMap.of(entries);
+    return FrozenMap.of(pairsOf(forms));
   }
 
-  private record(shape: number, forms: readonly TlaValue[]): TlaValue {
-    const { names } = this.store.shapes.shapes[shape]!;
+  private record(names: readonly string[], forms: readonly TlaValue[]): TlaValue {
     const made: Record<string, TlaValue> = {};
     Object.setPrototypeOf(made, null);
     for (let i = 0; i < names.length; i++) made[names[i]!] = forms[i]!;

@@ -48,7 +48,8 @@ function registry(): Map<string, ModelValue> {
   return (shared[registryKey] ??= new Map());
 }
 
-const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
+/** A TLA+ identifier, or a reserved word. */
+export const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 const reserved = new Set(['TRUE', 'FALSE', 'BOOLEAN', 'STRING', 'Int', 'Nat', 'Real', 'SUBSET']);
 
 /** Returns the unique model value with this name. Throws if it is not a valid TLA+ identifier. */
@@ -72,6 +73,16 @@ export function isModelValue(value: unknown): value is ModelValue {
   return (
     typeof value === 'object' && value !== null && (value as { [brand]?: unknown })[brand] === true
   );
+}
+
+export type Entries = readonly (readonly [key: TlaValue, value: TlaValue])[];
+
+/** Undefined unless the value is a record, a sequence or a function. */
+export function entriesOf(value: TlaValue): Entries | undefined {
+  if (typeof value !== 'object' || isModelValue(value) || value instanceof Set) return undefined;
+  if (value instanceof Map) return [...(value as ReadonlyMap<TlaValue, TlaValue>)];
+  if (Array.isArray(value)) return (value as readonly TlaValue[]).map((each, i) => [i + 1, each]);
+  return Object.entries(value) as Entries;
 }
 
 /**

@@ -56,6 +56,17 @@ export class ValueStore {
     this.emptySequence = this.finishSequence(0);
   }
 
+  /** A copy of the parts of a composite value. A function's arguments and results alternate. */
+  partsOf(id: number): number[] {
+    const start = this.starts.items[id]!;
+    return Array.from(this.parts.items.subarray(start, start + this.counts.items[id]!));
+  }
+
+  /** The field names of a record, in the order of its parts. */
+  namesOf(id: number): readonly string[] {
+    return this.shapes.shapes[this.extras.items[id]!]!.names;
+  }
+
   push(id: number): void {
     if (this.stackTop === this.stack.length) {
       const grown = new Int32Array(this.stack.length * 2);

@@ -1,5 +1,6 @@
 // The operators that need a host, by module and name. They follow the Java code of TLC 1.8 and the CommunityModules.
 
+import { replaceNumbers } from '../../value/exactJson.ts';
 import { EvaluationError, UnsupportedError } from '../refused.ts';
 import { spend } from '../value/budget.ts';
 import { apply, asFunction, asSequence, fromPairs } from '../value/functions.ts';
@@ -27,8 +28,6 @@ interface JsonReading {
   readonly onTruncated: (number: string) => void;
 }
 
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
 /** Java's narrowing: drops the fraction and keeps the low 32 bits. A double would lose those bits. */
 function narrowed(number: string): number {
   const [, whole = '', fraction = '', exponent = '0'] =
@@ -42,8 +41,8 @@ function narrowed(number: string): number {
 /** Throws `SyntaxError` for text that has no TLA+ value. */
 function fromJson(text: string, { intern, onTruncated }: JsonReading): Value {
   const parsed: unknown = JSON.parse(text);
-  const integral = text.replace(stringOrNumber, (token) => {
-    if (token.startsWith('"') || Number(token) === (Number(token) | 0)) return token;
+  const integral = replaceNumbers(text, (token) => {
+    if (Number(token) === (Number(token) | 0)) return undefined;
     onTruncated(token);
     return String(narrowed(token));
   });

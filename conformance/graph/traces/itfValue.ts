@@ -6,10 +6,10 @@
  * equal texts. ITF has no model values: they are strings whose names the file lists, or
  * `{"#unserializable": "a1"}` where the trace holds the string "a1" too.
  */
-import { compareValues } from '../../value/format.ts';
+import { pairsOf, sortedParts } from '../../value/format.ts';
 import { digitsMax } from '../../value/parser.ts';
 import type { ValueTable } from '../../value/table.ts';
-import { modelValue, type ModelValue } from '../../value/value.ts';
+import { identifier, modelValue, type ModelValue } from '../../value/value.ts';
 import { ValueError } from '../../value/valueError.ts';
 import {
   BOOLEAN,
@@ -34,9 +34,6 @@ export class ItfValueError extends Error {
     this.at = at;
   }
 }
-
-/** An identifier of TLA+. */
-const fieldName = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 
 /** ITF requires `#bigint` for every integer. NDJSON traces use JSON numbers where those are exact. */
 export type IntegerForm = 'bigint' | 'number';
@@ -79,48 +76,26 @@ export class ItfValueWriter {
       const { name } = form as ModelValue;
       return this.asStrings.has(name) ? JSON.stringify(name) : `{"#unserializable":"${name}"}`;
     }
-    const parts = partsOf(store, id);
-    if (kind === SEQUENCE) return `[${this.list(parts)}]`;
-    if (kind === RECORD) return this.record(id, parts);
-    if (kind === FUNCTION) return this.map(pairsOf(parts));
-    parts.sort((a, b) => compareValues(store, a, b));
-    return `{"#set":[${this.list(parts)}]}`;
+    const texts = sortedParts(store, id).map((part) => this.text(part));
+    if (kind === SEQUENCE) return `[${texts.join(',')}]`;
+    if (kind === FUNCTION) return mapText(pairsOf(texts));
+    if (kind !== RECORD) return `{"#set":[${texts.join(',')}]}`;
+    const names = store.namesOf(id);
+    const fields = names.map((name, i): [string, string] => [JSON.stringify(name), texts[i]!]);
+    // TLC has one value for both, ITF has two: what cannot name a field (`n-1`, `#set`) is a function's argument.
+    return names.every((name) => identifier.test(name))
+      ? `{${fields.map(([name, text]) => `${name}:${text}`).join(',')}}`
+      : mapText(fields);
   }
 
   private integer(value: number | bigint): string {
     const isPlain = this.integers === 'number' && typeof value === 'number';
     return isPlain ? String(value) : `{"#bigint":"${value}"}`;
   }
-
-  private list(parts: readonly number[]): string {
-    return parts.map((part) => this.text(part)).join(',');
-  }
-
-  private map(pairs: [number, number][]): string {
-    pairs.sort((a, b) => compareValues(this.store, a[0], b[0]));
-    return `{"#map":[${pairs.map((pair) => `[${this.list(pair)}]`).join(',')}]}`;
-  }
-
-  private record(id: number, parts: readonly number[]): string {
-    const { names } = this.store.shapes.shapes[this.store.extras.items[id]!]!;
-    const fields = names.map((name, i) => [JSON.stringify(name), this.text(parts[i]!)] as const);
-    // TLC has one value for both, ITF has two: what cannot name a field (`n-1`, `#set`) is a function's argument.
-    return names.some((name) => !fieldName.test(name))
-      ? `{"#map":[${fields.map(([name, text]) => `[${name},${text}]`).join(',')}]}`
-      : `{${fields.map(([name, text]) => `${name}:${text}`).join(',')}}`;
-  }
 }
 
-function partsOf(store: ValueStore, id: number): number[] {
-  const start = store.starts.items[id]!;
-  return Array.from(store.parts.items.subarray(start, start + store.counts.items[id]!));
-}
-
-function pairsOf(parts: readonly number[]): [number, number][] {
-  const pairs: [number, number][] = [];
-  for (let i = 0; i < parts.length; i += 2) pairs.push([parts[i]!, parts[i + 1]!]);
-  return pairs;
-}
+const mapText = (pairs: readonly [string, string][]): string =>
+  `{"#map":[${pairs.map(([key, value]) => `[${key},${value}]`).join(',')}]}`;
 
 /** All strings and model values inside the values. */
 function namesIn(
@@ -137,7 +112,7 @@ function namesIn(
     const kind = store.kinds[id]!;
     if (kind === STRING) strings.add(store.forms[id] as string);
     else if (kind === MODEL) models.add((store.forms[id] as ModelValue).name);
-    else if (kind >= SEQUENCE) for (const part of partsOf(store, id)) waiting.push(part);
+    else if (kind >= SEQUENCE) for (const part of store.partsOf(id)) waiting.push(part);
   }
   return { strings, models };
 }

@@ -4,7 +4,7 @@
  * never consulted, so decoding cannot make a wrong state look right.
  */
 import { BadValueError, decodeValue } from '../../recording/decodeValue.ts';
-import { isModelValue, modelValue, type TlaValue } from '../../value/value.ts';
+import { entriesOf, isModelValue, modelValue, type TlaValue } from '../../value/value.ts';
 
 const depthMax = 200;
 /** Tuples may hold a different kind at each index. Beyond this, a sequence has one kind. */
@@ -43,11 +43,8 @@ export class StateShape {
     } else if (Array.isArray(value)) {
       this.hasSequences ||= value.length > 0;
       this.hasEmptyFunction ||= value.length === 0;
-      (value as readonly TlaValue[]).forEach((each, i) => this.addEntry(i + 1, each));
-    } else {
-      const entries = value instanceof Map ? value : Object.entries(value);
-      for (const [key, each] of entries as Iterable<[TlaValue, TlaValue]>) this.addEntry(key, each);
     }
+    for (const [key, each] of entriesOf(value) ?? []) this.addEntry(key, each);
   }
 
   /** Records that the model's record or function here maps `key` to `value`. */
