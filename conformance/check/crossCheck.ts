@@ -4,7 +4,13 @@
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { statesOf } from '../engine/parting.ts';
-import { isStackOverflow, isForTlc, LimitReached, EvaluationError } from '../engine/refused.ts';
+import {
+  AssertFailed,
+  isStackOverflow,
+  isForTlc,
+  LimitReached,
+  EvaluationError,
+} from '../engine/refused.ts';
 import type { StateTable } from '../engine/stateTable.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { grouped } from '../report/columns.ts';
@@ -120,7 +126,7 @@ export async function compareWithTlc(
     if (!(error instanceof EvaluationError))
       return { opinion: { status: 'unavailable', distinct, reason: error.message } };
     // Other errors are no evidence: TLC evaluates functions and sets more lazily than the engine.
-    const status = error.message.startsWith('Assert:') ? 'disagreed' : 'unavailable';
+    const status = error instanceof AssertFailed ? 'disagreed' : 'unavailable';
     return { opinion: { status, distinct, reason: `the engine stops at ${error.message}` } };
   }
 }

@@ -6,7 +6,13 @@ import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
 import type { ProbeListener } from './compile/probes.ts';
 import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
-import { isEvaluationFailure, LimitReached, EvaluationError, reasonOf } from './refused.ts';
+import {
+  AssertFailed,
+  isEvaluationFailure,
+  LimitReached,
+  EvaluationError,
+  reasonOf,
+} from './refused.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import { within } from './value/budget.ts';
@@ -337,10 +343,10 @@ export function locateError(
 /** Adds a position to an evaluation error or an exceeded limit. */
 export function withPlace(error: unknown, program: Program, evaluate: Evaluation): unknown {
   const o = { cause: error };
-  if (error instanceof LimitReached)
-    return new LimitReached(locateError(error, program, evaluate).message, o);
-  if (isEvaluationFailure(error))
-    return new EvaluationError(locateError(error, program, evaluate).message, o);
+  if (error instanceof LimitReached || isEvaluationFailure(error)) {
+    const Kind = [LimitReached, AssertFailed].find((each) => error instanceof each);
+    return new (Kind ?? EvaluationError)(locateError(error, program, evaluate).message, o);
+  }
   if (!(error instanceof RangeError)) return error;
   // More than an array or a map can hold.
   return new LimitReached(`the search has no more room: ${error.message}`, o);

@@ -5,7 +5,7 @@ import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
 import { classesOf } from '../classes.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
-import { isEvaluationFailure, reasonOf, UnsupportedError } from '../refused.ts';
+import { AssertFailed, isEvaluationFailure, reasonOf, UnsupportedError } from '../refused.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo, TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
 import { order, type Value } from '../value/value.ts';
@@ -143,15 +143,17 @@ export class HostedSearch {
       return value;
     } catch (error) {
       if (!isEvaluationFailure(error)) throw error;
-      const message = reasonOf(error);
       const hasSuccessor = subject === 'successor' || subject === 'step';
       this.#host.isMuted = true;
       const { span } = locateError(error, this.#program, (noting) => {
         if (hasSuccessor) noting.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
         evaluate(noting);
       });
-      const kind = message.startsWith('Assert:') ? 'assert' : 'evaluation';
-      throw new SearchFailure(kind, message, { span, trace: this.#behaviour(hasSuccessor) });
+      const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
+      throw new SearchFailure(kind, reasonOf(error), {
+        span,
+        trace: this.#behaviour(hasSuccessor),
+      });
     }
   }
 
