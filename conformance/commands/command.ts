@@ -50,7 +50,17 @@ const commandFlags = {
 /** The flags that every subcommand has. */
 export type CommandFlags = FlagsOf<typeof commandFlags>;
 
-export type Subcommand = Command<Cli>;
+/** Catches the signals that arrive while the toolkit is loaded, until a subcommand takes over. */
+export interface Startup {
+  readonly signal: AbortSignal;
+  release(): void;
+}
+
+export interface CliContext extends Cli {
+  readonly startup?: Startup | undefined;
+}
+
+export type Subcommand = Command<CliContext>;
 
 interface CommandDefinition<Table> {
   readonly name: string;
@@ -72,8 +82,10 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
   const { name, brief, fullDescription, positional, flags, load } = definition;
   const loader = async () => {
     const body = await load();
-    return (given: FlagsOf<Table> & CommandFlags, ...rest: [string, ...string[]]) =>
-      runCommand(name, given, (context) => body(given, context, ...rest));
+    type Given = FlagsOf<Table> & CommandFlags;
+    return function (this: CliContext, given: Given, ...rest: [string, ...string[]]) {
+      return runCommand(name, given, this.startup, (context) => body(given, context, ...rest));
+    };
   };
   const parameters = { positional, flags: { ...commandFlags, ...flags } };
   // Stricli derives a table's type from that of its flags, the reverse of `FlagsOf`.
@@ -84,14 +96,18 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
 async function runCommand(
   verb: string,
   { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
+  startup: Startup | undefined,
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
   const ending = new AbortController();
   const { signal } = ending;
   const release = onEndSignal(() => ending.abort());
+  startup?.release();
+  if (startup?.signal.aborted === true) ending.abort();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
   try {
     checkReporters(reporters);
+    signal.throwIfAborted();
     // The environment reaches every run of TLC, in any thread.
     if (jarSha256 !== undefined) {
       const { jarHashVariable } = await import('../tlc/jarHash.ts');

@@ -13,6 +13,7 @@ import {
   type StricliProcess,
 } from '@stricli/core';
 import { exitCodes } from '../report/exitCodes.ts';
+import type { Startup } from './command.ts';
 import { subcommandsFor } from './subcommands.ts';
 
 const help = 'Run bisim --help or bisim COMMAND --help for usage.';
@@ -65,7 +66,7 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
 
-export async function runCommandLine(typed: readonly string[]): Promise<void> {
+export async function runCommandLine(typed: readonly string[], startup?: Startup): Promise<void> {
   const application = buildApplication(
     buildRouteMap({
       routes: await subcommandsFor(typed[0]),
@@ -96,7 +97,7 @@ export async function runCommandLine(typed: readonly string[]): Promise<void> {
   if (await asksForProposals(typed[0])) {
     const { proposals } = await import('./completion.ts');
     stdout.write(await proposals(application, typed.slice(1)));
-  } else await run(application, [...typed], { process: seen });
+  } else await run(application, [...typed], { process: seen, startup });
   // Stricli's own codes are negative: an unknown command or flag.
   const refused = typeof seen.exitCode === 'number' && seen.exitCode !== 0;
   if (refused) process.exitCode = exitCodes.usage;

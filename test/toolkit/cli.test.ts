@@ -42,6 +42,19 @@ describe('bisim', () => {
     expect(said).toBe('0\n');
   });
 
+  it.each(['SIGINT', 'SIGTERM'])('reports a %s that arrives while it is loaded', async (name) => {
+    toy.write({
+      'hooks.mjs': `export function resolve(specifier, context, next) {
+        if (specifier.endsWith('runCommandLine.js')) process.kill(process.pid, '${name}');
+        return next(specifier, context);
+      }`,
+    });
+    const NODE_OPTIONS = '--loader ./hooks.mjs';
+    const { exitCode, stdout } = await toy.run(['verify', '--json'], { NODE_OPTIONS });
+    expect(exitCode).toBe(130);
+    expect(JSON.parse(stdout)).toMatchObject({ verb: 'verify', verdict: 'interrupted' });
+  });
+
   for (const args of [
     ['verfy'],
     ['verify', '--jsn'],
