@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import type { ModelState } from '../conformance/binding/binding.ts';
 import type { StateGraph } from '../conformance/graph/graph.ts';
-import { replayGraph } from '../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../conformance/replay/library.ts';
 import { ValueTable } from '../conformance/value/table.ts';
 import type { TlaValue } from '../conformance/value/value.ts';
 import { graphOf } from './modelGraph.ts';

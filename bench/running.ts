@@ -10,7 +10,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Path } from '../conformance/graph/tour.ts';
 import { Random } from '../conformance/runtime/random.ts';
 import { defineRunningBinding } from '../conformance/binding/runningBinding.ts';
-import { replayRunning } from '../conformance/replay/tours.ts';
+import { replayRunning } from '../conformance/replay/library.ts';
 import type { TlaValue } from '../conformance/value/value.ts';
 import { graphOf, labelsOf, type Model } from './modelGraph.ts';
 

@@ -29,9 +29,9 @@ export type {
   Runtime,
   RuntimeOptions,
 } from './runtime/runtime.ts';
-export { replayGraph } from './replay/pure/replayGraph.ts';
+export { BehaviourRunner, replayGraph, runBehaviour } from './replay/library.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './replay/pure/replayGraph.ts';
-export { BehaviourRunner, runBehaviour, traceOf } from './replay/pure/behaviours.ts';
+export { traceOf } from './replay/pure/behaviours.ts';
 export { stateGraph, simulate } from './check/library.ts';
 export { readSpec } from './spec/declarations.ts';
 export { findJava } from './tlc/java.ts';
@@ -85,8 +85,7 @@ export type {
 } from './validate/validateTraces.ts';
 export { replayBinding } from './replay/replayBinding.ts';
 export type { ReplayBindingOptions, ReplayOutcome } from './replay/replayBinding.ts';
-export { replayRunning } from './replay/tours.ts';
-export { walkRunning } from './replay/walks.ts';
+export { replayRunning, walkRunning } from './replay/library.ts';
 export type { TraceCoverage } from './validate/traceCoverage.ts';
 export { createOracle, StepRefused } from './validate/createOracle.ts';
 export type { Judged, JudgedStep, OracleOptions, StepOracle } from './validate/createOracle.ts';

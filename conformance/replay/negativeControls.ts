@@ -15,7 +15,7 @@ import { fingerprintOf, type Visit } from './guided/steppedModel.ts';
 import { type Strategy, uniformStrategy } from './guided/strategy.ts';
 import { Walker } from './guided/walker.ts';
 import { traceOf, tracePrefix } from './pure/behaviours.ts';
-import { replayGraph } from './pure/replayGraph.ts';
+import { replayEdges } from './pure/replayGraph.ts';
 import { RowReader } from './rows.ts';
 import { runPaths } from './runner.ts';
 import type { Awaitable } from './running/answerLimit.ts';
@@ -70,7 +70,7 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     // A graph that has lost its only edge must be rejected for what the code does, not as empty.
     const limits = { ...options, stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
-      negativeControl(`${name} ${what}`, replayGraph(corrupted, binding, limits)),
+      negativeControl(`${name} ${what}`, replayEdges(corrupted, binding, limits)),
     );
   }
   if (isRunning(binding) && binding.refines === true) {

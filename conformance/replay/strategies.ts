@@ -22,7 +22,7 @@ import { checkHistories } from './histories.ts';
 import { runNegativeControls } from './negativeControls.ts';
 import { runOverlaps } from './overlap/overlapPhase.ts';
 import { tracePrefix } from './pure/behaviours.ts';
-import { replayGraph } from './pure/replayGraph.ts';
+import { replayEdges } from './pure/replayGraph.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { savedTrace } from './savedFailure.ts';
 import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
@@ -83,7 +83,7 @@ const edgeStrategy: Strategy = {
     }
     const { pairsMax, mayStandStill = false } = settings;
     const taken = new Uint8Array(graph.edgeCount);
-    const result = replayGraph(graph, binding, {
+    const result = replayEdges(graph, binding, {
       ...options,
       taken,
       mayStandStill,

@@ -1,11 +1,10 @@
 /** Tours: paths from the initial states that together cover the graph. */
-import type { RunningBinding } from '../binding/runningBinding.ts';
 import { coverTours, type TourCoverage } from '../graph/coverTours.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { inWhole, withoutLabels } from '../graph/subgraph.ts';
 import type { Path } from '../graph/tour.ts';
 import { ignoredLabels } from './coverage.ts';
-import { type Driver, driverFor } from './driver.ts';
+import type { Driver } from './driver.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 
 /** Tours of the actions that are not ignored, with the edge numbers of the whole graph. */
@@ -18,16 +17,6 @@ export function* toursOf(
   const part = withoutLabels(graph, ignoredLabels(graph, ignored));
   if (part.graph.edgeCount === 0) return;
   for (const tour of coverTours(part.graph, { coverage, seed, inRow })) yield inWhole(part, tour);
-}
-
-/** Replays paths against a running binding. With `offers`, disabled actions are tried too. */
-export async function replayRunning<S>(
-  graph: StateGraph,
-  binding: RunningBinding<S>,
-  options: RunnerOptions & { readonly paths: Iterable<Path> },
-): Promise<GraphRun> {
-  const driver = driverFor(graph, binding, options);
-  return runPaths(driver, options, options.paths, (path) => driver.follow(path));
 }
 
 /**

@@ -7,16 +7,15 @@
  */
 import { performance } from 'node:perf_hooks';
 import { isRunning } from '../binding/loadBinding.ts';
-import type { RunningBinding } from '../binding/runningBinding.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { Random } from '../runtime/random.ts';
 import { edgesOf, type Nodes } from './compare.ts';
 import { ignoredLabels } from './coverage.ts';
-import { type Driver, driverFor, type Execution, type PlannedStep } from './driver.ts';
+import type { Driver, Execution, PlannedStep } from './driver.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions } from './runner.ts';
 import { asOrigin } from './running/origins.ts';
 
-interface WalkOptions extends RunnerOptions {
+export interface WalkOptions extends RunnerOptions {
   readonly seed: number;
   /** All walks together take at least this many steps. Default: 10,000. */
   readonly steps?: number;
@@ -35,15 +34,6 @@ const walksPerRound = 16;
 const againEvery = 8;
 const searchNodesMax = 512;
 const anywhereEvery = 8;
-
-/** Tests a running binding on seeded random walks that favour edges not yet covered. */
-export async function walkRunning<S>(
-  graph: StateGraph,
-  binding: RunningBinding<S>,
-  options: WalkOptions,
-): Promise<GraphRun> {
-  return runWalks(driverFor(graph, binding, options), options);
-}
 
 export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun> {
   const { graph, binding } = driver;

@@ -28,7 +28,7 @@ import { seal, thrownKind } from './seal.ts';
 
 export type BehaviourOptions = Pick<DriverOptions, 'constants' | 'parameterNames' | 'labels'>;
 
-type BehaviourResult = PathResult & { readonly verdict: 'ok' | 'violation' };
+export type BehaviourResult = PathResult & { readonly verdict: 'ok' | 'violation' };
 
 /** Converts a path through a state graph to a trace. */
 export function traceOf(graph: StateGraph, path: Path): Trace {
@@ -51,15 +51,6 @@ export function tracePrefix(trace: Trace, steps: number, ignored: readonly strin
   if (length === trace.length) return trace;
   const states = trace.states.slice(0, length * trace.variables.length);
   return { ...trace, length, states, labels: trace.labels.slice(0, length - 1) };
-}
-
-/** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
-export function runBehaviour<S>(
-  trace: Trace,
-  binding: Binding<S>,
-  options: BehaviourOptions,
-): BehaviourResult {
-  return new BehaviourRunner(trace, binding, options).run(trace);
 }
 
 interface Step<S> {

@@ -221,25 +221,21 @@ export const onlyIgnored =
   'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 
-/**
- * Checks a pure binding against a whole state graph: in each state, the code must be able to take
- * every transition of the model, and no others.
- */
-export function replayGraph<S>(
+export function replayEdges<S>(
   graph: StateGraph,
   binding: Binding<S>,
   options: ReplayOptions,
 ): ReplayResult {
-  const start = performance.now();
   const subject = new Subject(graph, binding, options);
-  const explored = isEmpty(subject) ? { pairs: 0 } : explore(subject);
-  return resultOf(subject, { ...explored, seconds: (performance.now() - start) / 1000 });
+  return resultOf(subject, isEmpty(subject) ? { pairs: 0 } : explore(subject));
 }
 
 function explore<S>(subject: Subject<S>): Explored {
   const { binding, options, coverage, log } = subject;
   const byPairs = binding.decode === undefined || options.pairs === true;
   const explored: Explored = byPairs ? exploreOfPairs(subject) : { pairs: replayNodes(subject) };
+  if (subject.isLate)
+    return { ...explored, reason: `the time limit of ${options.timeoutMs! / 1000} s was exceeded` };
   // One shard may have no edge: `mergeResults` checks the whole run.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
@@ -325,10 +321,7 @@ function viewDiffers<S>({ log, where }: Subject<S>, node: number, row: Int32Arra
   }));
 }
 
-function resultOf<S>(
-  subject: Subject<S>,
-  o: Explored & { readonly seconds: number },
-): ReplayResult {
+export function resultOf<S>(subject: Subject<S>, o: Explored): ReplayResult {
   const { graph, log, coverage, options, offers } = subject;
   return {
     verdict: log.total > 0 ? 'violation' : o.reason === undefined ? 'ok' : 'unknown',
@@ -348,6 +341,6 @@ function resultOf<S>(
     failures: log.failures,
     failureCount: log.total,
     failureCounts: log.counts(),
-    seconds: o.seconds,
+    seconds: subject.elapsedMs / 1000,
   };
 }

@@ -43,6 +43,8 @@ export interface ReplayOptions {
   readonly mayStandStill?: boolean;
   /** How many pairs are explored before the verdict is unknown. Default 5,000,000. */
   readonly pairsMax?: number;
+  /** Ends the run after this many milliseconds, even if the code blocks. Default: no limit. */
+  readonly timeoutMs?: number;
 }
 
 type Where = Partial<FailureReport>;
@@ -62,6 +64,9 @@ export class Subject<S> {
   /** By label: 1 where the binding ignores its action. */
   readonly ignored: Uint8Array;
   leaves = 0;
+  /** The time limit has ended the replay. */
+  isLate = false;
+  readonly #begun = performance.now();
 
   constructor(graph: StateGraph, binding: Binding<S>, options: ReplayOptions) {
     const { constants, parameterNames } = options;
@@ -80,8 +85,14 @@ export class Subject<S> {
     this.where = new FailureLocator(graph, parameterNames, this.reader.columns);
   }
 
+  get elapsedMs(): number {
+    return performance.now() - this.#begun;
+  }
+
   get stopped(): boolean {
-    return this.log.total >= (this.options.stopAfter ?? Infinity);
+    const { stopAfter = Infinity, timeoutMs } = this.options;
+    this.isLate = timeoutMs !== undefined && this.elapsedMs > timeoutMs;
+    return this.isLate || this.log.total >= stopAfter;
   }
 
   isLeaf(node: number): boolean {

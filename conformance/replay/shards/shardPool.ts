@@ -6,11 +6,11 @@ import { setMaxListeners } from 'node:events';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
 import { real } from '../../runtime/realTimers.ts';
-import { TimeLimitError, timerMsMax, withWatchdog } from '../../sources/watchdog.ts';
+import { TimeLimitError, timerMsMax } from '../../sources/watchdog.ts';
 import type { CodeBinding } from '../driver.ts';
 import { adapterOf } from '../exec/adapterDriver.ts';
 import { closing } from '../running/instance.ts';
-import { activitiesOf, activityCells, withActivity } from './activity.ts';
+import { activityCells, blockedReason, graceMs, ThreadGuard } from '../timeLimit.ts';
 import type { ReplayPart } from './runShard.ts';
 import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
 import { packGraph, type PackedGraph } from './packedTraces.ts';
@@ -48,8 +48,6 @@ export interface PoolOptions {
   readonly onProgress?: (shard: number, done: number, total: number | undefined) => void;
 }
 
-/** The time that code gets to stop its instances. */
-const graceMs = 1_500;
 const ticksPerLimit = 10;
 
 export async function runShards(jobs: readonly ShardJob[], o: PoolOptions): Promise<ShardResult[]> {
@@ -121,14 +119,11 @@ class ShardRun {
         ? this.#inTurn(binding)
         : closing(binding, () => this.#inTurn(binding));
     if (isSupervised === true || adapterOf(loaded) !== undefined) return run(loaded);
-    const [activity, activities] = [this.#cells[0]!, activitiesOf(loaded)];
-    this.#open.clear();
-    this.#open.set(0, activities);
-    const watch = { timeoutMs: this.#leftMs + graceMs, activities, activity };
+    const guard = new ThreadGuard(loaded, Math.min(this.options.timeoutMs, timerMsMax));
     try {
-      return await withWatchdog(() => run(withActivity(loaded, activity)), watch);
+      return await guard.run(() => run(guard.binding), this.#leftMs);
     } catch (error) {
-      if (error instanceof TimeLimitError) return [this.#blocked()];
+      if (error instanceof TimeLimitError) return [this.#stopped(error.message)];
       throw error;
     }
   }
@@ -187,21 +182,18 @@ class ShardRun {
     try {
       return await Promise.all(this.jobs.map(runOne));
     } catch (error) {
-      if (stop.signal.aborted) return [this.#blocked()];
-      throw error;
+      if (!stop.signal.aborted) throw error;
+      const doing = new Set(
+        [...this.#open].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
+      );
+      return [this.#stopped(blockedReason(this.options.timeoutMs, [...doing].join('; ')))];
     } finally {
       if (pool !== reusedWorkers) await pool.close();
     }
   }
 
-  #blocked(): ShardResult {
-    const { signal, timeoutMs } = this.options;
-    const doing = new Set(
-      [...this.#open].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
-    );
-    const reason = signal.aborted
-      ? 'interrupted'
-      : `the time limit of ${timeoutMs / 1000} s was exceeded, and the code was still blocking its thread when the run was stopped (${[...doing].join('; ')})`;
+  #stopped(blocked: string): ShardResult {
+    const reason = this.options.signal.aborted ? 'interrupted' : blocked;
     return { ...emptyResult, verdict: 'unknown', reason };
   }
 }

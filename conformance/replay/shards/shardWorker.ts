@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { answering } from '../../model/workerJob.ts';
 import { closing } from '../running/instance.ts';
-import { activitiesOf, withActivity } from './activity.ts';
+import { activitiesOf, withActivity } from '../timeLimit.ts';
 import { runShard, UncaughtErrors, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
 import type { ShardMessage, WorkerShard } from './shardPool.ts';

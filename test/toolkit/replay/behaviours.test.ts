@@ -4,11 +4,8 @@ import { edgeTours } from '../../../conformance/graph/tour.ts';
 import type { Trace } from '../../../conformance/graph/traces/simulation.ts';
 import { historyOf } from '../../../conformance/history/operation.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
-import {
-  BehaviourRunner,
-  runBehaviour,
-  traceOf,
-} from '../../../conformance/replay/pure/behaviours.ts';
+import { BehaviourRunner, runBehaviour } from '../../../conformance/replay/library.ts';
+import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
 
 const graph = votingGraph();

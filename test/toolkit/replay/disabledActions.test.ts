@@ -5,8 +5,7 @@ import { outcome } from '../../../conformance/binding/outcome.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import type { Failure } from '../../../conformance/replay/failure.ts';
-import { replayRunning } from '../../../conformance/replay/tours.ts';
-import { walkRunning } from '../../../conformance/replay/walks.ts';
+import { replayRunning, walkRunning } from '../../../conformance/replay/library.ts';
 import { caseRunner } from '../../../conformance/replay/failingCase.ts';
 
 const given = {

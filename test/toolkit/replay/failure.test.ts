@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { rowDifferences } from '../../../conformance/value/rowDifference.ts';
-import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../../../conformance/replay/library.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { parameterNames, voting, votingGraph, type World } from './voting.ts';

@@ -4,9 +4,8 @@ import { graphOf } from '../../../bench/modelGraph.ts';
 import { outcome } from '../../../conformance/binding/outcome.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
-import { replayRunning } from '../../../conformance/replay/tours.ts';
-import { activityCells, withActivity } from '../../../conformance/replay/shards/activity.ts';
-import { walkRunning } from '../../../conformance/replay/walks.ts';
+import { replayRunning, walkRunning } from '../../../conformance/replay/library.ts';
+import { activityCells, withActivity } from '../../../conformance/replay/timeLimit.ts';
 
 const clients = ['ann', 'bob'];
 const nobody = 'nobody';

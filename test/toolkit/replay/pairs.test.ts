@@ -1,7 +1,7 @@
 /** Replay of code whose state holds more than the model's: bugs that depend on the path. */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
-import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../../../conformance/replay/library.ts';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
 
 /** A light with two switches: the model knows whether it is on, the code also who switched last. */

@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { EdgeCoverage } from '../../../conformance/replay/coverage.ts';
-import { replayGraph, type ReplayOptions } from '../../../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../../../conformance/replay/library.ts';
+import type { ReplayOptions } from '../../../conformance/replay/pure/replayGraph.ts';
 import type { Model } from '../../../bench/modelGraph.ts';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
 import {

@@ -1,7 +1,8 @@
 /** Replay of code that throws, writes to its input or is not deterministic; bindings refused. */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
-import { replayGraph, type ReplayOptions } from '../../../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../../../conformance/replay/library.ts';
+import type { ReplayOptions } from '../../../conformance/replay/pure/replayGraph.ts';
 import type { Model } from '../../../bench/modelGraph.ts';
 import {
   parameterNames,

@@ -5,11 +5,10 @@ import { coverTours } from '../../../conformance/graph/coverTours.ts';
 import { inWhole, withoutLabels } from '../../../conformance/graph/subgraph.ts';
 import { edgeTours, shortestPath } from '../../../conformance/graph/tour.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
-import { replayRunning } from '../../../conformance/replay/tours.ts';
+import { replayRunning, walkRunning } from '../../../conformance/replay/library.ts';
 import { driverFor, type CodeBinding } from '../../../conformance/replay/driver.ts';
 import { type RunnerOptions, runPaths } from '../../../conformance/replay/runner.ts';
 import type { Trace } from '../../../conformance/graph/traces/simulation.ts';
-import { walkRunning } from '../../../conformance/replay/walks.ts';
 import { parameterNames, type Proposal, votingGraph } from './voting.ts';
 import { runningVoting, VotingServer, type VotingSubject } from './runningVoting.ts';
 

@@ -6,7 +6,7 @@ import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { BoundModel } from '../../../conformance/model/bindingFiles.ts';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
-import { replayGraph } from '../../../conformance/replay/pure/replayGraph.ts';
+import { replayGraph } from '../../../conformance/replay/library.ts';
 import { corruptedGraphs } from '../../../conformance/replay/negativeControls.ts';
 import { replayReport } from '../../../conformance/replay/replayReport.ts';
 import { packTraces } from '../../../conformance/replay/shards/packedTraces.ts';

@@ -1,0 +1,123 @@
+/**
+ * The strategies that the package exports one by one. They call the code in the caller's thread, which
+ * cannot be terminated, so a `ThreadGuard` enforces their time limit.
+ */
+import type { Binding } from '../binding/binding.ts';
+import type { RunningBinding } from '../binding/runningBinding.ts';
+import type { StateGraph } from '../graph/graph.ts';
+import type { Path } from '../graph/tour.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import { withDeadline } from '../runtime/deadline.ts';
+import { TimeLimitError, timerMsMax } from '../sources/watchdog.ts';
+import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
+import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
+import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
+import { replayEdges, type ReplayResult, resultOf } from './pure/replayGraph.ts';
+import { type ReplayOptions, Subject } from './pure/subject.ts';
+import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
+import { lateReason, ThreadGuard } from './timeLimit.ts';
+import { runWalks, type WalkOptions } from './walks.ts';
+
+type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
+
+/**
+ * Checks a pure binding against a whole state graph: in each state, the code must be able to take
+ * every transition of the model, and no others.
+ */
+export function replayGraph<S>(
+  graph: StateGraph,
+  binding: Binding<S>,
+  options: ReplayOptions,
+): ReplayResult {
+  const guard = new ThreadGuard(binding, options.timeoutMs);
+  const unfinished = (reason: string): ReplayResult =>
+    resultOf(new Subject(graph, binding, options), { pairs: 0, reason });
+  const begun = performance.now();
+  try {
+    return guard.runSync(() => replayEdges(graph, guard.binding, options));
+  } catch (error) {
+    if (!(error instanceof TimeLimitError)) throw error;
+    return { ...unfinished(error.message), seconds: (performance.now() - begun) / 1000 };
+  }
+}
+
+/**
+ * Replays traces of one model against a pure binding, reusing its setup between traces. A trace that
+ * exceeds `timeoutMs` throws a `TimeLimitError`.
+ */
+export class BehaviourRunner<S> extends UnguardedRunner<S> {
+  readonly #guard: ThreadGuard<Binding<S>>;
+
+  /** Every trace must have the same variables and value table as `like`. */
+  constructor(
+    like: Pick<Trace, 'variables' | 'values'>,
+    binding: Binding<S>,
+    options: BehaviourOptions & TimeLimit,
+  ) {
+    const guard = new ThreadGuard(binding, options.timeoutMs);
+    super(like, guard.binding, options);
+    this.#guard = guard;
+  }
+
+  override run(trace: Trace, probe?: Probe): BehaviourResult {
+    return this.#guard.runSync(() => super.run(trace, probe));
+  }
+
+  override runTour(graph: StateGraph, path: Path): BehaviourResult {
+    return this.#guard.runSync(() => super.runTour(graph, path));
+  }
+}
+
+/** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
+export function runBehaviour<S>(
+  trace: Trace,
+  binding: Binding<S>,
+  options: BehaviourOptions & TimeLimit,
+): BehaviourResult {
+  return new BehaviourRunner(trace, binding, options).run(trace);
+}
+
+/** Replays paths against a running binding. With `offers`, disabled actions are tried too. */
+export function replayRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: RunnerOptions & TimeLimit & { readonly paths: Iterable<Path> },
+): Promise<GraphRun> {
+  return runGuarded(graph, binding, options, (driver) =>
+    runPaths(driver, options, options.paths, (path) => driver.follow(path)),
+  );
+}
+
+/** Tests a running binding on seeded random walks that favour edges not yet covered. */
+export function walkRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: WalkOptions & TimeLimit,
+): Promise<GraphRun> {
+  return runGuarded(graph, binding, options, (driver) => runWalks(driver, options));
+}
+
+async function runGuarded(
+  graph: StateGraph,
+  binding: CodeBinding,
+  options: RunnerOptions & TimeLimit,
+  strategy: (driver: Driver) => Promise<GraphRun>,
+): Promise<GraphRun> {
+  const { timeoutMs = Infinity, signal: given = new AbortController().signal } = options;
+  if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options));
+  const guard = new ThreadGuard(binding, timeoutMs);
+  return withDeadline(given, timeoutMs, async (signal) => {
+    const driver = driverFor(graph, guard.binding, { ...options, signal });
+    // Gives the empty result, with the time spent, if the strategy has to be abandoned.
+    const idle = new ConcurrentRunner(driver, options);
+    try {
+      const run = await guard.run(() => strategy(driver));
+      const isLate = run.reason !== undefined && signal.aborted && !given.aborted;
+      return isLate ? { ...run, reason: lateReason(timeoutMs) } : run;
+    } catch (error) {
+      if (!(error instanceof TimeLimitError)) throw error;
+      const empty = await idle.result(() => Promise.resolve());
+      return { ...empty, verdict: 'unknown', failed: [], reason: error.message };
+    }
+  });
+}

@@ -1,0 +1,118 @@
+/**
+ * The time limit of a run. A run is asked to end at its limit, and is stopped by force `graceMs`
+ * later. Code that blocks its thread can report nothing, so shared memory records which function of
+ * the binding the thread entered last, and how many calls it has made.
+ */
+import { type Context, createContext, runInContext } from 'node:vm';
+import { TimeLimitError, timerMsMax, withWatchdog } from '../sources/watchdog.ts';
+import type { CodeBinding } from './driver.ts';
+
+/** The time that code gets to stop its instances. */
+export const graceMs = 1_500;
+
+export const lateReason = (timeoutMs: number): string =>
+  `the time limit of ${timeoutMs / 1000} s was exceeded`;
+
+export const blockedReason = (timeoutMs: number, activity: string): string =>
+  `${lateReason(timeoutMs)}, and the code was still blocking its thread when the run was stopped (${activity})`;
+
+/** Shared by all guards, because a new context costs a millisecond. */
+let context: Context | undefined;
+
+/**
+ * Stops code that blocks the calling thread, with a `TimeLimitError` that names the function. A guard
+ * costs far more than a step, so it is meant for whole runs. Without a limit it does nothing.
+ */
+export class ThreadGuard<B extends CodeBinding> {
+  /** The binding that the guarded work must call. */
+  readonly binding: B;
+  readonly #cells: Int32Array | undefined;
+
+  constructor(
+    binding: B,
+    private readonly timeoutMs = Infinity,
+  ) {
+    this.#cells = timeoutMs === Infinity ? undefined : activityCells();
+    this.binding = this.#cells === undefined ? binding : withActivity(binding, this.#cells);
+  }
+
+  runSync<T>(work: () => T): T {
+    if (this.#cells === undefined) return work();
+    const timeout = Math.min(Math.ceil(this.timeoutMs) + graceMs, timerMsMax);
+    context = Object.assign(context ?? createContext(), { work });
+    try {
+      return runInContext('work()', context, { timeout, displayErrors: false }) as T;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      throw code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? this.#blocked() : error;
+    } finally {
+      context['work'] = undefined;
+    }
+  }
+
+  /** `leftMs` is the part of the limit that is still unused. */
+  async run<T>(work: () => Promise<T>, leftMs = this.timeoutMs): Promise<T> {
+    const activity = this.#cells;
+    if (activity === undefined) return work();
+    const watch = { timeoutMs: leftMs + graceMs, activities: activitiesOf(this.binding), activity };
+    return withWatchdog(work, watch).catch((error: unknown) => {
+      throw error instanceof TimeLimitError ? this.#blocked() : error;
+    });
+  }
+
+  #blocked(): TimeLimitError {
+    const activity = activitiesOf(this.binding)[this.#cells![0]!]!;
+    return new TimeLimitError(blockedReason(this.timeoutMs, activity));
+  }
+}
+
+type Callback = (a: unknown, b: unknown, c: unknown, d: unknown, e: unknown) => unknown;
+
+const hooks = ['init', 'decode', 'view', 'key', 'history', 'start', 'observe', 'stop', 'close'];
+
+/** Holds an index into `activitiesOf`, and the number of calls. */
+export function activityCells(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+}
+
+export function activitiesOf({ actions, choices = {} }: CodeBinding): string[] {
+  const choosing = Object.keys(choices).map((name) => `the choices of ${name}`);
+  const names = [...Object.keys(actions), ...choosing, ...hooks];
+  return ['before any action began', ...names.map((name) => `last started: ${name}`)];
+}
+
+/** A copy of the binding whose functions record their calls. */
+export function withActivity<B extends CodeBinding>(binding: B, cells: Int32Array): B {
+  let count = 0;
+  const recording = (owner: object, names: readonly string[]): Record<string, Callback> => {
+    const wrappers: Record<string, Callback> = {};
+    // Actions that share a function are outcomes of one call, and must still share it.
+    const shared = new Map<Callback, Callback>();
+    for (const name of names) {
+      const index = (count += 1);
+      const inner = (owner as Record<string, Callback | undefined>)[name];
+      if (typeof inner !== 'function') continue;
+      wrappers[name] =
+        shared.get(inner) ??
+        ((a, b, c, d, e) => {
+          cells[0] = index;
+          cells[1]! += 1;
+          return inner.call(owner, a, b, c, d, e);
+        });
+      shared.set(inner, wrappers[name]);
+    }
+    return wrappers;
+  };
+  const { actions, choices } = binding;
+  const recorded = {
+    actions: { ...actions, ...recording(actions, Object.keys(actions)) },
+    ...(choices && { choices: { ...choices, ...recording(choices, Object.keys(choices)) } }),
+    ...recording(binding, hooks),
+  };
+  // The binding may be an instance of the user's own class.
+  return Object.assign(
+    Object.create(Object.getPrototypeOf(binding) as object) as B,
+    binding,
+    recorded,
+  );
+}
