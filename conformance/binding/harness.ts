@@ -5,34 +5,22 @@
  */
 import type { TlaValue } from '../value/value.ts';
 
-type Values = Readonly<Record<string, TlaValue>>;
-
 /** One step of a {@link ModelBehaviour}. */
-export interface ModelStep {
+export interface ModelStep<Value = TlaValue> {
   readonly action: string;
-  readonly args: readonly TlaValue[];
+  readonly args: readonly Value[];
   /** The model's variables after the step. */
-  readonly state: Values;
+  readonly state: Readonly<Record<string, Value>>;
 }
 
-/** A tour of a model's state graph, or the counterexample of a spec mutant. */
-export interface ModelBehaviour {
-  readonly constants: Values;
-  readonly initial: Values;
-  readonly steps: readonly ModelStep[];
-}
-
-type Texts = Readonly<Record<string, string>>;
-
-/** A {@link ModelBehaviour} with its values as TLA+ text, for the cache and for other threads. */
-export interface BehaviourText {
-  readonly constants: Texts;
-  readonly initial: Texts;
-  readonly steps: readonly {
-    readonly action: string;
-    readonly args: readonly string[];
-    readonly state: Texts;
-  }[];
+/**
+ * A tour of a model's state graph, or the counterexample of a spec mutant. In the cache and between
+ * threads, each value is TLA+ text.
+ */
+export interface ModelBehaviour<Value = TlaValue> {
+  readonly constants: Readonly<Record<string, Value>>;
+  readonly initial: Readonly<Record<string, Value>>;
+  readonly steps: readonly ModelStep<Value>[];
 }
 
 /** A step of a behaviour that the system did not take. */

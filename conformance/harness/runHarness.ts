@@ -4,7 +4,7 @@
  *
  * Results are never cached: a whole system reads files that no import names.
  */
-import type { BehaviourText, HarnessRun } from '../binding/harness.ts';
+import type { HarnessRun, ModelBehaviour } from '../binding/harness.ts';
 import { explore } from '../check/modelGraph.ts';
 import type { DeclaredHarness, Model, Mutant } from '../model/project.ts';
 import { ThreadEnded, WorkerPool, workerOf } from '../model/workerPool.ts';
@@ -33,7 +33,7 @@ export interface HarnessResult {
 interface PlannedRun {
   readonly kind: 'tours' | 'counterexamples' | 'seeds';
   readonly title: string;
-  readonly behaviour?: BehaviourText;
+  readonly behaviour?: ModelBehaviour<string>;
 }
 
 /** More failures rarely have another cause. */

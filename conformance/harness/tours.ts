@@ -1,7 +1,8 @@
 /** Chooses the tours of a state graph that a harness follows. A run is too costly to take them all. */
-import type { BehaviourText } from '../binding/harness.ts';
-import type { StateGraph } from '../graph/graph.ts';
+import type { ModelBehaviour } from '../binding/harness.ts';
+import { type StateGraph, stateText } from '../graph/graph.ts';
 import { edgeTours, pathTree, type Path } from '../graph/tour.ts';
+import { argumentTexts } from '../replay/coverage.ts';
 
 /** As for replay: a little longer than the graph is deep, so that each tour goes far. */
 const lengthMin = 30;
@@ -42,18 +43,14 @@ export function chooseTours(graph: StateGraph, count: number, seed: number): Pat
 }
 
 export function behaviourAlong(
-  { variables, values, states, labels, edgeLabel, edgeTarget }: StateGraph,
+  graph: StateGraph,
   { start, edges }: Path,
-  constants: BehaviourText['constants'],
-): BehaviourText {
-  const stateAt = (node: number): Record<string, string> =>
-    Object.fromEntries(
-      variables.map((name, i) => [name, values.format(states[node * variables.length + i]!)]),
-    );
+  constants: ModelBehaviour<string>['constants'],
+): ModelBehaviour<string> {
   const steps = [...edges].map((edge) => {
-    const { action, args } = labels[edgeLabel[edge]!]!;
-    const texts = args.map((arg) => values.format(values.intern(arg)));
-    return { action, args: texts, state: stateAt(edgeTarget[edge]!) };
+    const label = graph.labels[graph.edgeLabel[edge]!]!;
+    const state = stateText(graph, graph.edgeTarget[edge]!);
+    return { action: label.action, args: argumentTexts(graph, label), state };
   });
-  return { constants, initial: stateAt(start), steps };
+  return { constants, initial: stateText(graph, start), steps };
 }

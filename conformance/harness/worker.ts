@@ -4,7 +4,7 @@
  */
 import { workerData } from 'node:worker_threads';
 import { z } from 'zod';
-import type { BehaviourText, Harness, HarnessRun, ModelBehaviour } from '../binding/harness.ts';
+import type { Harness, HarnessRun, ModelBehaviour } from '../binding/harness.ts';
 import { answering } from '../model/workerJob.ts';
 import { loadModule } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -18,7 +18,7 @@ export interface HarnessSetup {
 
 export type HarnessJob =
   | { readonly kind: 'describe' }
-  | { readonly kind: 'follow'; readonly behaviour: BehaviourText; readonly seed: number }
+  | { readonly kind: 'follow'; readonly behaviour: ModelBehaviour<string>; readonly seed: number }
   | { readonly kind: 'run'; readonly seed: number }
   | { readonly kind: 'control'; readonly name: string };
 
@@ -75,10 +75,10 @@ async function load({ path, transpiled }: HarnessSetup): Promise<Harness> {
   return checked(harnessSchema, given, `${path} does not export a valid harness`);
 }
 
-function parsed({ constants, initial, steps }: BehaviourText): ModelBehaviour {
+function parsed({ constants, initial, steps }: ModelBehaviour<string>): ModelBehaviour {
   const table = new ValueTable();
   const value = (text: string): TlaValue => table.value(table.parse(text));
-  const values = (texts: BehaviourText['initial']): Record<string, TlaValue> =>
+  const values = (texts: typeof initial): Record<string, TlaValue> =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, value(text)]));
   return {
     constants: values(constants),

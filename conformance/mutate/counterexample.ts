@@ -1,5 +1,5 @@
 /** The counterexample of a spec mutant, with the action and arguments of each step. */
-import type { BehaviourText } from '../binding/harness.ts';
+import type { ModelBehaviour } from '../binding/harness.ts';
 import type { TlcAsked } from '../check/divergence.ts';
 import { namedTrace } from '../check/explain.ts';
 import { constantValues } from '../engine/constantValues.ts';
@@ -25,12 +25,12 @@ export interface CounterexampleSearch {
   readonly found?: Explored;
 }
 
-type Steps = Omit<BehaviourText, 'constants'>;
+type Steps = Omit<ModelBehaviour<string>, 'constants'>;
 
 /** Undefined if the mutant survives. Of a liveness violation, the loop is taken once. */
 export async function counterexampleOf(
   search: CounterexampleSearch,
-): Promise<BehaviourText | undefined> {
+): Promise<ModelBehaviour<string> | undefined> {
   const { mutated } = search;
   const cfg = parseCfg(mutated.cfg);
   const steps = (await byEngine(search, cfg)) ?? (await byTlc(search, cfg));

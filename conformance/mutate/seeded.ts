@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import type { BehaviourText } from '../binding/harness.ts';
+import type { ModelBehaviour } from '../binding/harness.ts';
 import type { Explored } from '../engine/explore.ts';
 import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
 import { Variants, type Variant } from '../engine/variants.ts';
@@ -231,7 +231,7 @@ function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
 export function counterexamplesOf(
   mutants: readonly Mutant[],
   run: SeededRun,
-): (mutant: Mutant) => Promise<BehaviourText | undefined> {
+): (mutant: Mutant) => Promise<ModelBehaviour<string> | undefined> {
   const engineMutant = engineMutants(mutants, run);
   return (mutant) => cachedCounterexample(mutant, run, { engine: engineMutant(mutant) });
 }
@@ -240,9 +240,9 @@ async function cachedCounterexample(
   mutant: Mutant,
   run: SeededRun,
   search: Pick<CounterexampleSearch, 'engine' | 'found'>,
-): Promise<BehaviourText | undefined> {
+): Promise<ModelBehaviour<string> | undefined> {
   const { bound = [] } = mutant.model;
-  const { behaviour } = await judgeOnce<{ behaviour: BehaviourText | undefined }>(
+  const { behaviour } = await judgeOnce<{ behaviour: ModelBehaviour<string> | undefined }>(
     specEntry(mutant, run, 'counterexample', ...bound),
     async () => ({
       behaviour: await counterexampleOf({ ...search, mutated: mutatedModel(mutant, run), bound }),

@@ -3,7 +3,7 @@
  * does allow. All values are TLA+ text, so a failure is plain JSON and survives the run.
  */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
-import type { NamedArgument, StateText } from '../value/stepText.ts';
+import type { NamedArgument, StateText, StepText } from '../value/stepText.ts';
 import { withText } from './failureText.ts';
 import type { OverlapReport } from './overlap/overlapReport.ts';
 
@@ -29,17 +29,13 @@ export type FailureKind =
   /** There was nothing to replay. */
   | 'empty';
 
-export interface FailureStep {
+export interface FailureStep extends Required<StepText> {
   readonly label: string;
-  readonly action: string;
-  readonly args: readonly NamedArgument[];
   readonly choice?: string;
   /** What the step changed: `code` is the value after it, `model` the value before it. */
   readonly changes: readonly PartDifference[];
   /** The same for hidden variables, which only the model has. */
   readonly hiddenChanges?: readonly PartDifference[];
-  /** After the step. */
-  readonly state?: StateText;
 }
 
 /** The failing case in numbers of the graph: what is shrunk, kept, and run again. */

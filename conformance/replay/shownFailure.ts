@@ -4,7 +4,7 @@
  */
 import type { ShownBehaviour, ShownStep } from '../report/reportPage.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
-import { shownSteps, type PlainStep } from '../report/shownSteps.ts';
+import { shownSteps } from '../report/shownSteps.ts';
 import type { GivenStep } from '../value/stepText.ts';
 import { overlapLabel } from './overlap/overlapReport.ts';
 import { extraInitialState, type Failure } from './failure.ts';
@@ -17,7 +17,7 @@ export function shownFailure(
   { title, repeat }: { readonly title: string; readonly repeat: string },
 ): ShownBehaviour {
   const { initial, path = [], state = initial, after, action, args = [], differences } = failure;
-  const before: PlainStep[] = [
+  const before = [
     ...(initial === undefined ? [] : [{ state: initial }]),
     ...path.map((step) => ({ action: step.action, args: step.args, state: step.state ?? {} })),
   ];

@@ -5,9 +5,10 @@
 import { stateText } from '../graph/graph.ts';
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
-import type { TlcResult } from '../tlc/result.ts';
+import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import type { StepText } from '../value/stepText.ts';
 import type { ShownBehaviour } from './reportPage.ts';
-import { shownSteps, type PlainStep } from './shownSteps.ts';
+import { shownSteps } from './shownSteps.ts';
 
 interface ShownOptions {
   /** By action: the names of its parameters. */
@@ -25,8 +26,9 @@ type Found = Pick<
 
 /** TLC's counterexample. Run `nameSteps` first where the run was not made with named arguments. */
 export function shownBehaviour(tlc: Found, o: ShownOptions = {}): ShownBehaviour {
-  const steps = (tlc.trace ?? []).map(({ action, args, state, reads }) => ({
-    ...plainStep(action, args ?? [], state, o),
+  const steps = (tlc.trace ?? []).map(({ state, reads, ...call }) => ({
+    ...namedCall(call, o),
+    state,
     ...(reads === undefined ? {} : { reads }),
   }));
   const unaliased = (tlc.trace ?? []).map((step) => step.unaliased);
@@ -38,30 +40,20 @@ export function shownBehaviour(tlc: Found, o: ShownOptions = {}): ShownBehaviour
       modelSteps: steps.map((step, i) => ({ ...step, state: unaliased[i] ?? step.state })),
     }),
     ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
-    ...(tlc.back === undefined ? {} : { back: backStep(tlc.back, o) }),
+    ...(tlc.back === undefined ? {} : { back: namedCall(tlc.back, o) }),
     ...(o.repeat === undefined ? {} : { repeat: o.repeat }),
   };
 }
 
-function backStep({ action, args }: NonNullable<Found['back']>, o: ShownOptions): PlainBack {
-  const { state: _, args: named = [], ...rest } = plainStep(action, args ?? [], {}, o);
-  return { ...rest, args: named };
-}
-
-type PlainBack = NonNullable<ShownBehaviour['back']>;
-
-function plainStep(
-  action: string | undefined,
-  args: readonly string[],
-  state: PlainStep['state'],
+function namedCall(
+  { action, args = [] }: Pick<TlcTraceStep, 'action' | 'args'>,
   { parameterNames }: ShownOptions,
-): PlainStep {
+): Omit<StepText, 'state'> {
   const own = action !== undefined && parameterNames !== undefined;
   const names = own && Object.hasOwn(parameterNames, action) ? parameterNames[action] : undefined;
   return {
     ...(action === undefined ? {} : { action }),
     args: args.map((value, index) => ({ name: names?.[index] ?? '', value })),
-    state,
   };
 }
 
@@ -103,12 +95,12 @@ export function shownTrace(
 ): ShownBehaviour {
   const { values, length } = trace;
   const text = (value: Parameters<typeof values.intern>[0]) => values.format(values.intern(value));
-  const steps = Array.from({ length }, (_, k): PlainStep => {
+  const steps = Array.from({ length }, (_, k): StepText => {
     const state = stateText(trace, k);
     const [label, named] = [trace.labels[k - 1], trace.named?.[k - 1]];
     const isWhole = label !== undefined && (label.args.length > 0 || !named?.args.size);
-    if (isWhole) return plainStep(label.action, label.args.map(text), state, o);
-    if (named === undefined) return { state };
+    if (isWhole) return { ...namedCall({ ...label, args: label.args.map(text) }, o), state };
+    if (named === undefined) return { args: [], state };
     const args = [...named.args].map(([name, value]) => ({ name, value: text(value) }));
     return { action: named.action, args, state };
   });

@@ -12,7 +12,7 @@ import { ValueError } from '../value/valueError.ts';
 import type { ShownChange, ShownStep } from './reportPage.ts';
 
 /** A step as it came from TLC, a trace or a replay; values are TLA+ text. */
-export interface PlainStep extends Partial<StepText> {
+interface PlainStep extends Partial<StepText> {
   readonly state: StateText;
   /** Messages that it needs and leaves where they are. */
   readonly reads?: readonly string[];

@@ -14,7 +14,7 @@ import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayHere, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
-import { traceFailure, traceSteps, type GivenTrace } from './traceSteps.ts';
+import { traceFailure, traceSteps } from './traceSteps.ts';
 
 /** Options for the `toConform` matcher. */
 export interface ConformOptions {
@@ -73,7 +73,7 @@ async function toBeBehaviorOf(
     throw new ConformanceError(missing ?? facts?.message ?? `${name} could not be explored`);
   }
   const system = new GraphSystem(graph, facts.parameterNames);
-  const steps = traceSteps(received as GivenTrace, system);
+  const steps = traceSteps(received, system);
   const passed = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
   return answer(await traceFailure(steps, system, { binding, files }), passed);
 }

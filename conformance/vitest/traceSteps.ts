@@ -15,8 +15,6 @@ import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
 
-export type GivenTrace = string | Trace | readonly SeenStep[];
-
 /** Why the steps are not a behaviour of the model; undefined if they are. */
 export async function traceFailure(
   steps: readonly SeenStep[],
@@ -79,7 +77,7 @@ function unknownIn(
   }
 }
 
-export function traceSteps(given: GivenTrace, system: GraphSystem): readonly SeenStep[] {
+export function traceSteps(given: unknown, system: GraphSystem): readonly SeenStep[] {
   const { parameterNames } = system;
   if (typeof given === 'string') return seenSteps(readTrace(given, system), parameterNames);
   if (Array.isArray(given)) {

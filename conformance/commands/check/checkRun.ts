@@ -1,12 +1,8 @@
 /** Runs the checks of `bisim check`, and turns each result into the plain data of its report. */
 import { relative } from 'node:path';
-import {
-  type CheckOptions,
-  type ModelResult,
-  type CheckStep,
-  checkModel,
-} from '../../check/checkModel.ts';
+import { type CheckOptions, type ModelResult, checkModel } from '../../check/checkModel.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
+import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import type { ChecksProgress } from './checkProgress.ts';
 import { exitCodeOf } from './oneModel.ts';
@@ -39,7 +35,7 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
     further: tlc.further.map(({ property, trace, ...rest }) => ({
       ...rest,
       property: property ?? null,
-      trace: trace.map((step) => stepOf({ ...step, action: step.action ?? 'Init' })),
+      trace: trace.map(stepOf),
     })),
     actions: steps.map(({ action, location, distinct, generated }) => ({
       action,
@@ -72,9 +68,7 @@ function searchesAll({ model: { cfg } }: ModelResult, { mode }: RunFacts): boole
   return mode !== 'simulate' && mode !== 'dfid' && bounds.length === 0;
 }
 
-type Step = CheckRun['trace'][number];
-
-function stepOf({ action, args, state }: CheckStep): Step {
+function stepOf({ action = 'Init', args, state }: TlcTraceStep): CheckRun['trace'][number] {
   return { action, ...(args === undefined ? {} : { args: [...args] }), state };
 }
 

@@ -247,22 +247,15 @@ interface TlcReport {
   readonly property: string | null;
   readonly message: string | null;
   readonly lasso: 'stuttering' | number | null;
-  readonly back?: Pick<Step, 'action' | 'args'> | null | undefined;
-}
-
-interface Step {
-  readonly action: string;
-  readonly args?: readonly string[] | undefined;
-  readonly state: Readonly<Record<string, string>>;
+  readonly back?: CheckRun['back'];
 }
 
 /** The counterexample of a result, as text. */
-function behaviourOf(report: TlcReport, trace: readonly Step[]): string {
+function behaviourOf(report: TlcReport, trace: CheckRun['trace']): string {
   const { verdict, kind, property, message, lasso, back } = report;
-  const steps = trace.map(({ action, args, state }, index): TlcTraceStep => {
+  const steps = trace.map(({ action, args = [], state }, index): TlcTraceStep => {
     // Reports give the initial state an action name.
-    const named = index === 0 && action === 'Init' ? {} : { action };
-    return { ...named, ...(args === undefined ? {} : { args }), state };
+    return { ...((index > 0 || action !== 'Init') && { action }), args, state };
   });
   return behaviourText(
     shownBehaviour({
@@ -271,17 +264,10 @@ function behaviourOf(report: TlcReport, trace: readonly Step[]): string {
       ...(property === null ? {} : { property }),
       ...(message === null ? {} : { message }),
       ...(lasso === null ? {} : { lasso }),
-      ...(back ? { back: withoutState(back) } : {}),
+      ...(back ? { back: { action: back.action, args: back.args ?? [] } } : {}),
       trace: steps,
     }),
   );
-}
-
-function withoutState({
-  action,
-  args,
-}: Pick<Step, 'action' | 'args'>): Pick<TlcTraceStep, 'action' | 'args'> {
-  return { action, ...(args === undefined ? {} : { args }) };
 }
 
 /** The shell command that repeats a run. */

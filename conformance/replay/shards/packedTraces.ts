@@ -1,4 +1,5 @@
 /** Traces and graphs as plain data, for another thread. Each value is written once. */
+import type { ModelStep } from '../../binding/harness.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import { ByteColumn, joinColumns, splitColumns } from '../../graph/saved/byteColumn.ts';
 import { ValueReader, ValueWriter } from '../../graph/saved/valueCodec.ts';
@@ -19,10 +20,7 @@ export interface PackedTraces {
   readonly labels: readonly PackedLabel[];
 }
 
-interface PackedLabel {
-  readonly action: string;
-  readonly args: readonly string[];
-}
+type PackedLabel = Omit<ModelStep<string>, 'state'>;
 
 /** All traces have the values of `values`. */
 export function packTraces(
