@@ -8,7 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { isRunning } from '../binding/loadBinding.ts';
+import { capabilitiesOf } from '../replay/driver.ts';
 import { Variants } from '../engine/variants.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
@@ -94,7 +94,7 @@ async function mutateIn(
   const { binding, files } = bound;
   const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = given;
   // Mutants that are judged at the same time share the subjects that a running binding allows.
-  const subjects = isRunning(binding) ? (binding.subjects ?? 1) : given.parallel;
+  const { hasImmutableStates, instancesMax: subjects = given.parallel } = capabilitiesOf(binding);
   const options = { ...given, parallel: Math.min(given.parallel, subjects) };
   const { mutants: possible, texts } = await makeMutants(bound, options);
   const chosen = sampled(possible, max, seed);
@@ -112,8 +112,8 @@ async function mutateIn(
   const code: OnCode = {
     binding,
     path: bound.path,
-    limitsEachCall: !isRunning(binding),
-    reusesThread: !isRunning(binding),
+    limitsEachCall: hasImmutableStates,
+    reusesThread: hasImmutableStates,
     timeoutMs,
     signal,
     subjects: Math.floor(subjects / options.parallel),

@@ -1,7 +1,7 @@
 /**
  * A driver runs one kind of code on a graph and compares it with the model after every step.
  * Strategies (`strategies.ts`) only choose the steps. To attach code in a new way, implement
- * `Driver` and return it from `driverFor`.
+ * `Driver`, return it from `driverFor`, and describe it in `capabilitiesOf`.
  */
 import type { Constants, ModelState } from '../binding/binding.ts';
 import { type AnyBinding, type AnyRunningBinding, isRunning } from '../binding/loadBinding.ts';
@@ -18,6 +18,7 @@ import { AdapterDriver, adapterOf } from './exec/adapterDriver.ts';
 import type { Failure } from './failure.ts';
 import type { PathEdge } from './failureLocator.ts';
 import { PureDriver } from './pure/pureDriver.ts';
+import type { ReplayOptions, ReplayResult } from './pure/replayGraph.ts';
 import type { Awaitable } from './running/answerLimit.ts';
 import { RunningDriver } from './running/runningDriver.ts';
 
@@ -82,6 +83,8 @@ export interface Driver {
   followTrace(trace: Trace, probe?: Probe): Awaitable<PathResult>;
   /** Starts an instance at an initial node, lets `steer` choose its steps, and stops it. */
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult>;
+  /** Takes every step of every state, without following paths. Only for immutable states. */
+  replayEdges?(options: Partial<ReplayOptions>): ReplayResult;
   /** Abandons the calls that are still open. The driver cannot be used afterwards. */
   release(): void;
 }
@@ -190,12 +193,30 @@ export function driverFor(graph: StateGraph, binding: CodeBinding, options: Driv
   return new (adapterOf(binding) ? AdapterDriver : RunningDriver)(graph, binding, options);
 }
 
-export const refines = (binding: CodeBinding): boolean =>
-  isRunning(binding) && binding.refines === true;
+/** What the code allows, as far as it must be known before there is a graph to drive it on. */
+interface Capabilities {
+  /** A state stays usable after a step from it, and nothing is left running. */
+  readonly hasImmutableStates: boolean;
+  /** The code can start in any state of the model. */
+  readonly decodes?: boolean;
+  readonly refines?: boolean;
+  readonly overlaps?: boolean;
+  /** The seed determines the code's time and randomness. */
+  readonly isSeeded?: boolean;
+  /** How many instances may exist at once, across all threads. Default: any number. */
+  readonly instancesMax?: number;
+}
+
+export function capabilitiesOf(binding: CodeBinding): Capabilities {
+  if (!isRunning(binding)) return { hasImmutableStates: true, decodes: Boolean(binding.decode) };
+  const { refines, overlap, deterministic, subjects: instancesMax = 1 } = binding;
+  const [overlaps, isSeeded] = [overlap !== false, Boolean(deterministic)];
+  return { hasImmutableStates: false, refines: refines === true, overlaps, isSeeded, instancesMax };
+}
 
 /** A behaviour does not say what else the model allows, so correct code that leaves it would fail. */
 export function refuseSimulationIfRefining(binding: CodeBinding): void {
-  if (!refines(binding)) return;
+  if (!capabilitiesOf(binding).refines) return;
   throw new UsageError(
     'refines-simulation',
     `${binding.name} refines its spec, so it need not follow simulated behaviours`,

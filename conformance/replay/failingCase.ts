@@ -1,9 +1,9 @@
 /** A failing path of a graph, with the call at its end: running it alone, shrinking it and saving it. */
-import { isRunning } from '../binding/loadBinding.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { pathTree } from '../graph/tour.ts';
 import { edgesOf, targets } from './compare.ts';
-import { type CodeBinding, driverFor, type DriverOptions, type Probe } from './driver.ts';
+import { capabilitiesOf, driverFor } from './driver.ts';
+import type { CodeBinding, DriverOptions, Probe } from './driver.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import type { FailingCase, Failure } from './failure.ts';
 import { withHint } from './failureText.ts';
@@ -53,7 +53,7 @@ export function probeOf(
   const successors = (from: readonly number[], label: number): readonly number[] =>
     targets({ graph }, edgesOf({ graph }, from, label));
   let nodes = [endOf(graph, failing)];
-  if (isRunning(binding) && hidden.length > 0) {
+  if (hidden.length > 0 && !capabilitiesOf(binding).hasImmutableStates) {
     const looksLike = (a: number) => (b: number) =>
       variables.every(
         (name, i) => hidden.includes(name) || states[a * width + i] === states[b * width + i],

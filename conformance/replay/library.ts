@@ -30,14 +30,12 @@ export function replayGraph<S>(
   options: ReplayOptions,
 ): ReplayResult {
   const guard = new ThreadGuard(binding, options.timeoutMs);
-  const unfinished = (reason: string): ReplayResult =>
-    resultOf(new Subject(graph, binding, options), { pairs: 0, reason });
-  const begun = performance.now();
+  const subject = new Subject(graph, guard.binding, options);
   try {
-    return guard.runSync(() => replayEdges(graph, guard.binding, options));
+    return guard.runSync(() => replayEdges(subject));
   } catch (error) {
     if (!(error instanceof TimeLimitError)) throw error;
-    return { ...unfinished(error.message), seconds: (performance.now() - begun) / 1000 };
+    return { ...resultOf(subject, { pairs: 0, reason: error.message }), verdict: 'unknown' };
   }
 }
 

@@ -4,21 +4,18 @@
  *
  * Invariant: correct code fails every control, so what is corrupted is always run and always visible.
  */
-import { isRunning } from '../binding/loadBinding.ts';
 import { model as modelValue } from '../engine/value/value.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { type Path, shortestPath } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { edgesOf } from './compare.ts';
-import { type CodeBinding, type Driver, driverFor, type PathResult } from './driver.ts';
+import { capabilitiesOf, type CodeBinding, type Driver, driverFor } from './driver.ts';
 import { fingerprintOf, type Visit } from './guided/steppedModel.ts';
 import { type Strategy, uniformStrategy } from './guided/strategy.ts';
 import { Walker } from './guided/walker.ts';
 import { traceOf, tracePrefix } from './pure/behaviours.ts';
-import { replayEdges } from './pure/replayGraph.ts';
 import { RowReader } from './rows.ts';
 import { runPaths } from './runner.ts';
-import type { Awaitable } from './running/answerLimit.ts';
 import type { ReplayContext } from './strategies.ts';
 import { toursOf } from './tours.ts';
 
@@ -51,7 +48,7 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   const run = async (
     what: string,
     on: StateGraph,
-    follow: (driver: Driver) => Awaitable<PathResult>,
+    follow: (driver: Driver) => ReturnType<Driver['follow']>,
     tries = 1,
   ): Promise<NegativeControl[]> => {
     const driver = driverFor(on, binding, options);
@@ -66,14 +63,18 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     return corrupted ? run(what, graph, (driver) => driver.followTrace(corrupted)) : [];
   };
   if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
-  if (!isRunning(binding) && (settings.mode !== 'tours' || settings.allPhases === true)) {
+  const { hasImmutableStates, refines } = capabilitiesOf(binding);
+  if (hasImmutableStates && (settings.mode !== 'tours' || settings.allPhases === true)) {
     // A graph that has lost its only edge must be rejected for what the code does, not as empty.
-    const limits = { ...options, stopAfter: 1, mayStandStill: true };
+    const limits = { stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
-      negativeControl(`${name} ${what}`, replayEdges(corrupted, binding, limits)),
+      negativeControl(
+        `${name} ${what}`,
+        driverFor(corrupted, binding, options).replayEdges!(limits),
+      ),
     );
   }
-  if (isRunning(binding) && binding.refines === true) {
+  if (refines) {
     const edge = edgesOf(context, [...graph.initial]).find((each) => context.coverage.has(each));
     if (edge === undefined) return [];
     const path = { start: edgeSource(graph, edge), edges: Int32Array.of(edge) };
@@ -86,7 +87,7 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   const [tour] = toursOf(graph, ignored, settings);
   if (tour === undefined) return [];
   const controls = await withCorruptedState('tour', traceOf(graph, tour));
-  const triesDisabled = isRunning(binding) && settings.offers && hidden === undefined;
+  const triesDisabled = !hasImmutableStates && settings.offers && hidden === undefined;
   const lacking = triesDisabled ? new VisibleGraph(graph, binding).withDisabledStep() : undefined;
   if (lacking === undefined) return controls;
   const what = `${name} on a model that lacks a step of ${lacking.action}`;
@@ -122,7 +123,8 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
   // A call with several outcomes is not asked for one of them while another is enabled.
   const { actions } = binding;
   const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
-  if (isRunning(binding) && (options.offers === false || !isOwnCall)) return [corrupted];
+  const isOffered = options.offers !== false && isOwnCall;
+  if (!isOffered && !capabilitiesOf(binding).hasImmutableStates) return [corrupted];
   return [corrupted, await run(`without a step of ${action}`, () => [])];
 }
 
@@ -182,7 +184,7 @@ class VisibleGraph {
     const { initial, edgeTarget } = this.graph;
     const { binding } = this;
     // With `decode`, the states behind ignored steps are replayed too.
-    const decodes = !isRunning(binding) && binding.decode !== undefined;
+    const { decodes } = capabilitiesOf(binding);
     const nodes = new Set(initial);
     for (const node of nodes) {
       for (const edge of edgesOf(this, [node])) {

@@ -8,7 +8,6 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { projectRoot } from '../model/specFiles.ts';
-import { isRunning } from '../binding/loadBinding.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -16,7 +15,7 @@ import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, surroundings } from '../model/surroundings.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { relativeTo, replayReport } from './replayReport.ts';
-import { refuseSimulationIfRefining } from './driver.ts';
+import { capabilitiesOf, refuseSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
 import { guidedModel } from './guided/guidedModel.ts';
@@ -185,14 +184,14 @@ function threadsOf(
   options: ReplayBindingOptions,
 ): { parallel: number; subjects?: number } {
   const wanted = Math.max(1, options.parallel ?? 1);
+  const { decodes, instancesMax: subjects } = capabilitiesOf(binding);
   // Without `decode`, states are explored from the initial ones, which cannot be split.
-  if (!isRunning(binding)) return { parallel: mode === 'edges' && !binding.decode ? 1 : wanted };
+  if (subjects === undefined) return { parallel: mode === 'edges' && !decodes ? 1 : wanted };
   // The threads share the instances that a running binding allows at once.
-  const { name, subjects = 1 } = binding;
   const parallel = Math.min(wanted, subjects);
   if (parallel < wanted) {
     options.onWarning?.(
-      `--parallel ${wanted} is reduced to ${parallel}: raise \`subjects\` in binding ${name} if its instances are independent`,
+      `--parallel ${wanted} is reduced to ${parallel}: raise \`subjects\` in binding ${binding.name} if its instances are independent`,
     );
   }
   return { parallel, subjects: Math.floor(subjects / parallel) };
@@ -211,7 +210,7 @@ function modeOf(
       '--budget applies only to guided walks',
       'Add --mode guided.',
     );
-  if (mode === 'overlap' && (!isRunning(binding) || binding.overlap === false)) {
+  if (mode === 'overlap' && !capabilitiesOf(binding).overlaps) {
     throw new UsageError(
       'overlap-mode',
       `the calls of ${binding.name} cannot overlap`,
@@ -230,7 +229,7 @@ function modeOf(
       'Remove one of the two flags.',
     );
   }
-  return mode ?? (isRunning(binding) ? undefined : 'edges');
+  return mode ?? (capabilitiesOf(binding).hasImmutableStates ? 'edges' : undefined);
 }
 
 function traceFlags(

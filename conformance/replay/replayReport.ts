@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { isRunning } from '../binding/loadBinding.ts';
+import { capabilitiesOf } from './driver.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { columns, grouped, seconds } from '../report/columns.ts';
 import { guidedLines } from '../report/guidedText.ts';
@@ -44,7 +44,7 @@ export function replayReport(run: ReplayRun, o: ReportOptions): ReplayReport {
     verdict: run.verdict,
     reason: run.reason ?? null,
     binding: bound.binding.name,
-    subject: isRunning(bound.binding) ? 'running' : 'pure',
+    subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files.name,
     mode: settings.mode,
     seed: settings.seed,
@@ -88,7 +88,7 @@ function replayWords({ binding, path, files }: BoundModel): string[] {
 }
 
 function savedFlags(path: string, { bound: { binding }, settings }: ReportOptions): string[] {
-  const isSeeded = isRunning(binding) && Boolean(binding.deterministic);
+  const { isSeeded } = capabilitiesOf(binding);
   return ['--trace', relativeTo(path), ...(isSeeded ? ['--seed', String(settings.seed)] : [])];
 }
 

@@ -3,26 +3,19 @@
  * to a `Driver`, which compares. Every entry point takes them from `strategies`, so one that is added
  * there runs everywhere.
  */
-import { isRunning } from '../binding/loadBinding.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import type { Path } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { EdgeCoverage } from './coverage.ts';
-import {
-  type CodeBinding,
-  driverFor,
-  type Probe,
-  refines,
-  refuseSimulationIfRefining,
-} from './driver.ts';
+import { capabilitiesOf, driverFor, refuseSimulationIfRefining } from './driver.ts';
+import type { CodeBinding, Probe } from './driver.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
 import { guidedWalks } from './guided/guidedWalks.ts';
 import { checkHistories } from './histories.ts';
 import { runNegativeControls } from './negativeControls.ts';
 import { runOverlaps } from './overlap/overlapPhase.ts';
 import { tracePrefix } from './pure/behaviours.ts';
-import { replayEdges } from './pure/replayGraph.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { savedTrace } from './savedFailure.ts';
 import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
@@ -67,25 +60,24 @@ const edgeStrategy: Strategy = {
   title: 'every edge conforms',
   defaultFor: 'pure',
   run({ graph, binding, options, settings, shard, onProgress }) {
-    if (isRunning(binding)) {
+    const driver = driverFor(graph, binding, options);
+    if (driver.replayEdges === undefined) {
       throw new UsageError(
         'running-edges',
         `${binding.name} is a running binding: it cannot start from an arbitrary state`,
         'Use --mode tours, which also covers every edge, or --mode walk.',
       );
     }
-    if (shard.count > 1 && binding.decode === undefined) {
+    if (shard.count > 1 && !capabilitiesOf(binding).decodes) {
       throw new UsageError(
         'no-shards',
         `${binding.name} has no decode: its edges are explored from the initial states and cannot be sharded`,
         'Remove --shard, or use --mode tours or --mode walk.',
       );
     }
-    const { pairsMax, mayStandStill = false } = settings;
-    const taken = new Uint8Array(graph.edgeCount);
-    const result = replayEdges(graph, binding, {
-      ...options,
-      taken,
+    const { pairsMax, mayStandStill = false, maxFailures } = settings;
+    const result = driver.replayEdges({
+      maxFailures,
       mayStandStill,
       ...(onProgress && { onProgress }),
       ...(pairsMax !== undefined && { pairsMax }),
@@ -94,7 +86,7 @@ const edgeStrategy: Strategy = {
     });
     const { verdict, reason, warning, pairs: paths, calls: steps, failureCounts: counts } = result;
     const failures = result.failures.map((failure) => ({ failure }));
-    const { failureCount } = result;
+    const [{ failureCount }, { taken }] = [result, driver.coverage];
     return { verdict, reason, warning, taken, paths, steps, failures, failureCount, counts };
   },
 };
@@ -107,7 +99,7 @@ export const tourStrategy: Strategy = {
   async run({ graph, binding, options, settings, shard, paths }) {
     const driver = driverFor(graph, binding, options);
     // Each shard runs all of these, since none can know what the others reach.
-    if (refines(binding)) return resultOf(await followedTours(driver, options));
+    if (capabilitiesOf(binding).refines) return resultOf(await followedTours(driver, options));
     const tours = paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard);
     return resultOf(await runPaths(driver, options, tours, (path) => driver.follow(path)));
   },
@@ -135,7 +127,7 @@ const overlapStrategy: Strategy = {
   modes: ['overlap'],
   title: 'overlapping calls match an order that the model allows',
   defaultFor: 'running',
-  appliesTo: (binding) => isRunning(binding) && binding.overlap !== false,
+  appliesTo: (binding) => capabilitiesOf(binding).overlaps === true,
   run: runOverlaps,
 };
 
@@ -194,7 +186,7 @@ export const controlStrategy: Strategy = {
 };
 
 export function strategiesFor(binding: CodeBinding, settings: ReplaySettings): Strategy[] {
-  const kind = isRunning(binding) ? 'running' : 'pure';
+  const kind = capabilitiesOf(binding).hasImmutableStates ? 'pure' : 'running';
   return strategies.filter(({ modes, defaultFor }) =>
     settings.allPhases === true ? defaultFor === kind : modes.includes(settings.mode),
   );
@@ -212,7 +204,7 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   const { binding, options, settings, coverage } = context;
   if (settings.mode === 'simulation') refuseSimulationIfRefining(binding);
   if (settings.histories !== undefined) return checkHistories(context);
-  const hasPhases = isRunning(binding) && context.graph.nodeCount > 0;
+  const hasPhases = !capabilitiesOf(binding).hasImmutableStates && context.graph.nodeCount > 0;
   const results: ShardResult[] = [];
   for (const strategy of strategiesFor(binding, settings)) {
     const applies = strategy.appliesTo?.(binding) !== false;
@@ -232,7 +224,7 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
 
 /** Refusing an action everywhere is a valid refinement, but rarely what was meant. */
 function neverTaken({ binding, coverage }: ReplayContext): ShardResult {
-  const warning = (refines(binding) ? coverage.actions([]) : [])
+  const warning = (capabilitiesOf(binding).refines ? coverage.actions([]) : [])
     .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
     .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);
   return { ...emptyResult, warning };

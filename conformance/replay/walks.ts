@@ -6,12 +6,11 @@
  * one round do not see each other.
  */
 import { performance } from 'node:perf_hooks';
-import { isRunning } from '../binding/loadBinding.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import { Random } from '../runtime/random.ts';
 import { edgesOf, type Nodes } from './compare.ts';
 import { ignoredLabels } from './coverage.ts';
-import type { Driver, Execution, PlannedStep } from './driver.ts';
+import { capabilitiesOf, type Driver, type Execution, type PlannedStep } from './driver.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions } from './runner.ts';
 import { asOrigin } from './running/origins.ts';
 
@@ -42,7 +41,9 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
   const runner = new ConcurrentRunner(driver, options);
   const until = performance.now() + budgetMs;
   // Pure walks run one at a time, so each can learn from the one before.
-  const size = isRunning(binding) ? Math.max(walksPerRound, runner.lanes) : 1;
+  const size = capabilitiesOf(binding).hasImmutableStates
+    ? 1
+    : Math.max(walksPerRound, runner.lanes);
   let walks = 0;
   function* round(guides: Guide[]): Generator<Walk, void, void> {
     while (guides.length < size && performance.now() < until) {

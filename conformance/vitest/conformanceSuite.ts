@@ -10,7 +10,7 @@ import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { isRunning, type AnyBinding, type AnyRunningBinding } from '../binding/loadBinding.ts';
+import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
 import type { GuidedBudget } from '../replay/guided/walkLimits.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import { staleOf, typesOfSpec } from '../types/staleTypes.ts';
@@ -59,7 +59,7 @@ export function conformanceSuite<S>(
   given: Binding<S> | RunningBinding<S>,
   options: SuiteOptions = {},
 ): void {
-  const binding = given as AnyBinding | AnyRunningBinding;
+  const binding = given as CodeBinding;
   const from = options.from ?? testFile();
   describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
@@ -96,16 +96,17 @@ export function conformanceSuite<S>(
 
 /** Only planned tours have their histories checked. */
 function reportUncheckedHistories(
-  binding: AnyBinding | AnyRunningBinding,
+  binding: CodeBinding,
   { histories, mode = 'edges' }: SuiteOptions,
 ): void {
   if (histories === undefined) return;
   const next = "Use mode 'tours' and a binding without `refines`, or remove the option.";
   const error = new UsageError('histories', '`histories` needs planned tours', next);
-  if (mode === 'walk' || mode === 'guided' || (isRunning(binding) && binding.refines === true))
+  const { refines, hasImmutableStates } = capabilitiesOf(binding);
+  if (mode === 'walk' || mode === 'guided' || refines)
     failing('client histories are linearizable', error);
   // Released versions accepted this combination.
-  else if (mode === 'edges' && !isRunning(binding))
+  else if (mode === 'edges' && hasImmutableStates)
     process.stderr.write("warning: `histories` is ignored without mode 'tours'\n");
 }
 

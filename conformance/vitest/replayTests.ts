@@ -1,6 +1,5 @@
 /** Presents `replay` as Vitest tests: one per action, or one per tour and strategy. */
 import { afterAll, it, type TestContext } from 'vitest';
-import { isRunning } from '../binding/loadBinding.ts';
 import type { ModelFacts } from '../check/modelGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import type { Path } from '../graph/tour.ts';
@@ -10,7 +9,7 @@ import type { SpecFiles } from '../model/specFiles.ts';
 import { errorText } from '../model/taskError.ts';
 import { byCause } from '../replay/causes.ts';
 import { EdgeCoverage, labelText } from '../replay/coverage.ts';
-import { type CodeBinding, refines } from '../replay/driver.ts';
+import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
 import { guidedModel } from '../replay/guided/guidedModel.ts';
 import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
 import { corruptedGraphs } from '../replay/negativeControls.ts';
@@ -59,7 +58,7 @@ export function replayHere(
 
 export function suiteSettings({ binding, options, timeoutMs }: Suite): ReplaySettings {
   const { seed, steps, mode = 'edges' } = options;
-  if (mode === 'edges' && !isRunning(binding))
+  if (mode === 'edges' && capabilitiesOf(binding).hasImmutableStates)
     return replaySettings({ mode, maxFailures: edgeFailuresMax });
   const budgetMs = steps === undefined ? Math.min(20_000, timeoutMs / 3) : undefined;
   const selected = mode === 'edges' ? undefined : mode;
@@ -199,8 +198,9 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
     it(title, body, testTimeout(timeoutMs));
   };
   const chosen = strategiesFor(binding, settings).filter((s) => s.appliesTo?.(binding) !== false);
+  const { refines, hasImmutableStates } = capabilitiesOf(binding);
   // Refining code leaves planned tours, so its tours cannot be listed in advance.
-  const isPlanned = chosen.includes(tourStrategy) && !refines(binding);
+  const isPlanned = chosen.includes(tourStrategy) && !refines;
   const offered = new Uint8Array(graph.nodeCount);
   for (const strategy of chosen) {
     if (strategy !== tourStrategy || !isPlanned) partTest(strategy.title, { strategy });
@@ -226,7 +226,7 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
   test(isPlanned ? title : 'the code takes every action', (run, { skip }) => {
     fail(failureText(run));
     const isRequired = ({ kind }: CoverageGap): boolean =>
-      kind === 'never-enabled' || (kind === 'never-taken' && isRunning(binding));
+      kind === 'never-enabled' || (kind === 'never-taken' && !hasImmutableStates);
     fail(actionCoverageProblems(run.gaps.filter(isRequired), options.mayMiss).join('\n'));
     const left = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
     if (isPlanned && left > 0)

@@ -8,12 +8,12 @@
  */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { isRunning, loadAnyBinding } from '../../binding/loadBinding.ts';
-import type { AnyBinding, AnyRunningBinding } from '../../binding/loadBinding.ts';
+import { type AnyBinding, loadAnyBinding } from '../../binding/loadBinding.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { decodeGraph } from '../../graph/saved/savedGraph.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
 import { answering } from '../../model/workerJob.ts';
+import { capabilitiesOf, type CodeBinding } from '../../replay/driver.ts';
 import type { FailureReport } from '../../replay/failure.ts';
 import { closing } from '../../replay/running/instance.ts';
 import type { CodeClosure } from '../../sources/codeClosure.ts';
@@ -52,8 +52,6 @@ export interface CodeResult extends GeneratedVerdict {
 
 export type CodeStage = 'started' | 'survived';
 
-type Binding = AnyBinding | AnyRunningBinding;
-
 /** The thread is terminated from outside instead. */
 const { signal } = new AbortController();
 
@@ -75,15 +73,15 @@ export const run = answering<CodeJob, CodeResult, CodeStage>('mutate', async (jo
   if ((await killOf(job, mutant.probed)) === undefined)
     return survived('outside', 'no step of this model runs it');
   const original = await load(target, target.closure.entry);
-  if (isRunning(original))
+  if (!capabilitiesOf(original).hasImmutableStates)
     return survived('hole', 'the replay runs it, and the subject shows no difference');
-  const differs = await firstDifference(job, mutant, original);
+  const differs = await firstDifference(job, mutant, original as AnyBinding);
   return differs === ''
     ? survived('equivalent', 'every call of the replay gives the same result')
     : survived('hole', `${differs} gives another result, which no view shows`);
 });
 
-function load({ temporary }: CodeTarget, entry: string): Promise<Binding> {
+function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
   return loadAnyBinding(entry, join(temporary, 'transpiled'));
 }
 
@@ -114,7 +112,7 @@ function killOf(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
 const messageOf = (error: unknown): string =>
   firstLine(error instanceof Error ? error.message : String(error));
 
-async function check(job: CodeJob, binding: Binding): Promise<CodeResult | undefined> {
+async function check(job: CodeJob, binding: CodeBinding): Promise<CodeResult | undefined> {
   const { target, histories } = job;
   const { facts, pairsMax } = target;
   const graph = graphOf(target);

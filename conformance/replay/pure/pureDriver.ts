@@ -12,6 +12,7 @@ import type { Observation, PathResult, Probe, Step } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
+import { replayEdges, type ReplayOptions, type ReplayResult } from './replayGraph.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
 import { seal } from './seal.ts';
@@ -62,13 +63,19 @@ export class PureDriver implements Driver {
   }
 
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    const { graph, binding, coverage } = this;
-    const options = { boundedLeaves: false, ...this.options };
-    this.#execution ??= new PureExecution(new Subject(graph, binding, options), coverage);
-    return this.#execution.run(start, steer);
+    return (this.#execution ??= new PureExecution(this.#subject())).run(start, steer);
+  }
+
+  replayEdges(options: Partial<ReplayOptions>): ReplayResult {
+    return replayEdges(this.#subject(options));
   }
 
   release(): void {}
+
+  #subject(more: Partial<ReplayOptions> = {}): Subject<unknown> {
+    const options = { boundedLeaves: false, ...this.options, ...more };
+    return new Subject(this.graph, this.binding, options, this.coverage);
+  }
 }
 
 /** Ends an execution whose failure is in the subject's log. */
@@ -90,11 +97,7 @@ class PureExecution implements Execution {
   /** Undefined until the current state is expanded. */
   #matches: Branch[] | undefined;
 
-  constructor(
-    private readonly subject: Subject<unknown>,
-    coverage: EdgeCoverage,
-  ) {
-    subject.coverage = coverage;
+  constructor(private readonly subject: Subject<unknown>) {
     this.#row = new Int32Array(subject.width).fill(-1);
     this.#expansion = new Expansion(subject, (edge, state, choice) =>
       this.#matches!.push({ edge, state, choice }),

@@ -5,10 +5,10 @@
 // Invariants: a code state is expanded once at each node that it can be at, and equal keys mean equal states. States
 // with private fields have no such key, so several that look alike are expanded, with a warning.
 
-import { createHash } from 'node:crypto';
+// Not a named import, which would keep the pure driver from being bundled for a browser.
+import * as crypto from 'node:crypto';
 import { serialize } from 'node:v8';
-import type { Binding, ModelState } from '../../binding/binding.ts';
-import type { StateGraph } from '../../graph/graph.ts';
+import { type StateGraph, stateOf } from '../../graph/graph.ts';
 import { pathTree } from '../../graph/tour.ts';
 import { Thrown } from '../actionInvoker.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
@@ -16,7 +16,7 @@ import type { Failure, FailureCount } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
-import { Subject, type Place, type ReplayOptions } from './subject.ts';
+import type { Place, Subject } from './subject.ts';
 
 export type { ReplayOptions } from './subject.ts';
 export type { Failure, FailureKind } from '../failure.ts';
@@ -36,15 +36,8 @@ interface Explored {
   readonly warning?: string | undefined;
 }
 
-function exploreOfPairs<S>(subject: Subject<S>): Explored {
-  const explorer = new PairReplay(subject);
-  return { pairs: explorer.run(), reason: explorer.reason, warning: explorer.warning };
-}
-
 class PairReplay<S> {
-  reason: string | undefined;
-  warning: string | undefined;
-  private readonly subject: Subject<S>;
+  private warning: string | undefined;
   private readonly expansion: Expansion<S>;
   private readonly seen = new Set<string>();
   /** By the key of a state with private fields: how many more of that key were taken. */
@@ -58,24 +51,23 @@ class PairReplay<S> {
   private readonly atNode: Uint8Array;
   private current = -1;
 
-  constructor(subject: Subject<S>) {
-    this.subject = subject;
+  constructor(private readonly subject: Subject<S>) {
     this.atNode = new Uint8Array(subject.graph.nodeCount);
     this.expansion = new Expansion(subject, (edge, result, choice) =>
       this.reach(subject.graph.edgeTarget[edge]!, result, { edge, choice }),
     );
   }
 
-  /** Explores all pairs, and returns their number. */
-  run(): number {
+  run(): Explored {
     const { subject } = this;
     const { onProgress, pairsMax = defaultPairsMax } = subject.options;
     for (const { state, node } of subject.compareInitial()) this.reach(node, state, undefined);
     const row = new Int32Array(subject.width).fill(-1);
     let at = 0;
+    let reason: string | undefined;
     for (; at < this.nodes.length && !subject.stopped; at += 1) {
       if (at >= pairsMax) {
-        this.reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
+        reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
         break;
       }
       this.current = at;
@@ -88,7 +80,7 @@ class PairReplay<S> {
         this.expansion.expand(state, node, this.place);
     }
     onProgress?.(at, this.nodes.length);
-    return at;
+    return { pairs: at, reason, warning: this.warning };
   }
 
   private readonly place: Place = () =>
@@ -152,7 +144,7 @@ function contentKey(state: unknown): string {
       cause: error,
     });
   }
-  return createHash('sha256').update(bytes).digest('base64');
+  return crypto.createHash('sha256').update(bytes).digest('base64');
 }
 
 const byPrototype = new WeakMap<object, boolean>();
@@ -189,7 +181,7 @@ function keepsPrivate(prototype: object | null): boolean {
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
 export interface ReplayResult {
-  /** `unknown`: a limit was reached before everything was compared, and no failure was found. */
+  /** `unknown`: a limit was reached before any failure was found, or blocked code was stopped. */
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
   /** A limitation of the verdict. */
@@ -221,19 +213,14 @@ export const onlyIgnored =
   'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 
-export function replayEdges<S>(
-  graph: StateGraph,
-  binding: Binding<S>,
-  options: ReplayOptions,
-): ReplayResult {
-  const subject = new Subject(graph, binding, options);
+export function replayEdges<S>(subject: Subject<S>): ReplayResult {
   return resultOf(subject, isEmpty(subject) ? { pairs: 0 } : explore(subject));
 }
 
 function explore<S>(subject: Subject<S>): Explored {
   const { binding, options, coverage, log } = subject;
   const byPairs = binding.decode === undefined || options.pairs === true;
-  const explored: Explored = byPairs ? exploreOfPairs(subject) : { pairs: replayNodes(subject) };
+  const explored = byPairs ? new PairReplay(subject).run() : replayNodes(subject);
   if (subject.isLate)
     return { ...explored, reason: `the time limit of ${options.timeoutMs! / 1000} s was exceeded` };
   // One shard may have no edge: `mergeResults` checks the whole run.
@@ -268,7 +255,7 @@ function nearestFirst(graph: StateGraph): Int32Array {
   return Int32Array.from([...order, ...[...depth.keys()].filter((node) => depth[node] === -1)]);
 }
 
-function replayNodes<S>(subject: Subject<S>): number {
+function replayNodes<S>(subject: Subject<S>): Explored {
   const { graph, options, where } = subject;
   const { shard } = options;
   subject.compareInitial();
@@ -290,16 +277,12 @@ function replayNodes<S>(subject: Subject<S>): number {
     else expansion.expand(state, node, place);
   }
   options.onProgress?.(done, graph.nodeCount);
-  return mine;
+  return { pairs: mine };
 }
 
 function decoded<S>(subject: Subject<S>, node: number): S | undefined {
   const { graph, binding, options } = subject;
-  const { variables, values, states } = graph;
-  const model: Record<string, ModelState[string]> = {};
-  const offset = node * subject.width;
-  for (let i = 0; i < variables.length; i += 1)
-    model[variables[i]!] = values.value(states[offset + i]!);
+  const model = stateOf(graph, node);
   try {
     const state = binding.decode?.(model, options.constants);
     if (state === undefined) throw new TypeError('it returned undefined');

@@ -52,12 +52,8 @@ type Where = Partial<FailureReport>;
 export type Place = () => Where;
 
 export class Subject<S> {
-  readonly graph: StateGraph;
-  readonly binding: Binding<S>;
-  readonly options: ReplayOptions;
   readonly offers: ActionInvoker<S>;
   readonly reader: RowReader;
-  coverage: EdgeCoverage;
   log: FailureLog;
   readonly where: FailureLocator;
   readonly width: number;
@@ -68,19 +64,20 @@ export class Subject<S> {
   isLate = false;
   readonly #begun = performance.now();
 
-  constructor(graph: StateGraph, binding: Binding<S>, options: ReplayOptions) {
+  constructor(
+    readonly graph: StateGraph,
+    readonly binding: Binding<S>,
+    readonly options: ReplayOptions,
+    readonly coverage = new EdgeCoverage(graph, binding.ignored, options.taken),
+  ) {
     const { constants, parameterNames } = options;
     const named = graph.labels.map(({ action }) => action);
     const actions = new Set([...Object.keys(parameterNames), ...named]);
     checkBinding(binding, { actions, variables: graph.variables });
-    this.graph = graph;
-    this.binding = binding;
-    this.options = options;
     this.width = graph.variables.length;
     this.ignored = ignoredLabels(graph, binding.ignored);
     this.offers = new ActionInvoker({ binding, labels: graph.labels, parameterNames, constants });
     this.reader = new RowReader(graph.values, graph.variables, binding.hidden);
-    this.coverage = new EdgeCoverage(graph, binding.ignored, options.taken);
     this.log = new FailureLog(options.maxFailures ?? 10);
     this.where = new FailureLocator(graph, parameterNames, this.reader.columns);
   }

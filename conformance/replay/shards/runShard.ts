@@ -4,11 +4,10 @@ import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { unknownFields } from '../../binding/fields.ts';
-import { isRunning } from '../../binding/loadBinding.ts';
 import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
 import { EdgeCoverage } from '../coverage.ts';
-import { modelOptions, type CodeBinding } from '../driver.ts';
+import { capabilitiesOf, modelOptions, type CodeBinding } from '../driver.ts';
 import { shrinkFailure, type RunCase } from '../failingCase.ts';
 import { errorOf, type Failure } from '../failure.ts';
 import { withText } from '../failureText.ts';
@@ -161,13 +160,9 @@ export async function runShard(
   const result = await run(signal);
   const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
   const failures = isShrinkable ? await shrinkFirst(context, result.failures) : result.failures;
-  const located = isRunning(binding)
-    ? await uncaught?.locate({
-        signal,
-        rerun: run,
-        shrink: (failure, watched) => shrinkFailure(context, failure, watched),
-      })
-    : [];
+  const shrink: Locating['shrink'] = (failure, watched) => shrinkFailure(context, failure, watched);
+  const { hasImmutableStates } = capabilitiesOf(binding);
+  const located = hasImmutableStates ? [] : await uncaught?.locate({ signal, rerun: run, shrink });
   const whole = {
     ...result,
     failures,
