@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
+import { shellWord } from '../../conformance/sources/shellWord.ts';
 import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoints.ts';
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
 import { hasJava, presentJar } from './tlcPresent.ts';
@@ -46,6 +47,8 @@ const raise = 'level < 3 ? level + 1 : undefined';
 
 interface Row {
   readonly title: string;
+  /** How the code is attached. Default: a pure binding. */
+  readonly code?: 'running' | 'adapter';
   /** A replacement in the spec. */
   readonly spec?: readonly [string, string];
   /** More lines of the cfg, from its line 3. */
@@ -70,6 +73,36 @@ const verdictExits = { ok: 0, violation: 1, invalid: 2, inconclusive: 4 } as con
 const replayers = ['replay', 'mutate', 'verify', 'vitest', 'library'] as const;
 const searchers = ['check', 'graph', ...replayers] as const;
 const all = [...searchers, 'simulate', 'types', 'validate', 'explore'] as const;
+
+/** Stateful code gets the same four rows as a running binding and behind an adapter. */
+function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[]): Row[] {
+  const row = (title: string, more: Partial<Row>): Row => ({
+    title: `${code} code that ${title}`,
+    code,
+    verdict: 'violation',
+    appliesTo: entries,
+    ...more,
+  });
+  return [
+    row('conforms', { verdict: 'ok', appliesTo: [...entries, 'explore'] }),
+    row('reaches a wrong state', {
+      raise: `level === 2 ? 1 : ${raise}`,
+      // A graph shows that the code's step is forbidden, and a trace that the model's is missing.
+      says: ['Raise', /reaches a state that the (code|model)'s does not/],
+    }),
+    row('takes a forbidden step', {
+      raise: 'level + 1',
+      says: ['the code can do Raise here, the model cannot', 'level < 3'],
+      // The trace that Vitest gives an adapter does not say what the model forbids.
+      appliesTo: entries.filter((entry) => code === 'running' || entry !== 'vitest'),
+    }),
+    row('never answers', {
+      raise: `level === 2 ? hang() : ${raise}`,
+      says: ['Raise', `${code === 'running' ? 'timed out after' : 'did not reply within'} 1000 ms`],
+      appliesTo: [...entries, 'explore'],
+    }),
+  ];
+}
 
 const rows: readonly Row[] = [
   { title: 'code that conforms', verdict: 'ok', appliesTo: all },
@@ -101,6 +134,18 @@ const rows: readonly Row[] = [
     verdict: 'inconclusive',
     says: ['last started: Raise'],
     appliesTo: replayers,
+  },
+  ...statefulRows('running', replayers),
+  ...statefulRows('adapter', ['replay', 'verify', 'vitest']),
+  {
+    title: 'running code that never returns',
+    code: 'running',
+    raise: `level === 2 ? spin() : ${raise}`,
+    verdict: 'inconclusive',
+    says: ['last started: Raise'],
+    // `mutate` gives unchanged running code ten minutes.
+    appliesTo: replayers.filter((entry) => entry !== 'mutate'),
+    long: true,
   },
   {
     title: 'an action that is never enabled',
@@ -222,11 +267,25 @@ function expectedExit({ title, verdict, raise: isOfCode }: Row, entry: EntryPoin
   return verdictExits[verdict];
 }
 
-function filesOf(row: Row, timeout: number): Record<string, string> {
+const adapter = `import { createInterface } from 'node:readline';
+import { actions, start, stepMs } from './running.mjs';
+const reply = (value) => console.log('@bisim', JSON.stringify(value));
+let state;
+for await (const line of createInterface({ input: process.stdin })) {
+  const { bisim, steps } = JSON.parse(line);
+  if (bisim) reply({ version: 1, actions: Object.keys(actions), stepMs });
+  else if (steps) for (const { action } of steps) reply({ refused: !(await actions[action](state)), state });
+  else reply({ state: (state = start()) });
+}`;
+
+function filesOf(row: Row, project: Project): Record<string, string> {
+  const { timeout, exec } = project;
   const [find, replacement] = row.spec ?? ['', ''];
   const events = (row.run ?? ['Raise', 'Raise', 'Lower']).map((action) => ({ action }));
   const recording = [{ bisim: 'trace', version: 1, process: 'dial' }, ...events];
-  const room = { specs: 'specs', binding: 'binding.ts' };
+  const pureFields = `init: () => ${row.start ?? 0}, view: (level) => ({ level }), actions: code.steps`;
+  const runningFields = '...code, observe: (state) => state';
+  const room = { specs: 'specs', ...(exec ? { exec } : { binding: 'binding.ts' }) };
   return {
     'package.json': '{"type":"module"}',
     'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [room] })};`,
@@ -234,23 +293,34 @@ function filesOf(row: Row, timeout: number): Record<string, string> {
     'specs/Bounds.tla': bounds,
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
     'specs/models.json':
-      '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true}]}',
+      '{"models":[{"model":"Dial","cfg":"Dial.cfg","mode":"check","replay":true,"steps":100}]}',
     'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
-    'dial.ts': 'export const lower = (level: number) => (level > 0 ? level - 1 : undefined);\n',
-    'dial.test.ts': suiteText(timeout),
-    'binding.ts': `import { lower } from './dial.ts';
+    'dial.test.ts': suiteText(project),
+    'dial.mjs': `export const lower = (level) => (level > 0 ? level - 1 : undefined);
       const jam = () => { throw new Error('the dial is jammed'); };
       const spin = () => { for (;;); };
+      const hang = () => new Promise(() => {});
+      export const steps = {
+        Raise: (level) => (${row.raise ?? raise}),
+        Lower: lower,
+        Reset: (level) => (level === ${find.startsWith('Reset') ? 4 : 3} ? 0 : undefined),
+      };`,
+    'running.mjs': `import { steps } from './dial.mjs';
+      const inPlace = (step) => (state) => {
+        const level = step(state.level);
+        if (level instanceof Promise) return level;
+        state.level = level ?? state.level;
+        return level !== undefined;
+      };
+      export const actions = Object.fromEntries(Object.entries(steps).map(([name, step]) => [name, inPlace(step)]));
+      export const start = () => ({ level: 0 });
+      export const stepMs = ${row.raise?.includes('hang') ? 1_000 : 60_000};`,
+    'adapter.mjs': adapter,
+    'binding.ts': `import * as code from './${row.code ? 'running' : 'dial'}.mjs';
       export const dial = {
         name: 'dial', spec: 'specs/Dial.tla', model: 'specs/Dial.cfg',
-        init: () => ${row.start ?? 0},
         ignored: ${JSON.stringify(row.ignored ?? [])},
-        view: (level: number) => ({ level }),
-        actions: {
-          Raise: (level: number) => (${row.raise ?? raise}),
-          Lower: lower,
-          Reset: (level: number) => (level === ${find.startsWith('Reset') ? 4 : 3} ? 0 : undefined),
-        },
+        ${row.code ? runningFields : pureFields}
       };`,
   };
 }
@@ -277,11 +347,14 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
       const root = join(folder, `row${index}`);
       // The rows before it have cached its graph, so only the code runs against the short limit.
       const timeout = row.verdict === 'inconclusive' ? 5 : 120;
-      for (const [path, text] of Object.entries(filesOf(row, timeout))) {
+      const exec =
+        row.code === 'adapter' ? `${shellWord(process.execPath)} adapter.mjs` : undefined;
+      const project = { root, temporary, cache, timeout, exec };
+      projects.set(row, project);
+      for (const [path, text] of Object.entries(filesOf(row, project))) {
         mkdirSync(dirname(join(root, path)), { recursive: true });
         writeFileSync(join(root, path), text);
       }
-      projects.set(row, { root, temporary, cache, timeout });
     }
   });
 

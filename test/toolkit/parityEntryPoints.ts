@@ -20,6 +20,8 @@ export interface Project {
   readonly cache: string;
   /** The time limit for the code, in seconds. */
   readonly timeout: number;
+  /** The command of an adapter, which replaces the binding. */
+  readonly exec: string | undefined;
 }
 
 export interface Observation {
@@ -34,7 +36,11 @@ const binding = 'binding.ts';
 const command =
   (...args: string[]) =>
   async (project: Project): Promise<Observation> => {
-    const given = args.map((arg) => arg.replace('SECONDS', String(project.timeout)));
+    const { exec, timeout } = project;
+    const code = exec === undefined ? [binding] : [spec, '--exec', exec];
+    const given = args.flatMap((arg) =>
+      arg === binding ? code : arg.replace('SECONDS', `${timeout}`),
+    );
     const { exitCode, stdout, stderr } = await commandHere(project, given);
     return { exitCode, text: stdout + stderr };
   };
@@ -69,10 +75,10 @@ function library({ root, timeout }: Project): Promise<Observation> {
 }
 
 /** Does what a user of the page would: searches for a violation, and turns the dial up with the code. */
-function explore({ root: cwd }: Project): Promise<Observation> {
+function explore({ root: cwd, exec }: Project): Promise<Observation> {
   return orError(async () => {
     const { signal } = new AbortController();
-    const targets = await openTargets([binding], { cwd });
+    const targets = await openTargets([exec === undefined ? binding : spec], { cwd, exec });
     const session = await Session.open({ ...targets, cwd, signal, watches: [] });
     try {
       let search = await session.search({ from: 0 });
@@ -86,13 +92,17 @@ function explore({ root: cwd }: Project): Promise<Observation> {
 }
 
 async function turnUp(session: Session): Promise<string[]> {
+  const { sources } = await session.overview({});
   for (let node = 0; ;) {
     const { actions, codeOnly } = await session.view({ node, limit: 1 });
     const action = node === 0 ? actions[0] : actions.find(({ name }) => name === 'Raise');
     const [next] = action?.firstPage?.items ?? codeOnly;
     if (next === undefined) return [];
     const [step] = (await session.follow({ from: node, keys: [next.key] })).steps;
-    if (step!.problem !== undefined) return [`${step!.action}: ${step!.problem}`];
+    const guards = (action?.falseGuards ?? []).map(({ span }) =>
+      sources[span.module]!.split('\n')[span.line - 1]!.slice(span.column - 1, span.endColumn),
+    );
+    if (step!.problem !== undefined) return [`${step!.action}: ${step!.problem}`, ...guards];
     node = step!.node;
   }
 }
@@ -139,14 +149,19 @@ export async function runVitest(
 }
 
 /** The test file that `runVitest` runs. It saves its warnings, which the JSON report omits. */
-export const suiteText = (timeout: number): string => `
+export const suiteText = ({ timeout, exec }: Project): string => `
 import { appendFileSync, writeFileSync } from 'node:fs';
-import { conformanceSuite } from '${join(repository, 'dist/conformance/vitest.js')}';
+import { it } from 'vitest';
+import { conformanceSuite, replayTrace } from '${join(repository, 'dist/conformance/vitest.js')}';
 import { dial } from './binding.ts';
 const log = new URL('./stderr.txt', import.meta.url);
 writeFileSync(log, '');
 process.stderr.write = (text) => (appendFileSync(log, text), true);
-conformanceSuite(dial, { timeoutMs: ${timeout * 1_000} });
+const exec = ${JSON.stringify(exec)};
+const states = [0, 1, 2, 3].map((level) => ({ level, 'mbt::actionTaken': level ? 'Raise' : 'Init' }));
+// An adapter has no suite, but it can be given a trace.
+if (exec) it('follows', () => replayTrace({ spec: '${spec}', exec }, { vars: ['level'], states }), 120_000);
+else conformanceSuite(dial, { timeoutMs: ${timeout * 1_000} });
 `;
 
 /** All but Vitest, which runs once for the whole table. */
