@@ -31,6 +31,15 @@ export function fillDisk(region: SimulatedRegion, node: string, level: 'low' | '
   };
 }
 
+/**
+ * LevelDB holds writes back while it compacts. The item stores of every second node do so for much of
+ * the time, so that reads, splits, copies and crashes meet a commit under way.
+ */
+export function stallItemStores({ machines, times }: SimulatedRegion): void {
+  for (const [index, { state }] of [...machines.values()].entries())
+    if (index % 2 === 0) state.meanItemStallUs = 1_000 * Math.max(200, times.limits.commitMs / 2);
+}
+
 type Change = (bytes: Buffer) => void;
 
 export const flipped =

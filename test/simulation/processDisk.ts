@@ -33,6 +33,8 @@ export class DiskState {
   isStalled = false;
   /** While set, each sync waits here until it is called. */
   heldSyncs: (() => void)[] | undefined;
+  /** The mean time for which the item store holds back a write. */
+  meanItemStallUs = 0;
   /** Of the operations, so many fail. */
   failing = 0;
   /** The next sync fails, and none after it; undefined: nobody has asked for that. */
@@ -48,6 +50,10 @@ export class DiskState {
     this.calm = times;
     this.times = times;
     this.#random = random;
+  }
+
+  itemStallUs(): number {
+    return this.meanItemStallUs === 0 ? 0 : this.#random.around(this.meanItemStallUs);
   }
 
   sync(): void {

@@ -33,7 +33,7 @@ export const recordKinds = {
 } as const;
 
 /** Entries that are larger are written as several records. */
-const entriesBytesMax = 4 << 20;
+const usualRecordBytes = 4 << 20;
 
 export interface GroupRecord {
   readonly kind: number;
@@ -58,7 +58,12 @@ interface ImageFacts {
 const writer = new ByteWriter();
 
 /** The records of a change; slots up to `commit` never change. None where nothing did. */
-export function recordsOf(before: Image, after: Image, commit: number): readonly GroupRecord[] {
+export function recordsOf(
+  before: Image,
+  after: Image,
+  commit: number,
+  entriesBytesMax = usualRecordBytes,
+): readonly GroupRecord[] {
   const { promised, logBallot, log } = after;
   if (log === before.log && sameBallot(logBallot, before.logBallot)) {
     if (sameBallot(promised, before.promised)) return [];
@@ -77,7 +82,7 @@ export function recordsOf(before: Image, after: Image, commit: number): readonly
     return [{ kind: recordKinds.append, slot: log.length, body: writer.take() }];
   }
   const kept = sameUpTo(before.log, log, commit);
-  return suffixRecords(logBallot, kept, log.slice(kept + 1));
+  return suffixRecords(logBallot, kept, log.slice(kept + 1), entriesBytesMax);
 }
 
 function sameUpTo(before: CommandLog, log: CommandLog, commit: number): number {
@@ -92,8 +97,9 @@ function suffixRecords(
   logBallot: Ballot,
   kept: number,
   entries: readonly Command[],
+  entriesBytesMax: number,
 ): GroupRecord[] {
-  const parts = partsOf(entries);
+  const parts = partsOf(entries, entriesBytesMax);
   if (parts.length <= 1) return [suffixRecord(logBallot, kept, entries)];
   let start = kept;
   const staged = parts.map((part): GroupRecord => {
@@ -106,7 +112,7 @@ function suffixRecords(
   return [...staged, { kind: recordKinds.joined, slot: start, body: writer.take() }];
 }
 
-function partsOf(entries: readonly Command[]): (readonly Command[])[] {
+function partsOf(entries: readonly Command[], entriesBytesMax: number): (readonly Command[])[] {
   const parts: (readonly Command[])[] = [];
   let [first, bytes] = [0, 0];
   for (const [index, command] of entries.entries()) {

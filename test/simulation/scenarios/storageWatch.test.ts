@@ -1,0 +1,73 @@
+/** Each storage check passes a correct region, and fails one with a fault that no client notices. */
+import { afterEach, expect, it, vi } from 'vitest';
+import { ImageReader } from '../../../src/services/replica/imageReader.ts';
+import { recordKinds } from '../../../src/services/replica/groupRecords.ts';
+import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { StorageNode } from '../../../src/services/node/storageNode.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import { Overlay } from '../../../src/storage/items/overlay.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import { StorageWatch } from '../storage/storageWatch.ts';
+
+const limits = { ...usualLimits, cutSlots: 1, floorMs: 100, commitMs: 200 };
+
+function firstViolation(): Promise<string | undefined> {
+  return inCalmRegion(
+    async ({ region, seconds }) => {
+      const watch = new StorageWatch(region, 1);
+      region.events.after = () => void watch.look();
+      try {
+        const { client } = region.clientOn('c0', 10_000);
+        for (let index = 0; index < 60 && watch.look() === undefined; index += 1) {
+          await client.put(`key${index}`, 'value');
+          await seconds(0.03);
+        }
+        return watch.look();
+      } finally {
+        watch.end();
+      }
+    },
+    undefined,
+    1,
+    { ...calmTimes, limits },
+  );
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+it('finds nothing in a correct region', async () => {
+  expect(await firstViolation()).toBeUndefined();
+});
+
+it('finds a write that is missing from a commit', async () => {
+  const { apply } = ItemStore.prototype;
+  vi.spyOn(ItemStore.prototype, 'apply').mockImplementation(function (this: ItemStore, group, all) {
+    apply.call(this, group, { ...all, writes: all.writes.filter(({ key }) => key !== 'key0') });
+  });
+  expect(await firstViolation()).toMatch(/"key0" (is not|wrongly)/);
+});
+
+it('finds a scan that omits uncommitted items', async () => {
+  vi.spyOn(Overlay.prototype, 'rest').mockImplementation(function* () {});
+  expect(await firstViolation()).toMatch(/a scan of group 1/);
+});
+
+it('finds a slot that is called durable too early', async () => {
+  vi.spyOn(ItemStore.prototype, 'durable').mockImplementation(function (this: ItemStore, group) {
+    return this.applied(group);
+  });
+  expect(await firstViolation()).toMatch(/called durable before it is synced/);
+});
+
+it('finds a log that would not be recovered, without a restart', async () => {
+  const { add } = ImageReader.prototype;
+  vi.spyOn(ImageReader.prototype, 'add').mockImplementation(function (this: ImageReader, record) {
+    if (record.kind !== recordKinds.append) add.call(this, record);
+  });
+  expect(await firstViolation()).toMatch(/would restart group 1 with/);
+});
+
+it('finds a truncation of slots that are not archived', async () => {
+  vi.spyOn(StorageNode.prototype, 'archivedOf').mockReturnValue(Infinity);
+  expect(await firstViolation()).toMatch(/though the archive ends at/);
+});

@@ -1,0 +1,107 @@
+/** The reference for all storage checks: each group's chosen commands, and its items after any slot. */
+import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
+import type { Command, KeyValue } from '../../../src/protocol/replication/commandLog.ts';
+import { born, owns } from '../../../src/protocol/split.ts';
+import { hasPlace, placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
+import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
+
+interface Version {
+  readonly slot: number;
+  /** Undefined if the item was deleted, or moved to a child. */
+  readonly value: Buffer | undefined;
+}
+
+/** Keys are their bytes as latin1 text, which sorts as the store does. */
+const keyText = (key: string): string => Buffer.from(key).toString('latin1');
+
+export class ChosenLog {
+  /** The slot of the parent after which this log begins, or 0. */
+  readonly base: number;
+  /** The slots at which items were copied. A replica's log begins there without a truncation. */
+  readonly copiedSlots = new Set<number>();
+  readonly #commands: Command[] = [];
+  readonly #versions = new Map<string, Version[]>();
+  /** The slot of the split that gave each key to a child. */
+  readonly #moved = new Map<string, number>();
+
+  constructor(base: number) {
+    this.base = base;
+  }
+
+  get length(): number {
+    return this.base + this.#commands.length;
+  }
+
+  /** Every key that the group has ever had. */
+  get keys(): Iterable<string> {
+    return this.#versions.keys();
+  }
+
+  has(slot: number, command: Command | undefined): boolean {
+    return command !== undefined && sameCommand(this.#commands[slot - this.base - 1], command);
+  }
+
+  valueAt(key: string, slot: number): Buffer | undefined {
+    return this.#versions.get(key)?.findLast((version) => version.slot <= slot)?.value;
+  }
+
+  hasMoved(key: string, slot: number): boolean {
+    return (this.#moved.get(key) ?? Infinity) <= slot;
+  }
+
+  /** Returns the child if the command splits the group. */
+  append(command: Command): { readonly group: number; readonly log: ChosenLog } | undefined {
+    const oldRange = this.valueAt(keyText(rangeKey), this.length);
+    this.#commands.push(command);
+    if (command.kind !== 'write') return undefined;
+    const { key, value, also = [] } = command;
+    this.#write([command, ...also]);
+    if (key !== rangeKey || value === null || oldRange === undefined) return undefined;
+    const range = born(readRange(oldRange.toString()), readRange(value), this.length);
+    if (range === undefined) return undefined;
+    const child = new ChosenLog(this.length);
+    for (const each of this.keys) {
+      if (!hasPlace(each) || !owns(range, placeOfKey(each))) continue;
+      child.#set(each, this.valueAt(each, this.length));
+      this.#set(each, undefined);
+      this.#moved.set(each, this.length);
+    }
+    child.#write([{ key, value: rangeText(range) }, ...also]);
+    return { group: range.group, log: child };
+  }
+
+  #write(writes: readonly KeyValue[]): void {
+    for (const { key, value } of writes)
+      this.#set(keyText(key), value === null ? undefined : Buffer.from(value));
+  }
+
+  #set(key: string, value: Buffer | undefined): void {
+    const versions = this.#versions.get(key) ?? [];
+    versions.push({ slot: this.length, value });
+    this.#versions.set(key, versions);
+  }
+}
+
+export class ChosenLogs {
+  readonly #logs = new Map<number, ChosenLog>();
+
+  of(group: number): ChosenLog {
+    const log = this.#logs.get(group) ?? new ChosenLog(0);
+    this.#logs.set(group, log);
+    return log;
+  }
+
+  /** The first replica that applies a slot defines it. Returns how a later one disagrees. */
+  apply(group: number, first: number, commands: readonly Command[]): string | undefined {
+    const log = this.of(group);
+    for (const [index, command] of commands.entries()) {
+      const slot = first + index;
+      if (slot === log.length + 1) {
+        const child = log.append(command);
+        if (child !== undefined) this.#logs.set(child.group, child.log);
+      } else if (!log.has(slot, command))
+        return `group ${group} applies a command in slot ${slot} that was not chosen there`;
+    }
+    return undefined;
+  }
+}

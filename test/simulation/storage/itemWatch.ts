@@ -1,0 +1,189 @@
+/**
+ * Checks that every item store holds the chosen log, applied up to the slot that the store claims: in
+ * each read, in each synced batch, and in full after it opens, forks or installs a copy.
+ */
+import { Items } from '../../../src/services/replica/items.ts';
+import { sparesAfter } from '../../../src/storage/items/extent.ts';
+import { bytesOf, ItemsDamaged, latin1Of } from '../../../src/storage/items/itemCodec.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import type { Engine } from '../../../src/storage/items/itemStore.ts';
+import type { SeededRandom } from '../seededRandom.ts';
+import { Tables } from '../tables.ts';
+import type { ChosenLogs } from './chosenLogs.ts';
+import type { Spies } from './spies.ts';
+import { StoredItems, unlessDamaged } from './storedItems.ts';
+import type { Entry } from './storedItems.ts';
+
+/** The share of applied batches after which a range of the group is scanned. */
+const scannedShare = 0.05;
+
+interface Watched {
+  readonly host: string;
+  readonly stored: StoredItems;
+  isClosed: boolean;
+}
+
+interface Scan {
+  readonly store: ItemStore;
+  readonly watched: Watched;
+  readonly group: number;
+  readonly isWhole: boolean;
+}
+
+const bytesOfKey = (key: string): Buffer => Buffer.from(key, 'latin1');
+
+export class ItemWatch {
+  readonly #spies: Spies;
+  readonly #chosen: ChosenLogs;
+  readonly #random: SeededRandom;
+  readonly #engines = new WeakMap<Engine, Watched>();
+  readonly #hosts = new Map<string, StoredItems>();
+  /** These wait for the end of the event, because a split is applied before its fork. */
+  readonly #scans: Scan[] = [];
+
+  constructor(spies: Spies, chosen: ChosenLogs, random: SeededRandom) {
+    this.#spies = spies;
+    this.#chosen = chosen;
+    this.#random = random;
+    spies.wrap(Items.prototype, 'copy', (copy) => {
+      return function (this: Items, first, commands) {
+        spies.failure ??= chosen.apply(this.group, first, commands);
+        copy.call(this, first, commands);
+      };
+    });
+    const watchEngine = this.#watchEngine.bind(this);
+    spies.wrap(Tables.prototype, 'open', (open) => {
+      return async function (this: Tables, life, ...rest) {
+        return watchEngine(life.host, await open.call(this, life, ...rest));
+      };
+    });
+    spies.wrap(ItemStore, 'open', (open) => async (engine, options) => {
+      const store = await open.call(ItemStore, engine, options);
+      const watched = this.#engines.get(engine);
+      if (watched !== undefined) this.#watchStore(store, watched);
+      return store;
+    });
+  }
+
+  /** The slot at which a host's items of a group would be after a crash. Undefined if damaged. */
+  storedSlot(host: string, group: number): number | undefined {
+    return unlessDamaged(() => this.#hosts.get(host)?.slotOf(group));
+  }
+
+  /** To be called after each event. */
+  look(): void {
+    for (let scan; (scan = this.#scans.pop()) !== undefined;) void this.#scan(scan);
+  }
+
+  #report(check: string, { host }: Watched, violation: string | undefined): void {
+    this.#spies.report(check, violation && `the item store of ${host}: ${violation}`);
+  }
+
+  async #watchEngine(host: string, engine: Engine): Promise<Engine> {
+    const watched = { host, stored: new StoredItems(), isClosed: false };
+    const { stored } = watched;
+    const synced = (entries: readonly Entry[]): void => {
+      stored.write(entries);
+      const difference = unlessDamaged(() => stored.difference(this.#chosen));
+      this.#report('item commits checked', watched, difference);
+    };
+    synced((await engine.iterator().all()).map(([key, value]) => ({ key, value })));
+    this.#engines.set(engine, watched);
+    this.#hosts.set(host, stored);
+    const [begin, close] = [engine.batch.bind(engine), engine.close.bind(engine)];
+    const unsynced: Entry[] = [];
+    const batch = (): unknown => {
+      const real = begin();
+      const entries: Entry[] = [];
+      return {
+        put: (key: Buffer, value: Buffer) => (entries.push({ key, value }), real.put(key, value)),
+        del: (key: Buffer) => (entries.push({ key, value: undefined }), real.del(key)),
+        write: async (options: { readonly sync?: boolean } = {}) => {
+          await real.write(options);
+          for (const entry of entries) unsynced.push(entry);
+          if (options.sync === true) synced(unsynced.splice(0));
+        },
+        get length() {
+          return real.length;
+        },
+      };
+    };
+    return Object.assign(engine, { batch, close: () => ((watched.isClosed = true), close()) });
+  }
+
+  #watchStore(store: ItemStore, watched: Watched): void {
+    const scan = (group: number | undefined, isWhole = true): void => {
+      if (group !== undefined && group <= sparesAfter)
+        this.#scans.push({ store, watched, group, isWhole });
+    };
+    const { value, durable, apply, fork, install } = ItemStore.prototype;
+    store.value = (group, key) => {
+      const found = value.call(store, group, key);
+      const [text, slot] = [latin1Of(key), store.applied(group)];
+      const expected = this.#chosen.of(group).valueAt(text, slot);
+      const isRight = found === undefined ? !expected : expected?.equals(bytesOf(found));
+      // Without a slot the store claims nothing: a copy may be half installed.
+      if (isRight !== true && slot > 0)
+        this.#spies.failure ??= `the item store of ${watched.host}: group ${group} reads ${JSON.stringify(text)} wrongly at slot ${slot}`;
+      return found;
+    };
+    store.durable = (group) => {
+      const slot = durable.call(store, group);
+      if (slot > (unlessDamaged(() => watched.stored.slotOf(group)) ?? slot))
+        this.#spies.failure ??= `the item store of ${watched.host}: slot ${slot} of group ${group} is called durable before it is synced`;
+      return slot;
+    };
+    store.apply = (group, applied) => {
+      apply.call(store, group, applied);
+      if (this.#random.chance(scannedShare)) scan(group, false);
+    };
+    store.fork = (group, how) => {
+      fork.call(store, group, how);
+      this.#report('item forks checked', watched, undefined);
+      for (const each of [group, how.child]) scan(each);
+    };
+    store.install = async (group, slot, items) => {
+      this.#chosen.of(group).copiedSlots.add(slot);
+      await install.call(store, group, slot, items);
+      scan(group);
+    };
+    for (const group of store.groups) scan(group);
+  }
+
+  /** Reads a range through a snapshot, in either direction and in batches of any size, and key by key. */
+  async #scan({ store, watched, group, isWhole }: Scan): Promise<void> {
+    if (watched.isClosed || store.applied(group) === 0) return;
+    const [log, random] = [this.#chosen.of(group), this.#random];
+    const all = [...log.keys].sort();
+    const start = isWhole ? 0 : random.below(all.length + 1);
+    const end = isWhole ? all.length : start + random.between(1, 12);
+    const [from, until] = [start > 0 ? all[start] : undefined, all[end]];
+    const keys = all.slice(from === undefined ? 0 : start, end);
+    const range = {
+      ...(from !== undefined && { from: bytesOfKey(from) }),
+      ...(until !== undefined && { until: bytesOfKey(until) }),
+      reverse: random.chance(0.5),
+      atOnce: random.pick([1, 3, 1_000]),
+    };
+    const snapshot = store.snapshot(group);
+    const { slot } = snapshot;
+    const expected = keys.filter((key) => log.valueAt(key, slot) !== undefined);
+    if (range.reverse) expected.reverse();
+    try {
+      // Callers check a key's owner first: until its commit ends, a parent still finds what it gave away.
+      for (const key of keys) if (!log.hasMoved(key, slot)) store.value(group, bytesOfKey(key));
+      const found: string[] = [];
+      for await (const { key, value } of snapshot.items(range)) {
+        const text = latin1Of(key);
+        found.push(log.valueAt(text, slot)?.equals(value) === true ? text : `a wrong ${text}`);
+      }
+      const [is, should] = [JSON.stringify(found), JSON.stringify(expected)];
+      const violation = `a scan of group ${group} at slot ${slot} returns ${is} instead of ${should}`;
+      this.#report('item scans checked', watched, is === should ? undefined : violation);
+    } catch (error) {
+      if (!(error instanceof ItemsDamaged) && !watched.isClosed) throw error;
+    } finally {
+      await snapshot.close();
+    }
+  }
+}

@@ -1,0 +1,234 @@
+/**
+ * Checks that a replica would restart as what it has persisted, without waiting for a crash. The
+ * records that remain in each node's log are added up as a start does, and compared with the replica.
+ */
+import type { State } from '../../../src/protocol/membership/state.ts';
+import { restart } from '../../../src/protocol/membership/recovery.ts';
+import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
+import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
+import { inFirstEpoch, recordKinds } from '../../../src/services/replica/groupRecords.ts';
+import { ImageReader } from '../../../src/services/replica/imageReader.ts';
+import type { GroupImage } from '../../../src/services/replica/imageReader.ts';
+import { applies } from '../../../src/services/replica/items.ts';
+import type { Replica } from '../../../src/services/replica/replica.ts';
+import { rangeOfName, segmentsPrefix } from '../../../src/storage/archive/archiveManifest.ts';
+import type { Log, LogEntry } from '../../../src/storage/log/log.ts';
+import { LogFile } from '../../../src/storage/log/logFile.ts';
+import type { Machine } from '../machine.ts';
+import type { SimulatedRegion } from '../simulatedRegion.ts';
+import type { ChosenLog, ChosenLogs } from './chosenLogs.ts';
+import type { ItemWatch } from './itemWatch.ts';
+import type { Spies } from './spies.ts';
+
+/** A group is compared after this many appended slots, and after every other kind of record. */
+const appendsMax = 16;
+/** Decoding more than this costs too much. Lowered thresholds let small logs take the same paths. */
+const unreadBytesMax = 512 << 10;
+
+interface LoggedRecord {
+  readonly kind: number;
+  readonly body: Uint8Array;
+  /** Infinity until it is durable. */
+  position: number;
+  isRefused: boolean;
+}
+
+class GroupRecords {
+  appends = 0;
+  #records: LoggedRecord[] = [];
+  #reader = new ImageReader();
+  #read = 0;
+
+  add(record: LoggedRecord): void {
+    this.#records.push(record);
+  }
+
+  dropBefore(first: number): void {
+    this.#records = this.#records.filter(({ position }) => position >= first);
+    this.#reader = new ImageReader();
+    this.#read = 0;
+  }
+
+  get unreadBytes(): number {
+    return this.#records.slice(this.#read).reduce((bytes, { body }) => bytes + body.length, 0);
+  }
+
+  /** Throws if the records do not fit together. */
+  read(): ImageReader {
+    for (const record of this.#records.slice(this.#read))
+      if (!record.isRefused) this.#reader.add(record);
+    this.#read = this.#records.length;
+    return this.#reader;
+  }
+}
+
+/** The records of one open log. */
+class Journal {
+  readonly groups = new Map<number, GroupRecords>();
+  readonly due = new Set<number>();
+
+  note({ group, kind, body }: LogEntry, position = Infinity): LoggedRecord {
+    const records = this.groups.get(group) ?? new GroupRecords();
+    this.groups.set(group, records);
+    // A fault may flip a bit of the caller's buffer.
+    const record = { kind, body: Buffer.from(body), position, isRefused: false };
+    records.add(record);
+    if (kind !== recordKinds.append || (records.appends += 1) % appendsMax === 0)
+      this.due.add(group);
+    return record;
+  }
+
+  follow(log: LogFile): void {
+    const { append, begin, truncate } = LogFile.prototype;
+    const noted = (entry: LogEntry, written: Promise<number>): Promise<number> => {
+      const record = this.note(entry);
+      written.then(
+        (position) => (record.position = position),
+        () => (record.isRefused = true),
+      );
+      return written;
+    };
+    log.append = (entry) => noted(entry, append.call(log, entry));
+    log.begin = (entry) => {
+      if (log.modeOf(entry.group) !== 'quarantined') return begin.call(log, entry);
+      this.groups.delete(entry.group);
+      return noted(entry, begin.call(log, entry));
+    };
+    log.truncate = async (keptOf) => {
+      const count = await truncate.call(log, keptOf);
+      for (const [group, records] of count > 0 ? this.groups : []) {
+        records.dropBefore(log.segments[0]!);
+        this.due.add(group);
+      }
+      return count;
+    };
+  }
+}
+
+function notChosen({ log }: GroupImage, through: number, chosen: ChosenLog): string | undefined {
+  for (let slot = log.base + 1; slot <= through; slot += 1)
+    if (slot > log.length || !chosen.has(slot, log.at(slot)))
+      return `slot ${slot} wrongly taken for chosen`;
+  return undefined;
+}
+
+function wrongLog({ promised, logBallot, log }: GroupImage, state: State): string | undefined {
+  if (!sameBallot(promised, state.promised)) return 'another promise';
+  if (!sameBallot(logBallot, state.logBallot)) return "another ballot's log";
+  if (log.length !== state.log.length) return `${log.length} of ${state.log.length} slots`;
+  for (let slot = log.length; slot > Math.max(log.base, state.log.base); slot -= 1)
+    if (!sameCommand(log.at(slot), state.log.at(slot))) return `another command in slot ${slot}`;
+  return undefined;
+}
+
+/** Without the configuration, the image is that of the group's first members. */
+function wrongMembers(image: GroupImage, state: State): string | undefined {
+  const first = image.configuration;
+  if (first === undefined) return undefined;
+  const again = restart({ identity: state.group, first, image, kept: image.log.base, nowMs: 0 });
+  const [is, should] = [again.state, state].map(({ epoch, opened, group: { members, storage } }) =>
+    JSON.stringify({ epoch, opened, members, storage }),
+  );
+  return is === should ? undefined : `the members ${is} instead of ${should}`;
+}
+
+/** A retry of a write whose slot was dropped is recognized only by its token. */
+function lostToken({ log, tokens }: GroupImage, { calls }: Replica): string | undefined {
+  const slots = new Map(tokens.map(({ token, slot }) => [token, slot]));
+  const lost = calls.tokens.through(log.base).find(({ token, slot }) => slots.get(token) !== slot);
+  return lost && `no token of slot ${lost.slot}`;
+}
+
+export class RecoveryWatch {
+  readonly #spies: Spies;
+  readonly #chosen: ChosenLogs;
+  readonly #items: ItemWatch;
+  readonly #machines: readonly Machine[];
+  readonly #objects: ReadonlyMap<string, Buffer>;
+  /** By group: the last slot that was seen in the archive. */
+  readonly #archived = new Map<number, number>();
+  readonly #journals = new WeakMap<Log, Journal>();
+
+  constructor(spies: Spies, chosen: ChosenLogs, items: ItemWatch, region: SimulatedRegion) {
+    this.#spies = spies;
+    this.#chosen = chosen;
+    this.#items = items;
+    this.#machines = [...region.machines.values()];
+    this.#objects = region.objects.all;
+    spies.wrap(LogFile, 'open', (open) => async (disk, options) => {
+      const journal = new Journal();
+      const onRecord = (entry: LogEntry, position: number): void => {
+        journal.note(entry, position);
+        options.onRecord?.(entry, position);
+      };
+      const log = await open(disk, { ...options, onRecord });
+      journal.follow(log);
+      this.#journals.set(log, journal);
+      return log;
+    });
+  }
+
+  /** To be called after each event. */
+  look(): void {
+    for (const machine of this.#machines) {
+      const { log, node, runs, id } = machine;
+      const journal = log && this.#journals.get(log);
+      if (!journal?.due.size || node === undefined || !runs) continue;
+      for (const group of journal.due) {
+        const replica = node.replicas.get(group);
+        if (replica === undefined || log!.modeOf(group) !== 'up') continue;
+        const records = journal.groups.get(group)!;
+        if (records.unreadBytes > unreadBytesMax) continue;
+        const wrong = this.#compare(machine, replica, records);
+        const violation = wrong && `${id} would restart group ${group} with ${wrong}`;
+        this.#spies.report('log recoveries checked', violation);
+      }
+      journal.due.clear();
+    }
+  }
+
+  #compare(machine: Machine, replica: Replica, records: GroupRecords): string | undefined {
+    const { group, lasting } = replica;
+    const state = lasting as State;
+    let read: Pick<ImageReader, 'image' | 'replica'>;
+    try {
+      const reader = records.read();
+      read = { image: reader.image, replica: reader.replica };
+    } catch (error) {
+      return `an unreadable log: ${String(error)}`;
+    }
+    if (read.replica !== state.group.id) return `the replica ${read.replica}`;
+    const chosen = this.#chosen.of(group);
+    // A replica that waits to become a member copies only chosen slots.
+    if (state.epoch === 0) return notChosen(read.image, read.image.log.length, chosen);
+    const image = inFirstEpoch(read.image);
+    return (
+      wrongLog(image, state) ??
+      notChosen(image, image.kept, chosen) ??
+      wrongMembers(image, state) ??
+      lostToken(image, replica) ??
+      this.#gap(machine, replica, image) ??
+      this.#unarchived(group, image)
+    );
+  }
+
+  /** A slot may leave the log only after it has reached the archive. */
+  #unarchived(group: number, { log: { base } }: GroupImage): string | undefined {
+    const chosen = this.#chosen.of(group);
+    let last = this.#archived.get(group) ?? chosen.base;
+    if (base <= last || chosen.copiedSlots.has(base)) return undefined;
+    for (const name of this.#objects.keys())
+      if (name.startsWith(segmentsPrefix(group)))
+        last = Math.max(last, rangeOfName(name)?.last ?? 0);
+    this.#archived.set(group, last);
+    return base <= last ? undefined : `no slot up to ${base}, though the archive ends at ${last}`;
+  }
+
+  /** The stored items must reach the log's first slot, unless a parent's log can fork them again. */
+  #gap({ id }: Machine, { group, lasting }: Replica, { log }: GroupImage): string | undefined {
+    const isNewChild = log.base === this.#chosen.of(group).base;
+    const slot = this.#items.storedSlot(id, group) ?? log.base;
+    if (slot >= log.base || isNewChild || !applies(lasting as State)) return undefined;
+    return `items of slot ${slot} and a log that begins after slot ${log.base}`;
+  }
+}

@@ -1,0 +1,23 @@
+/** Replaces methods for the length of one simulated run, and collects what the replacements find. */
+export class Spies {
+  /** The first violation. */
+  failure: string | undefined;
+  /** How often each check was made. */
+  readonly counts: Record<string, number> = {};
+  readonly #restores: (() => void)[] = [];
+
+  wrap<T, K extends keyof T>(owner: T, name: K, wrapper: (original: T[K]) => T[K]): void {
+    const original = owner[name];
+    owner[name] = wrapper(original);
+    this.#restores.push(() => (owner[name] = original));
+  }
+
+  report(check: string, violation: string | undefined): void {
+    this.counts[check] = (this.counts[check] ?? 0) + 1;
+    this.failure ??= violation;
+  }
+
+  restore(): void {
+    for (const restore of this.#restores.splice(0).reverse()) restore();
+  }
+}

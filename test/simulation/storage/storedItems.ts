@@ -1,0 +1,112 @@
+/** What an item store would find if it were opened now: the batches that its engine has synced. */
+import { isWithin, sparesAfter, storedKey } from '../../../src/storage/items/extent.ts';
+import {
+  decodeFacts,
+  groupKey,
+  groupOf,
+  groupsUntil,
+  ItemsDamaged,
+  keyOf,
+  openItem,
+  receiptRange,
+} from '../../../src/storage/items/itemCodec.ts';
+import type { ChosenLogs } from './chosenLogs.ts';
+
+type Facts = ReturnType<typeof decodeFacts>;
+
+export interface Entry {
+  readonly key: Buffer;
+  /** Undefined deletes the key. */
+  readonly value: Buffer | undefined;
+}
+
+interface Stored {
+  readonly key: Buffer;
+  readonly value: Buffer;
+  /** The reference value that it was last found equal to. */
+  equals?: Buffer;
+}
+
+const textOf = (key: Buffer): string => key.toString('latin1');
+
+/** Damage is injected on purpose, and the store reports it itself. */
+export function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ItemsDamaged) return undefined;
+    throw error;
+  }
+}
+
+function holds(stored: Stored | undefined, expected: Buffer | undefined): boolean {
+  if (stored === undefined || expected === undefined) return stored === expected;
+  if (stored.equals === expected) return true;
+  if (unlessDamaged(() => openItem(stored.key, stored.value))?.equals(expected) === false)
+    return false;
+  stored.equals = expected;
+  return true;
+}
+
+export class StoredItems {
+  readonly #facts = new Map<string, Stored>();
+  readonly #items = new Map<string, Stored>();
+
+  write(entries: readonly Entry[]): void {
+    for (const { key, value } of entries) {
+      if (key.compare(receiptRange.gte) >= 0) continue;
+      const table = key.compare(groupsUntil) < 0 ? this.#facts : this.#items;
+      if (value === undefined) table.delete(textOf(key));
+      else table.set(textOf(key), { key, value });
+    }
+  }
+
+  /** The slot at which the group's items would be after a crash. */
+  slotOf(group: number): number {
+    const stored = this.#facts.get(textOf(groupKey(group)));
+    const facts = stored && decodeFacts(stored.key, stored.value);
+    return facts?.state === 'live' ? facts.applied : 0;
+  }
+
+  /** Each group must have exactly the items of the slot that is stored with them. */
+  difference(chosen: ChosenLogs): string | undefined {
+    const unclaimed = new Map(this.#items);
+    for (const { key, value } of this.#facts.values()) {
+      const [group, facts] = [groupOf(key), decodeFacts(key, value)];
+      const isLive = facts.state === 'live' && group <= sparesAfter;
+      const wrong = isLive
+        ? this.#compare(group, facts, chosen, unclaimed)
+        : discard(group, facts, unclaimed);
+      if (wrong !== undefined) return wrong;
+    }
+    const [extra] = unclaimed.keys();
+    return extra && `the stored item ${JSON.stringify(extra)} belongs to no group's chosen log`;
+  }
+
+  #compare(
+    group: number,
+    { applied, extent }: Facts,
+    chosen: ChosenLogs,
+    unclaimed: Map<string, Stored>,
+  ): string | undefined {
+    const log = chosen.of(group);
+    if (applied > log.length) return `group ${group} is stored at slot ${applied}, not chosen yet`;
+    for (const key of log.keys) {
+      const isOwn = extent === undefined || isWithin(extent, key);
+      const text = isOwn ? textOf(storedKey(group, extent, key)) : '';
+      if (!holds(this.#items.get(text), log.valueAt(key, applied)))
+        return `group ${group} is stored at slot ${applied}, but its item ${JSON.stringify(key)} is not`;
+      unclaimed.delete(text);
+    }
+    return undefined;
+  }
+}
+
+/** The items of a group that is being installed or removed are deleted at the next start. */
+function discard(group: number, { extent }: Facts, unclaimed: Map<string, Stored>): undefined {
+  for (const [text, stored] of unclaimed) {
+    const key = textOf(keyOf(stored.key));
+    const isOwn = extent === undefined || isWithin(extent, key);
+    if (isOwn && storedKey(group, extent, key).equals(stored.key)) unclaimed.delete(text);
+  }
+}
